@@ -86,16 +86,30 @@ type Flip struct {
 
 func (n *node) flip(env nodes.Env, from nodes.ID, f Flip) {
 	m := n.machine(n.layout.Find(f.Key).Name)
-	if m == nil || m.stage != owned || m.store.cells[f.Key] == nil || f.Session != "" && m.sessions[f.Session] == nil {
+	if m == nil || m.stage != owned || !m.flip(f) {
 		env.Send(from, replicated.Refused{Why: "this node holds no replica of that key or session"})
 		return
-	}
-	if f.Session != "" {
-		m.sessions[f.Session].Answer.attempt ^= 1 << 20
-	} else {
-		m.store.cells[f.Key].value ^= 1 << 20
 	}
 	m.group.flipped = true
 	env.Reached("multi-master: a replica's memory was changed")
 	env.Send(from, Done{})
+}
+
+// flip reports whether the key and the session exist. It corrupts a copy, because a snapshot may share the original.
+func (m *machine) flip(f Flip) bool {
+	m.sessions.close()
+	c, s := m.store.get(f.Key).value, m.sessions.find(f.Session)
+	switch {
+	case c == nil, f.Session != "" && s == nil:
+		return false
+	case f.Session != "":
+		s = new(*s)
+		s.Answer.attempt ^= 1 << 20
+		m.sessions.set(f.Session, s)
+	default:
+		c = new(*c)
+		c.value ^= 1 << 20
+		m.store.blocks[m.store.locate(f.Key)].cells.set(f.Key, c)
+	}
+	return true
 }

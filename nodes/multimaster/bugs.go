@@ -20,6 +20,7 @@ const (
 	rejoinsAsVoter     = "reformat-rejoins-as-voter"
 	serveBeforeMove    = "serve-before-move-ts"
 	serveAfterMove     = "serve-after-move"
+	resumesAfterSent   = "move-resumes-after-sent"
 	writePastSplit     = "write-past-split"
 	noWriteFence       = "no-write-fence"
 	leaseOnWallClock   = "lease-on-wall-clock"
@@ -86,6 +87,11 @@ var bugs = []nodes.Bug{
 		Name:    serveAfterMove,
 		About:   "the old owner of a moved range keeps serving reads from its stale data (Dgraph #4538)",
 		Refutes: []string{"O1", "O2", "O12"}, Seeds: 6,
+	}, {
+		Name: resumesAfterSent,
+		About: "an interrupted move resumes after the last part that was sent, not the last part that was stored, so " +
+			"the new owner lacks keys",
+		Refutes: []string{"O1", "O2", "O5"}, Set: "transfer-bytes=512", Seeds: 4,
 	}, {
 		Name: writePastSplit,
 		About: "a range checks its bounds when it logs a transaction but not when it applies it, so a write that is " +

@@ -49,6 +49,9 @@ const (
 	split                   // Epoch, To: the keys from To on are a range of their own
 	raise                   // Mark: later writes get a higher mark
 	agree                   // Epoch, Mark: after the entry at index Epoch, a majority's state had the checksum Mark
+	receive                 // Epoch, State: store a rangePart; after the last one, this group owns the range
+	abandon                 // drop the parts of a range that has not arrived completely
+	kinds
 )
 
 // pack defines the log encoding of a command.

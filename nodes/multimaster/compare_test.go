@@ -63,7 +63,7 @@ func TestDivergentReplicaIsDetectedAndStoppedUntilRepaired(t *testing.T) {
 				t.Fatal("a1 does not lead A1")
 			}
 			for i, id := range bad {
-				all[id].machine("A1").store.put("A1/bad", cell{value: int64(i + 1)})
+				all[id].machine("A1").store.put("A1/bad", &cell{value: int64(i + 1)})
 			}
 			write(2 * checkEvery)
 			if len(bad) > 1 {

@@ -48,7 +48,12 @@ func newWorld(t *testing.T, bug string) *world {
 
 func worldOf(t *testing.T, s nodes.System, bug string, seed uint64) *world {
 	t.Helper()
-	var top nodes.Topology
+	return tunedWorld(t, s, bug, seed, nil)
+}
+
+func tunedWorld(t *testing.T, s nodes.System, bug string, seed uint64, knobs map[string]int64) *world {
+	t.Helper()
+	top := nodes.Topology{Knobs: knobs}
 	for _, region := range []string{"A", "B", "C"} {
 		for i := range 3 {
 			top.Members = append(top.Members, nodes.Member{

@@ -56,13 +56,17 @@ func description(v any) (d nodes.Description) {
 	case Adopt:
 		d.Text, d.Group = fmt.Sprintf("range %s in epoch %d: %s", v.Range, v.Epoch, rangeText(v.State)), v.Group
 		d.Body = Place{v.Range, v.Epoch, v.Group}
+	case rangePart:
+		d.Text, d.Body = v.text(), v.To
+	case partsStored:
+		d.Text = fmt.Sprintf("has %s of the range", describe.Count(v.Progress.Parts, "part"))
 	case Pull:
 		d.Text = fmt.Sprintf("analytics replica asks for changes to range %s after entry %d", v.Range, v.After)
 		d.Group, d.Routine = v.Group, true
 	case Pulled:
 		d.Text = fmt.Sprintf("%s to range %s up to entry %d, closed at mark %d",
 			describe.Count(len(v.Changes), "change"), v.Range, v.Index, v.Closed)
-		d.Text += describe.If(v.Whole, ", full copy") +
+		d.Text += describe.If(v.Whole, ", full copy") + describe.If(v.More, ", more follow") +
 			describe.If(len(v.Changes) > 0, ": "+describe.Join(v.Changes, ", ", Change.text))
 		d.Group, d.Routine = v.Group, len(v.Changes) == 0
 	case Scan:
@@ -132,6 +136,12 @@ func (c *command) description() nodes.Description {
 		d.Type, d.Text = "seal", fmt.Sprintf("%s, which moves to group %s in epoch %d", theRange, c.To, c.Epoch)
 	case adopt:
 		d.Type, d.Text = "adopt", fmt.Sprintf("%s in epoch %d: %s", theRange, c.Epoch, rangeText(c.State))
+	case receive:
+		var p rangePart
+		describe.Try(func() { unmarshal(c.State, &p) })
+		d.Type, d.Text = "receive", p.text()
+	case abandon:
+		d.Type, d.Text = "abandon", "the incomplete copy of "+theRange
 	case release:
 		d.Type, d.Text = "release", fmt.Sprintf("%s, which another group owns in epoch %d", theRange, c.Epoch)
 	case split:
@@ -219,10 +229,20 @@ func valueText(list []int64, n int64) string {
 	return strings.TrimPrefix(fmt.Sprintf("%s %d", describe.List(list), n), "[] ")
 }
 
-func (c Change) text() string { return c.Key + "=" + valueText(c.List, c.Int) }
+func (c Change) text() string {
+	return c.Key + "=" + describe.If(c.Base > 0 && len(c.List) > 0, "...") + valueText(c.List, c.Int)
+}
 
 func (p Place) text() string {
 	return fmt.Sprintf("range %s is in group %s (epoch %d)", p.Range, p.Group, p.Epoch)
+}
+
+func (p rangePart) text() string {
+	if len(p.Data) == 0 {
+		return fmt.Sprintf("how much of range %s has the group stored?", p.Range)
+	}
+	return fmt.Sprintf("part %d%s of range %s for epoch %d: %s",
+		p.To.Parts, describe.If(p.To.Phase == copied, " (the last)"), p.Range, p.Epoch, rangeText(p.Data))
 }
 
 // rangeText describes the encoded state of a range that is being handed over.

@@ -8,15 +8,17 @@ func (g *group) Sum() uint64 {
 	for _, m := range g.ranges {
 		sum += pack.Mix(m.sum() ^ pack.Mix(pack.Hash(m.name)^m.epoch<<2^uint64(m.stage)))
 	}
+	for _, a := range g.arrivals {
+		sum += pack.Mix(a.data.sum() ^ pack.Hash(a.data.name) ^ pack.Mix(uint64(a.stored.Parts)))
+	}
 	return sum
 }
 
-// sum returns the checksum of one range.
+// sum returns the checksum of one range. It visits only the transactions in progress.
 func (m *machine) sum() uint64 {
-	sum := m.store.sum + pack.Mix(m.mark)
-	begin := func(id ID) uint64 { return pack.Mix(pack.Hash(id.Session) ^ pack.Mix(id.Number)) }
+	sum := m.store.sum + m.sessions.totals().sum + pack.Mix(m.mark)
 	add := func(id ID, parts ...uint64) {
-		h := begin(id)
+		h := id.sum()
 		for _, p := range parts {
 			h = pack.Mix(h ^ p)
 		}
@@ -25,17 +27,6 @@ func (m *machine) sum() uint64 {
 	for id, p := range m.prepared {
 		add(id, p.Attempt, p.Mark)
 	}
-	for name, s := range m.sessions {
-		h := pack.Mix(pack.Mix(pack.Mix(begin(ID{name, s.Number})^1)^s.Answer.prepared) ^ s.Answer.attempt)
-		if reply := s.Answer.reply; reply != nil {
-			h = pack.Mix(h ^ (1 + pack.Hash(reply.Abort)))
-			for i := range reply.Results {
-				r := &reply.Results[i]
-				h = pack.Mix(pack.Mix(pack.Mix(h^uint64(r.Int))^uint64(len(r.List))) ^ uint64(len(r.Rows)))
-			}
-		}
-		sum += h
-	}
 	for id, r := range m.records {
 		add(id, 2, r.Attempt, uint64(r.State), pack.Hash(r.Reply.Abort), r.Mark)
 	}
@@ -43,4 +34,19 @@ func (m *machine) sum() uint64 {
 		add(w.command.ID, 3, uint64(i), w.command.Attempt)
 	}
 	return sum
+}
+
+func (id ID) sum() uint64 { return pack.Mix(pack.Hash(id.Session) ^ pack.Mix(id.Number)) }
+
+// sum returns the session's contribution to its range's checksum.
+func (s *session) sum(name string) uint64 {
+	h := pack.Mix(pack.Mix(pack.Mix(ID{name, s.Number}.sum()^1)^s.Answer.prepared) ^ s.Answer.attempt)
+	if reply := s.Answer.reply; reply != nil {
+		h = pack.Mix(h ^ (1 + pack.Hash(reply.Abort)))
+		for i := range reply.Results {
+			r := &reply.Results[i]
+			h = pack.Mix(pack.Mix(pack.Mix(h^uint64(r.Int))^uint64(len(r.List))) ^ uint64(len(r.Rows)))
+		}
+	}
+	return h
 }

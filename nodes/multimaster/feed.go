@@ -1,8 +1,10 @@
 package multimaster
 
 import (
+	"math"
 	"slices"
 	"sort"
+	"time"
 
 	"faultlab/nodes"
 )
@@ -27,6 +29,7 @@ type Change struct {
 	N    uint64  `json:"n"` // number of writes to the key, up to this version
 	List []int64 `json:"list,omitempty"`
 	Int  int64   `json:"int,omitempty"`
+	Base int     `json:"base,omitempty"` // List omits this many values at its start, which the previous version has
 }
 
 // Pull asks a member of a range's group for the changes committed after the entry at index After in the log of Group. It also
@@ -36,6 +39,11 @@ type Pull struct {
 	Group string `json:"group,omitempty"`
 	After uint64 `json:"after,omitempty"`
 	Want  uint64 `json:"want"`
+
+	Parts int    `json:"parts,omitempty"` // the most replies; an earlier release sends 0, and needs one complete reply
+	Skip  int    `json:"skip,omitempty"`  // the replica has this many changes of the entry that follows After
+	Key   string `json:"key,omitempty"`   // continue at this key with the copy that started at After
+	Known uint64 `json:"known,omitempty"` // a copy may omit the keys that were last written at this mark or earlier
 }
 
 // Pulled is the reply to Pull. As of the entry at Index in the log of Group, the range covered the keys [From, To) and was
@@ -54,62 +62,94 @@ type Pulled struct {
 	Changes []Change `json:"changes,omitempty"`
 	Places  []Place  `json:"places,omitempty"` // ranges that were split off it
 	Leader  nodes.ID `json:"leader,omitempty"`
+
+	// A reply may be one part of the changes or of the copy. Skip, Key and Known are then those of the Pull that would
+	// start with this part. Index, NextSkip and NextKey are the start of the next part.
+	Skip     int    `json:"skip,omitempty"`
+	Key      string `json:"key,omitempty"`
+	Known    uint64 `json:"known,omitempty"`
+	NextSkip int    `json:"next_skip,omitempty"`
+	NextKey  string `json:"next_key,omitempty"`
+	More     bool   `json:"more,omitempty"`   // there is a next part
+	Paused   bool   `json:"paused,omitempty"` // the next part needs another Pull
 }
 
 // A feed holds the latest changes of a range, as this member applied them. It is complete after the log index since.
 type feed struct {
 	since   uint64
-	changes []Change
-	at      []uint64 // the log index of each change
+	changes []written
+	added   int // changes since the last trim
+	readers []reader
 }
 
-// add appends the change that the entry at index made.
-func (f *feed) add(index uint64, c Change) {
-	f.changes, f.at = append(f.changes, c), append(f.at, index)
+// A written is a version of a key in a feed.
+type written struct {
+	key string
+	*cell
+	base int // the length of the previous version's list
 }
 
-// trim drops the oldest changes, so that keep of them remain.
+func (w written) change() Change {
+	return Change{w.key, w.mark, w.n, w.values()[w.base:], w.value, w.base}
+}
+
+// bytes returns the approximate size of the change in a message.
+func (w written) bytes() int { return 32 + cellBytes(w.key, w.list[w.base:]) }
+
+// A reader is an analytics replica that has pulled recently. The feed keeps the changes that its readers lack, so that
+// a replica can follow any rate of writes that it can apply, and can continue with the feed after a long copy.
+type reader struct {
+	id    nodes.ID
+	after uint64
+	seen  time.Time
+}
+
+const (
+	readerTimeout = time.Second
+	readerFactor  = 256 // times feed-retention: the most changes that are kept for readers
+)
+
+// keepFor records the position of a reader, and forgets the readers that have stopped pulling.
+func (f *feed) keepFor(now reader) {
+	f.readers = append(slices.DeleteFunc(f.readers, func(r reader) bool {
+		return r.id == now.id || now.seen.Sub(r.seen).Abs() > readerTimeout
+	}), now)
+}
+
+// trim drops the oldest changes, so that keep of them remain, or more for readers.
 func (f *feed) trim(keep int) {
-	drop := len(f.changes) - keep
-	f.since = f.at[drop-1]
-	f.changes, f.at = slices.Clone(f.changes[drop:]), slices.Clone(f.at[drop:])
+	most := readerFactor * keep
+	for _, r := range f.readers {
+		if lacks := len(f.changes) - f.upTo(r.after); r.after >= f.since && lacks <= most {
+			keep = max(keep, lacks)
+		}
+	}
+	if drop := len(f.changes) - keep; drop > 0 {
+		f.since = f.changes[drop-1].at
+		clear(f.changes[:drop])
+		f.changes = f.changes[drop:]
+	}
+	f.added = 0
 }
 
-// publish adds a change to the range's feed. The feed is trimmed in batches, when it holds twice what it must retain.
-func (m *machine) publish(c Change) {
+// publish adds a change to the range's feed. The feed is trimmed in batches.
+func (m *machine) publish(w written) {
 	f, keep := &m.feed, m.n().keptChanges
-	if f.add(m.group.index, c); len(f.changes) <= 2*keep {
+	f.changes = append(f.changes, w)
+	f.added++
+	if f.added <= keep {
 		return
 	}
 	since := f.since
-	if f.trim(keep); m.bug == feedHidesTrim {
+	f.trim(keep)
+	if m.bug == feedHidesTrim {
 		f.since = since
 	}
 }
 
-// after returns the changes after a log index. ok is false if some of them have been trimmed.
-func (f *feed) after(index uint64) (list []Change, ok bool) {
-	if index < f.since {
-		return nil, false
-	}
-	return f.changes[sort.Search(len(f.at), func(i int) bool { return f.at[i] > index }):], true
-}
-
-// withoutSuperseded returns a copy of changes with only the last version of a long list at each mark. A version holds
-// the whole list, and no query reads the other versions.
-func withoutSuperseded(changes []Change) []Change {
-	const long = 256 // values
-	type version struct {
-		key  string
-		mark uint64
-	}
-	last := map[version]uint64{}
-	for _, c := range changes {
-		if len(c.List) > long {
-			last[version{c.Key, c.Mark}] = c.N
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(changes), func(c Change) bool { return c.N < last[version{c.Key, c.Mark}] })
+// upTo returns the number of changes in the feed up to a log index.
+func (f *feed) upTo(index uint64) int {
+	return sort.Search(len(f.changes), func(i int) bool { return f.changes[i].at > index })
 }
 
 // closed returns the highest mark that no future write can get.
@@ -149,16 +189,76 @@ func (n *node) onPull(env nodes.Env, from nodes.ID, p Pull) {
 	if m.stage == sealed {
 		a.Epoch-- // under the new epoch, the next owner has newer data
 	}
-	changes, ok := m.feed.after(p.After)
-	if p.Group == a.Group && ok {
-		a.After, a.Changes = p.After, withoutSuperseded(changes)
-	} else {
-		a.Whole = true
-		for _, c := range m.save().Cells {
-			if c.N > 0 { // a key that was only read has a cell too
-				a.Changes = append(a.Changes, Change{c.Key, c.Mark, c.N, c.List, c.Value})
-			}
+	a.Whole = p.Group != a.Group || p.After < m.feed.since
+	switch continues := p.Group == a.Group && p.Key != ""; {
+	case continues && p.After <= a.Index:
+		a.Whole, a.Key = true, p.Key
+		a.Index, a.Closed = p.After, 0
+	case !a.Whole:
+		a.After, a.Skip = p.After, p.Skip
+	default:
+		p.After = a.Index
+	}
+	m.feed.keepFor(reader{from, p.After, env.Now()})
+	m.sendParts(env, from, p, a)
+}
+
+// sendParts sends one window of replies to p. The first is start, with its changes added.
+func (m *machine) sendParts(env nodes.Env, to nodes.ID, p Pull, start Pulled) {
+	for sent := 1; ; sent++ {
+		a, b := start, budget{limit: m.n().partBytes}
+		if p.Parts == 0 {
+			b.limit = math.MaxInt
+		}
+		if a.Whole {
+			a.Known = p.Known
+			m.store.fillCopy(&a, b)
+		} else {
+			m.feed.fillChanges(&a, b, p.Parts == 0)
+			start.After, start.Skip = a.Index, a.NextSkip
+		}
+		a.Paused = a.More && sent >= p.Parts
+		env.Send(to, a)
+		if !a.More || a.Paused {
+			return
+		}
+		start.Key = a.NextKey
+	}
+}
+
+// fillCopy adds the latest versions of the keys from a.Key on, while they fit.
+func (s *store) fillCopy(a *Pulled, b budget) {
+	unknown := func(mark uint64) bool { return mark > a.Known || a.Known == 0 }
+	for key, c := range s.from(a.Key, func(b *block) bool { return unknown(b.mark) }) {
+		w := written{key: key, cell: c}
+		needed := unknown(c.mark) && c.n > 0 // earlier releases stored a cell for a key that was only read
+		if !b.take(w.bytes(), needed) {
+			a.More, a.NextKey = true, key
+			return
+		}
+		if needed {
+			a.Changes = append(a.Changes, w.change())
 		}
 	}
-	env.Send(from, a)
+}
+
+// fillChanges adds the changes that follow a.After and a.Skip, while they fit.
+func (f *feed) fillChanges(a *Pulled, b budget, wholeLists bool) {
+	first := min(f.upTo(a.After)+a.Skip, len(f.changes))
+	end := first
+	for end < len(f.changes) && b.take(f.changes[end].bytes(), true) {
+		end++
+	}
+	a.Changes = slices.Grow(a.Changes, end-first)
+	for _, w := range f.changes[first:end] {
+		if wholeLists {
+			w.base = 0
+		}
+		a.Changes = append(a.Changes, w.change())
+	}
+	if end < len(f.changes) {
+		a.Index = f.changes[end].at - 1
+		a.NextSkip = end - f.upTo(a.Index)
+		a.More, a.Closed = true, 0
+	}
 }

@@ -1,115 +1,135 @@
 package multimaster
 
 import (
-	"cmp"
+	"math"
 	"slices"
-	"strings"
+	"sort"
+
+	"github.com/google/btree"
 
 	"faultlab/nodes/pack"
 )
 
-// An index holds the keys of a range, sorted by integer and then by key. Keys whose integer is 0 are omitted. The index is part
-// of the replicated state: it changes with the cells, and is rebuilt from them when a range is loaded.
-type index struct {
-	bug  string
-	rows []Row // without lists
-
-	// Changes are applied together by flush, so that a large transaction does not shift the rows once per key.
-	added   []Row `inspect:"-"`
-	dropped []int `inspect:"-"` // positions in rows
+// An indexed is an item of a block's index, which is sorted by integer and then by key. Keys whose integer is 0 are
+// omitted. The index is part of the replicated state: it changes with the cells, and is rebuilt from them when a range
+// is loaded.
+type indexed struct {
+	value int64
+	key   string
 }
 
-func (x *index) compare(a, b Row) int {
-	return cmp.Or(x.compareInts(a.Int, b.Int), strings.Compare(a.Key, b.Key))
-}
+func (r indexed) sum() uint64 { return pack.Mix(pack.Mix(pack.Hash(r.key)) ^ uint64(r.value)) }
 
-func (x *index) compareInts(a, b int64) int {
-	if x.bug == indexUnsigned {
-		return cmp.Compare(uint64(a), uint64(b))
-	}
-	return cmp.Compare(a, b)
-}
-
-// put adds a row and drop removes one. Both return the row's contribution to the range's checksum, or 0 if nothing changed.
-func (x *index) put(r Row) uint64 {
-	_, found := slices.BinarySearchFunc(x.rows, r, x.compare)
-	if found || r.Int == 0 {
-		return 0
-	}
-	x.added = append(x.added, r)
-	return r.sum()
-}
-
-func (x *index) drop(r Row) uint64 {
-	at, found := slices.BinarySearchFunc(x.rows, r, x.compare)
-	if !found {
-		return 0
-	}
-	x.dropped = append(x.dropped, at)
-	return r.sum()
-}
-
-// flush applies the pending calls of put and drop.
-func (x *index) flush() {
-	slices.Sort(x.dropped)
-	for i, at := range x.dropped {
-		end := len(x.rows)
-		if i+1 < len(x.dropped) {
-			end = x.dropped[i+1]
+func indexOrder(bug string) btree.LessFunc[indexed] {
+	if bug == indexUnsigned {
+		return func(a, b indexed) bool {
+			return uint64(a.value) < uint64(b.value) || a.value == b.value && a.key < b.key
 		}
-		copy(x.rows[at-i:], x.rows[at+1:end])
 	}
-	x.rows = merge(x.rows[:len(x.rows)-len(x.dropped)], x.added, x.compare)
-	x.added, x.dropped = x.added[:0], x.dropped[:0]
+	return func(a, b indexed) bool { return a.value < b.value || a.value == b.value && a.key < b.key }
 }
 
-// merge inserts more elements into a sorted list, and moves each element of the list at most once. It sorts more.
-func merge[T any](list, more []T, compare func(a, b T) int) []T {
-	slices.SortFunc(more, compare)
-	end := len(list)
-	list = append(list, more...)
-	for i, v := range slices.Backward(more) {
-		at, _ := slices.BinarySearchFunc(list[:end], v, compare)
-		copy(list[at+i+1:], list[at:end])
-		list[at+i] = v
-		end = at
+// reindex records that a key's integer has changed, and returns the change of the checksum.
+func (b *block) reindex(key string, before, now int64) (sum uint64) {
+	if before == now {
+		return 0
 	}
-	return list
+	if before != 0 {
+		if r, found := b.index.Delete(indexed{before, key}); found {
+			sum -= r.sum()
+		}
+	}
+	if r := (indexed{now, key}); now != 0 {
+		if _, found := b.index.ReplaceOrInsert(r); !found {
+			sum += r.sum()
+		}
+	}
+	return sum
 }
-
-func (r Row) sum() uint64 { return pack.Mix(pack.Mix(pack.Hash(r.Key)) ^ uint64(r.Int)) }
 
 // Covers reports whether key lies in the span of a find step.
 func (op *Op) Covers(key string) bool {
 	return op.Key <= key && (op.To == "" || key < op.To)
 }
 
-// find runs a find step. It sees the earlier writes of the same transaction.
-func (s *store) find(op *Op) []Row {
-	x := &s.index
-	end := int(op.Skip) + int(op.Limit)
-	var rows []Row
-	at, _ := slices.BinarySearchFunc(x.rows, Row{Int: op.Low}, x.compare)
-	for _, r := range x.rows[at:] {
-		if x.compareInts(r.Int, op.High) > 0 || op.Limit > 0 && len(rows) > end {
+// find runs a find step. It sees the earlier writes of the same transaction. If checked is set, it stops once the rows
+// exceed the limit on results.
+func (s *store) find(op *Op, checked bool) (rows []Row) {
+	skip, room := op.Skip, math.MaxInt
+	if checked {
+		room = resultsMax
+	}
+	s.matches(op, func(r indexed) bool {
+		switch {
+		case skip > 0:
+			skip--
+			return true
+		case op.Limit > 0 && len(rows) == int(op.Limit):
+			if s.bug == indexSkipsPageEnd {
+				rows = rows[:len(rows)-1]
+			}
+			return false
+		}
+		rows = append(rows, Row{Key: r.key, Int: r.value})
+		room -= resultSize(nil, rows[len(rows)-1:])
+		return room >= 0
+	})
+	return rows
+}
+
+// matches passes the matches of a find step to yield, in order, until yield returns false. It merges the transaction's
+// own keys with the indexes of the blocks in the step's span.
+func (s *store) matches(op *Op, yield func(indexed) bool) {
+	type head struct {
+		indexed
+		block *block // nil for a key of the transaction
+	}
+	var heads []head // the next match of each source, in descending order
+	less, low := indexOrder(s.bug), indexed{value: op.Low}
+	above := func(r indexed) bool { return less(indexed{op.High, r.key}, r) }
+	for i := range s.touched {
+		r := indexed{s.touched[i].cell.value, s.touched[i].key}
+		if r.value != 0 && op.Covers(r.key) && !less(r, low) && !above(r) {
+			heads = append(heads, head{indexed: r})
+		}
+	}
+	sort.Slice(heads, func(i, k int) bool { return less(heads[k].indexed, heads[i].indexed) })
+	seek := func(b *block, from indexed) {
+		b.index.AscendGreaterOrEqual(from, func(r indexed) bool {
+			if above(r) {
+				return false
+			}
+			if !op.Covers(r.key) || s.copyOf(r.key) != nil {
+				return true
+			}
+			at := sort.Search(len(heads), func(i int) bool { return less(heads[i].indexed, r) })
+			heads = slices.Insert(heads, at, head{r, b})
+			return false
+		})
+	}
+	for _, b := range s.blocks[s.locate(op.Key):] {
+		if op.To != "" && b.first >= op.To {
 			break
 		}
-		if op.Covers(r.Key) && s.copyOf(r.Key) == nil {
-			rows = append(rows, r)
+		seek(b, low)
+	}
+	for len(heads) > 0 {
+		next := heads[len(heads)-1]
+		heads = heads[:len(heads)-1]
+		if !yield(next.indexed) {
+			return
+		}
+		if next.block != nil {
+			seek(next.block, indexed{next.value, next.key + "\x00"})
 		}
 	}
-	for i := range s.touched {
-		r := Row{Key: s.touched[i].key, Int: s.touched[i].cell.value}
-		if r.Int != 0 && op.Covers(r.Key) && x.compareInts(op.Low, r.Int) <= 0 && x.compareInts(r.Int, op.High) <= 0 {
-			rows = append(rows, r)
-		}
+}
+
+// skipsTooMany reports whether the find steps of a program may have to pass over more than skipsMax rows.
+func (s *store) skipsTooMany(ops []Op) bool {
+	rows := 0
+	for i := range ops {
+		rows += min(int(ops[i].Skip), s.keys)
 	}
-	slices.SortFunc(rows, x.compare)
-	if op.Limit > 0 && len(rows) > end {
-		rows = rows[:end]
-		if x.bug == indexSkipsPageEnd {
-			rows = rows[:end-1]
-		}
-	}
-	return rows[min(int(op.Skip), len(rows)):]
+	return rows > skipsMax
 }

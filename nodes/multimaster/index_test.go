@@ -74,7 +74,7 @@ func TestADigestCoversTheIndex(t *testing.T) {
 	for _, s := range []*store{one, other} {
 		s.run([]Op{{F: Write, Key: "A1/a", Value: -1}, {F: Write, Key: "A1/b", Value: 2}}, false)
 	}
-	other.index.rows = other.index.rows[1:]
+	other.blocks[0].index.DeleteMin()
 	if one.sum != other.sum {
 		t.Fatal("one state has two digests")
 	}
@@ -96,8 +96,7 @@ func TestIndexBugsChangeSearchResults(t *testing.T) {
 		{indexSkipsPageEnd, [2]string{"[-2]", "[1 2]"}, "[-2 -1 1 2]", "[-2 -1]"},
 		{indexUnsigned, [2]string{"[]", "[]"}, "[]", "[-2 -1]"},
 	} {
-		s := newStore()
-		s.index.bug = tc.bug
+		s := emptyStore(tc.bug, newStore().holds)
 		for i, v := range []int64{2, -1, 1, -2} {
 			s.run([]Op{{F: Write, Key: fmt.Sprint("A1/", i), Value: v}}, false)
 		}

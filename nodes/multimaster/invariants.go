@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/nodes/internal/spacing"
 	"faultlab/nodes/pack"
 	"faultlab/nodes/replicated"
 )
@@ -15,7 +16,7 @@ import (
 
 const (
 	checkEvery = 4 * digestEvery
-	wholeEvery = 1024 // entries between two checks of a range's whole store
+	wholeEvery = 1024 // entries between two checks of a small range's whole store
 	askedMax   = 400  // ticks; long before this, a partitioned leader has stepped down and any other has replied
 )
 
@@ -45,19 +46,25 @@ func (g *group) Holds() {
 		}
 		m.checkLocks()
 		m.lead.checkDrives()
-		if g.index%wholeEvery == 0 {
-			m.checkStore()
+		if g.index%wholeEvery == 0 && spacing.Due(g.index/wholeEvery, items(&m.store, &m.sessions)) {
+			checkData(m.header(), &m.store, &m.sessions)
 		}
 	}
 }
 
-// checkSaved panics if restoring the snapshot s does not reproduce the range.
-func (m *machine) checkSaved(s savedRange) {
-	if m.bug != "" || m.group.flipped {
+// small reports whether a range is checked at every occasion. A larger range is checked while its snapshot is written.
+func small(s *store, sessions *sessionTable) bool { return spacing.Due(1, items(s, sessions)) }
+
+// items returns the size of a range for package spacing. Long lists count as several items.
+func items(s *store, sessions *sessionTable) int { return s.keys + s.bytes>>10 + sessions.Len() }
+
+// checkSaved panics if saving and restoring a small range does not reproduce it.
+func (m *machine) checkSaved() {
+	if m.bug != "" || m.group.flipped || !small(&m.store, &m.sessions) {
 		return
 	}
 	again := newMachine(m.bug, m.layout, m.name)
-	again.fill(&s)
+	again.fill(new(m.save()), 0)
 	sameData := again.sum() == m.sum() && len(again.locks) == len(m.locks) && again.mark == m.mark
 	sameRange := again.from == m.from && again.to == m.to && again.epoch == m.epoch && again.stage == m.stage
 	if !sameData || !sameRange {
@@ -68,14 +75,8 @@ func (m *machine) checkSaved(s savedRange) {
 
 // checkWritten panics if a key's value changed but its mark did not. Analytics replicas would miss such a write.
 func (s *store) checkWritten(t *touched) {
-	if s.index.bug != "" || t.cell.mark == s.mark {
-		return
-	}
-	changed := t.cell.value != 0 || t.cell.list != nil
-	if c := s.cells[t.key]; c != nil {
-		changed = c.value != t.cell.value || len(c.list) != len(t.cell.list)
-	}
-	if changed {
+	changed := t.cell.value != t.before.value || len(t.cell.list) != len(t.before.list)
+	if changed && s.bug == "" && (t.cell.mark != s.mark || t.cell.n == t.before.n) {
 		panic(fmt.Sprintf("key %s was written at mark %d, but still has mark %d", t.key, s.mark, t.cell.mark))
 	}
 }
@@ -94,7 +95,7 @@ func (m *machine) checkLocks() {
 					id, key, m.name))
 			}
 		}
-		if s := m.sessions[id.Session]; s == nil || s.Answer.prepared < id.Number {
+		if s := m.sessions.find(id.Session); s == nil || s.Answer.prepared < id.Number {
 			panic(fmt.Sprintf("transaction %v is prepared in range %s, but its session does not record that", id, m.name))
 		}
 		if p.Mark > m.mark {
@@ -177,31 +178,52 @@ func (g *group) checkWaiter(name string, w *replicated.Waiter) {
 	}
 }
 
-// checkStore panics if the checksum or the index does not match the cells.
-func (m *machine) checkStore() {
-	var sum uint64
-	indexed := 0
-	for key, c := range m.store.cells {
-		sum += c.sum(key)
-		if r := (Row{Key: key, Int: c.value}); r.Int != 0 {
-			sum += r.sum()
-			indexed++
+// checkData panics if the totals or the index of a range do not match its cells and sessions.
+func checkData(r savedRange, s *store, sessions *sessionTable) {
+	var all totals
+	for _, b := range s.blocks {
+		b.check(r)
+		all.add(b.totals)
+	}
+	if all != s.totals {
+		panic(fmt.Sprintf("the blocks of range %s add up to %+v, but %+v is stored", r.Name, all, s.totals))
+	}
+	stored, found := sessions.totals(), totals{}
+	for name, v := range sessions.from("") {
+		found.add(totals{v.sum(name), 1, v.bytes})
+	}
+	if found != stored {
+		panic(fmt.Sprintf("the sessions of range %s add up to %+v, but %+v is stored", r.Name, found, stored))
+	}
+}
+
+func (b *block) check(r savedRange) {
+	var found totals
+	var wantIndex, gotIndex uint64
+	for key, c := range b.cells.from("") {
+		found.add(totals{c.sum(key), 1, cellBytes(key, c.list)})
+		if c.value != 0 {
+			wantIndex += indexed{c.value, key}.sum()
 		}
 		chain := uint64(0)
 		for _, v := range c.list {
 			chain = pack.Mix(chain ^ uint64(v))
 		}
-		if !m.holds(key) || c.mark > m.mark+1 || chain != c.chain {
+		inside := key >= max(r.From, b.first) && (r.To == "" || key < r.To)
+		if !inside || c.mark > min(r.Mark+1, b.mark) || c.at > b.at || chain != c.chain {
 			panic(fmt.Sprintf("key %s is inconsistent with range %s (%q to %q, mark %d): it has mark %d and list hash "+
 				"%x, and its list hashes to %x",
-				key, m.name, m.from, m.to, m.mark, c.mark, c.chain, chain))
+				key, r.Name, r.From, r.To, r.Mark, c.mark, c.chain, chain))
 		}
 	}
-	rows := m.store.index.rows
-	if sum != m.store.sum || indexed != len(rows) || !slices.IsSortedFunc(rows, m.store.index.compare) {
-		panic(fmt.Sprintf("the index or checksum of range %s is wrong: %d keys have integers and %d are indexed; the "+
-			"checksum is %x, but %x is stored",
-			m.name, indexed, len(rows), sum, m.store.sum))
+	b.index.Ascend(func(row indexed) bool {
+		gotIndex += row.sum()
+		return true
+	})
+	found.sum += wantIndex
+	if found != b.totals || gotIndex != wantIndex {
+		panic(fmt.Sprintf("the index or checksum of range %s is wrong: the index hashes to %x instead of %x; the keys "+
+			"add up to %+v, and %+v is stored", r.Name, gotIndex, wantIndex, found, b.totals))
 	}
 }
 

@@ -32,7 +32,7 @@ func (l *leader) checkAnswered(c *command, before int) {
 
 // checkResolved panics if a late Prepare would not see that its attempt is over, or if the mark or the session went backwards.
 func (m *machine) checkResolved(c *command, before memory) {
-	s := &m.sessions.Of(c.ID.Session).Answer
+	s := &m.sessions.find(c.ID.Session).Answer
 	if s.prepared < before.prepared || s.prepared == before.prepared && s.attempt < before.attempt {
 		m.broken("session %s went back from attempt %d of transaction %d to attempt %d of transaction %d",
 			c.ID.Session, before.attempt, before.prepared, s.attempt, s.prepared)
@@ -52,6 +52,13 @@ func (m *machine) checkResolved(c *command, before memory) {
 func checkOnce(env *replicated.Counted) {
 	if env.Sent != 1 {
 		panic(fmt.Sprintf("a request must get exactly one reply, but %s got %d", env.To, env.Sent))
+	}
+}
+
+// checkWindow panics if a Pull got no reply, or more replies than it allows.
+func checkWindow(env *replicated.Counted, p Pull) {
+	if env.Sent < 1 || env.Sent > max(p.Parts, 1) {
+		panic(fmt.Sprintf("%s pulled up to %d parts, but got %d", env.To, p.Parts, env.Sent))
 	}
 }
 

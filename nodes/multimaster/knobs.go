@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/limits"
 )
 
 // The knobs of the store. Clients give up after 1 s, and a transaction across the farthest regions takes 250 ms. Those two
@@ -18,7 +19,7 @@ var (
 	pullInterval = nodes.DurationKnob("analytics-pull-interval", 250*time.Millisecond, 100*time.Millisecond, 400*time.Millisecond,
 		"interval at which an analytics replica pulls the changes of each range")
 	feedRetention = nodes.IntKnob("feed-retention", 1024, 32, 4096,
-		"changes that a range keeps for analytics replicas; a replica that lags further copies the whole range")
+		"changes that a range keeps for an analytics replica that has stopped pulling; 256 times as many otherwise")
 	splitThreshold = nodes.IntKnob("split-threshold", 1000, 15, 2000,
 		"requests per second that make a range hot")
 	splitHotSeconds = nodes.IntKnob("split-hot-seconds", 3, 1, 5,
@@ -28,6 +29,7 @@ var (
 
 	knobs = []nodes.Knob{
 		resolveTimeout, resendInterval, retryWindow, pullInterval, feedRetention, splitThreshold, splitHotSeconds, drainTimeout,
+		limits.Quota,
 	}
 )
 
@@ -39,15 +41,19 @@ type tuning struct {
 	keptChanges int
 	hotRate     int // requests per second
 	hotFor      int // seconds
+
+	partBytes, windowParts int // see budget.go
 }
 
 func newTuning(t nodes.Topology) tuning {
 	ticks := func(k nodes.Knob) int { return periods(k.Duration(t), tick) }
+	part := limits.Transfer.Int(t)
 	return tuning{
 		resolveTicks: ticks(resolveTimeout), resendTicks: ticks(resendInterval),
 		retryTicks: ticks(retryWindow), drainTicks: ticks(drainTimeout),
 		pullEvery: pullInterval.Duration(t), keptChanges: feedRetention.Int(t),
 		hotRate: splitThreshold.Int(t), hotFor: splitHotSeconds.Int(t),
+		partBytes: part, windowParts: min(max(windowBytes/part, 1), windowPartsMax),
 	}
 }
 

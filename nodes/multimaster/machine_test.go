@@ -306,7 +306,7 @@ func (o over) check(t *testing.T, m *machine, c *command) {
 // once checks that no transaction was done twice.
 func once(t *testing.T, m *machine) {
 	t.Helper()
-	for key, c := range m.store.cells {
+	for key, c := range m.store.all() {
 		if list := slices.Sorted(slices.Values(c.list)); len(slices.Compact(list)) != len(c.list) {
 			t.Fatalf("%s holds %v", key, c.list)
 		}

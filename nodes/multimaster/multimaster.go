@@ -23,12 +23,14 @@
 //   - group.go: the replicated state of a group, and its leader
 //   - leader.go: the leader of a range
 //   - machine.go: the replicated state of a range
-//   - sessions.go: retries, and reused or outdated numbers
+//   - quota.go: the size of the data, and the writes that the quota refuses
+//   - sessions.go and session_table.go: retries, and reused or outdated numbers
 //   - program.go: the executor
-//   - index.go: the secondary index on values
+//   - store.go and index.go: the keys, and the secondary index on values
 //   - coordinator.go: two-phase commit
 //   - ranges.go: moves, splits and fences
-//   - feed.go and replica.go: asynchronous replicas of all ranges, for analytics
+//   - move.go and arrival.go: the move of a large range, in parts
+//   - feed.go, replica.go and query.go: asynchronous replicas of all ranges, for analytics
 //
 // The admin requests are in admin.go, and the tuning parameters are in knobs.go.
 package multimaster
@@ -79,11 +81,11 @@ func System() nodes.System {
 		},
 		DigestEvery: digestEvery, SnapshotEvery: 1000, Heartbeat: 50 * time.Millisecond, Knobs: knobs,
 		Digest:   func(d replicated.StateDigest, s replicated.State) any { return s.(*group).digest(d) },
-		Requests: []any{Txn{}, Order{}, Offer{}, Adopt{}},
+		Requests: []any{Txn{}, Order{}, Offer{}, Adopt{}, rangePart{}},
 		Bodies: []any{
 			TxnOK{}, TxnAborted{}, Lead{}, Members{}, MoveRange{}, Split{}, Fence{}, Fenced{}, Compact{}, Flip{},
 			Executed{}, NotLeader{}, Moved{}, Prepare{}, Vote{}, Resolve{}, Resolved{}, Query{}, Ordered{}, Ready{}, Adopted{},
-			Pull{}, Pulled{}, Scan{}, Scanned{}, Aggregate{}, Aggregated{},
+			partsStored{}, Pull{}, Pulled{}, Scan{}, Scanned{}, Aggregate{}, Aggregated{},
 			Digest{}, Locked{}, Unlocked{}, Owns{}, Sealed{}, Released{}, Crossed{},
 		},
 		Describe: description, Bugs: bugs, Probes: probes,

@@ -45,7 +45,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	case Members:
 		n.manage(env, m.From, b.Group, replicated.Reseat(b))
 	case Compact:
-		env.Send(m.From, n.groups.Snapshot(env, b.Group))
+		n.groups.SnapshotFor(env, m.From, b.Group)
 	case Flip:
 		n.flip(env, m.From, b)
 	case NotLeader:
@@ -81,7 +81,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	case Pull:
 		counted := &replicated.Counted{Env: env, To: m.From}
 		n.onPull(counted, m.From, b)
-		checkOnce(counted)
+		checkWindow(counted, b)
 	case Pulled:
 		n.onPulled(env, b)
 		n.sendPulls(env)
@@ -90,8 +90,14 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// Wake handles the node's only timer, which triggers a pull.
-func (n *node) Wake(env nodes.Env, _ string) { n.pull(env) }
+// Wake handles the timers of an analytics replica.
+func (n *node) Wake(env nodes.Env, timer string) {
+	if timer == reading {
+		n.resumeQuery(env)
+	} else {
+		n.pull(env)
+	}
+}
 
 // group returns this node's state of the named group, or nil if it has none.
 func (n *node) group(name string) *group {

@@ -2,6 +2,7 @@ package multimaster
 
 // probes lists the probes that a node can reach, besides those of its groups.
 var probes = []string{
+	"multi-master: a change feed came in parts",
 	"multi-master: a coordinator gave up on votes",
 	"multi-master: a duplicate was answered from the session",
 	"multi-master: a new leader took over a transaction",
@@ -9,7 +10,9 @@ var probes = []string{
 	"multi-master: a participant forced an abort",
 	"multi-master: a query waited for the watermark",
 	"multi-master: a range became too hot",
+	"multi-master: a range was copied ahead of its seal",
 	"multi-master: a range was fenced",
+	"multi-master: a range was moved in parts",
 	"multi-master: a range was moved",
 	"multi-master: a range was sealed to be moved",
 	"multi-master: a range was split",
@@ -21,5 +24,8 @@ var probes = []string{
 	"multi-master: a transaction was ordered after its range was split",
 	"multi-master: a transaction was sent to the wrong part of a split range",
 	"multi-master: a younger transaction met an older one's lock",
+	"multi-master: an analytics copy came in parts",
+	"multi-master: an interrupted move was resumed",
+	"multi-master: an interrupted pull was resumed",
 	"multi-master: an older transaction waited for a younger one's lock",
 }

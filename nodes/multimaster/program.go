@@ -3,66 +3,29 @@ package multimaster
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"faultlab/nodes/pack"
 )
 
-// A cell is what a key holds. Cells are values: the elements of a list never change, so results may share them.
-type cell struct {
-	list  []int64
-	value int64
-	chain uint64 // hash of the list, element by element
-	mark  uint64 // the mark of the last write; see feed.go
-	n     uint64 // number of writes
-}
-
 func (c *cell) written(mark uint64) { c.mark, c.n = mark, c.n+1 }
 
-// values returns the list without its spare capacity.
-func (c *cell) values() []int64 { return slices.Clip(c.list) }
-
-// append adds v to the list. The versions of a list share one array, in which 0 marks a free slot. A slot may have been taken
-// by a program that only voted or then aborted. The list moves to a new array if that program appended another value.
-func (t *touched) append(v int64) {
-	c := &t.cell
-	n := len(c.list)
-	if n == cap(c.list) || !t.moved && (v == 0 || !slices.Contains([]int64{0, v}, c.list[:n+1][n])) {
-		t.moved = true
-		c.list = append(make([]int64, 0, n+min(n, 32)+n/8+4), c.list...)
-	}
-	if c.list = c.list[:n+1]; c.list[n] != v { // a reply that shares the slot may be being sent
-		c.list[n] = v
-	}
+// append adds v to the list. The versions of a list share one array, and a program that only votes or that aborts leaves
+// its values in the spare capacity.
+func (c *cell) append(v int64) {
+	c.list = append(c.list, v)
 	c.chain = pack.Mix(c.chain ^ uint64(v))
-}
-
-// sum returns the cell's contribution to its range's checksum. An empty cell contributes 0, like an absent one.
-func (c *cell) sum(key string) uint64 {
-	if len(c.list) == 0 && c.value == 0 {
-		return 0
-	}
-	return pack.Mix(pack.Mix(pack.Hash(key)^c.chain)^uint64(c.value)) + pack.Mix(pack.Mix(c.mark)^c.n^pack.Hash(key))
-}
-
-// A store holds the keys of one range. Its sum is a checksum of the content, independent of the order of updates.
-type store struct {
-	cells   map[string]*cell
-	holds   func(key string) bool // reports whether a key belongs to this range
-	epoch   uint64                // of the range
-	mark    uint64                // the mark of the next write
-	sum     uint64
-	index   index
-	touched []touched      `inspect:"-"` // scratch
-	places  map[string]int `inspect:"-"` // by key: the position in touched, for those after the first fewKeys
 }
 
 // fewKeys is the number of keys up to which a linear search is faster than a map.
 const fewKeys = 16
 
+// A touched is a program's private copy of a cell.
 type touched struct {
-	key   string
-	cell  cell
-	moved bool // this program has moved the list to an array of its own
+	key    string
+	cell   cell
+	before cell
+	stored *cell // set once the program has committed a write to the key
 }
 
 // run executes the steps of a program that lie in this range. The results are indexed by step of the whole program, and are nil
@@ -104,13 +67,16 @@ func (s *store) execute(ops []Op, dry, checked bool) (results []Result, abort st
 		switch op.F {
 		case Read:
 			results[i].List, results[i].Int = c.values(), c.value
+			if dry && len(c.list) > len(t.before.list) { // the next program overwrites the appended values
+				results[i].List = slices.Clone(c.list)
+			}
 		case Find:
-			results[i].Rows = s.find(op)
+			results[i].Rows = s.find(op, checked)
 		case Append:
 			if checked && len(c.list) >= listMax {
 				return nil, abortList
 			}
-			t.append(op.Value)
+			c.append(op.Value)
 			c.written(s.mark)
 		case Write:
 			c.value = op.Value
@@ -133,10 +99,8 @@ func (s *store) execute(ops []Op, dry, checked bool) (results []Result, abort st
 	}
 	if !dry {
 		for i := range s.touched {
-			s.checkWritten(&s.touched[i])
-			s.put(s.touched[i].key, s.touched[i].cell)
+			s.commit(&s.touched[i])
 		}
-		s.index.flush()
 	}
 	return results, ""
 }
@@ -176,8 +140,8 @@ func (s *store) touch(key string) *touched {
 		s.places[key] = len(s.touched)
 	}
 	t := touched{key: key}
-	if c := s.cells[key]; c != nil {
-		t.cell = *c
+	if e := s.get(key); e.value != nil {
+		t = touched{key: e.key, cell: *e.value, before: *e.value}
 	}
 	s.touched = append(s.touched, t)
 	return &s.touched[len(s.touched)-1]
@@ -196,18 +160,18 @@ func (s *store) copyOf(key string) *touched {
 	return nil
 }
 
-// put replaces a cell. The caller must flush the index before it searches, or puts the same key again.
-func (s *store) put(key string, now cell) {
-	c := s.cells[key]
-	if c == nil {
-		c = &cell{}
-		s.cells[key] = c
+// commit stores a program's copy of a cell, if the program has written it.
+func (s *store) commit(t *touched) {
+	s.checkWritten(t)
+	if t.cell.n == t.before.n {
+		return
 	}
-	s.sum += now.sum(key) - c.sum(key)
-	if now.value != c.value {
-		s.sum += s.index.put(Row{Key: key, Int: now.value}) - s.index.drop(Row{Key: key, Int: c.value})
+	if t.before.n == 0 {
+		t.key = strings.Clone(t.key) // it points into a log entry
 	}
-	*c = now
+	t.cell.at = s.at
+	t.stored = new(t.cell)
+	s.put(t.key, t.stored)
 }
 
 // keys returns the keys of a program that a range holds, each once, in the order of the program.

@@ -10,13 +10,13 @@ import (
 )
 
 func newStore() *store {
-	return &store{cells: map[string]*cell{}, holds: func(key string) bool { return strings.HasPrefix(key, "A1/") }}
+	return new(emptyStore("", func(key string) bool { return strings.HasPrefix(key, "A1/") }))
 }
 
 // shown returns the contents of a store, without empty cells.
 func shown(s *store) map[string]string {
 	m := map[string]string{}
-	for key, c := range s.cells {
+	for key, c := range s.all() {
 		if len(c.list) > 0 || c.value != 0 {
 			m[key] = fmt.Sprint(c.list, c.value)
 		}

@@ -1,6 +1,10 @@
 package multimaster
 
-import "strings"
+import (
+	"strings"
+
+	"faultlab/nodes/replicated"
+)
 
 // A Cause says why a transaction aborted.
 type Cause string
@@ -15,7 +19,7 @@ const (
 	CauseConflict     Cause = "conflict"           // another transaction, a move or a split was in the way
 	CauseOverflow     Cause = "overflow"           // the destination of a transfer would exceed the largest integer
 	CauseReused       Cause = "reused_number"      // the session had used the number for other steps
-	CauseLimit        Cause = "limit"              // a list or the results would be too large, or the number was 0
+	CauseLimit        Cause = "limit"              // a list, the results or a node would be too large, or the number was 0
 )
 
 // These texts are the form in which logs and snapshots store the cause of an abort, and in which histories of earlier
@@ -74,7 +78,8 @@ func (a TxnAborted) WithCause() TxnAborted {
 		a.Cause = CauseTimeout
 	case a.Reason == abortReused:
 		a.Cause = CauseReused
-	case a.Reason == abortNoNumber, a.Reason == abortList, a.Reason == abortResults:
+	case a.Reason == abortNoNumber, a.Reason == abortList, a.Reason == abortResults,
+		strings.HasPrefix(a.Reason, replicated.QuotaExceeded):
 		a.Cause = CauseLimit
 	default:
 		a.Cause = CauseConflict

@@ -1,32 +1,52 @@
 package multimaster
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/wire"
 )
 
 // A replica is an analytics replica. It holds a copy of all ranges and pulls their changes periodically, so no transaction
 // waits for it. Its watermark is the highest mark at which all ranges are closed and all their versions have arrived. Each
 // query is answered as of one watermark across all ranges. Each region has one analytics replica.
 type replica struct {
-	mark    uint64          // the watermark; 0 until all ranges have been copied
-	keys    []string        `inspect:"-"` // sorted
-	has     map[string]*row // by key
+	mark    uint64 // the watermark; 0 until all ranges have been copied
+	has     table[row]
+	bytes   int `inspect:"-"` // of the latest versions
 	copies  map[string]*held
 	order   []string // names of the ranges in copies, sorted
 	waiting []query  // queries that need a higher watermark
+	running []cursor // queries that need further turns, oldest first
 
 	pages map[string][]Row `inspect:"-"` // by first key: recent pages, which later replies share if they are equal
 	rows  []Row            `inspect:"-"` // scratch
 }
 
 // A row holds the versions of a key, starting with the latest one at or before the watermark.
-type row struct{ versions []Change }
+type row struct {
+	earlier []version
+	latest  version
+}
+
+type version struct {
+	mark, n uint64
+	list    []int64
+	value   int64
+}
+
+// at returns the version as of a mark, or nil if the key did not exist.
+func (r *row) at(mark uint64) (v *version) {
+	if r.latest.mark <= mark {
+		return &r.latest
+	}
+	for i := 0; i < len(r.earlier) && r.earlier[i].mark <= mark; i++ {
+		v = &r.earlier[i]
+	}
+	return v
+}
 
 // A held records how far a range has been copied.
 type held struct {
@@ -39,65 +59,25 @@ type held struct {
 	whole    uint64 // versions below this mark are missing, because the range was copied in full
 	quiet    int    // intervals in a row without an answer from the owning group
 
+	// A copy reads each key at index or later, and the feed then continues from index. The range stays closed at its old
+	// mark until the copy is complete, so no query sees a part of it.
+	key     string   // the next key of a copy in progress
+	closing uint64   // the value of closed after that copy
+	skip    int      // changes of the entry after index that have arrived
+	more    bool     // further parts are expected
+	early   []Pulled `inspect:"-"` // parts that overtook their predecessors
+	stalled int      // intervals since the last part
+
 	asked nodes.ID // the node that got the last pull
 	sent  int      // pulls in this interval
 }
 
-type query struct {
-	from  nodes.ID
-	body  any
-	left  int // pulls until it is refused
-	rises int // of the watermark while it has waited
-}
-
 const (
-	pulling     = "pull"                  // the timer
-	queryWait   = 1250 * time.Millisecond // a query is refused after it has waited this long for its watermark
-	pullSilent  = 500 * time.Millisecond  // a replica pulls from another member after this time without an answer
-	pullsMost   = 3                       // per range and interval, so that redirects cannot loop
-	pagesKept   = 256
-	recountsMax = 1_000_000 // keys that an aggregate with overlapping spans may read beyond the number of all keys
+	pulling    = "pull"                 // the timer
+	pullSilent = 500 * time.Millisecond // a replica pulls from another member after this time without an answer
+	partSilent = 250 * time.Millisecond // and repeats a pull after this time without the next part
+	pullsMost  = 3                      // per range and interval, so that redirects cannot loop
 )
-
-// A Span is the keys from From up to To.
-type Span struct {
-	From string `json:"from" doc:"The first key."`
-	To   string `json:"to" doc:"The key before which the span ends."`
-}
-
-// Scan asks an analytics replica for the first Limit non-empty keys of each span. All spans are read as of one watermark, which
-// is at least After, so that a session's reads are monotonic.
-type Scan struct {
-	Spans []Span `json:"spans" doc:"The spans to read."`
-	Limit int    `json:"limit" doc:"The maximum number of rows for each span. The built-in nodes take 0 for no limit."`
-	After uint64 `json:"after,omitempty" doc:"The lowest acceptable watermark: the highest that the client has seen."`
-}
-
-// Scanned is the reply to Scan. It has each span's rows in key order. If a page has Limit rows, more may follow.
-type Scanned struct {
-	Watermark uint64  `json:"watermark" doc:"Names the snapshot that was read. A later snapshot has a higher watermark."`
-	Pages     [][]Row `json:"pages" doc:"For each span, its keys that are not empty, in order."`
-}
-
-// A Row is a key with its value.
-type Row struct {
-	Key  string  `json:"key" required:"true" doc:"The key."`
-	List []int64 `json:"list,omitempty" doc:"The key's list. The rows of find omit it."`
-	Int  int64   `json:"int,omitempty" doc:"The key's integer."`
-}
-
-// Aggregate asks an analytics replica for the number of non-empty keys in some spans, and the sum of their integers.
-type Aggregate struct {
-	Spans []Span `json:"spans" doc:"The spans to read."`
-	After uint64 `json:"after,omitempty" doc:"The lowest acceptable watermark: the highest that the client has seen."`
-}
-
-// Aggregated answers Aggregate.
-type Aggregated struct {
-	Watermark uint64 `json:"watermark" doc:"Names the snapshot that was read. A later snapshot has a higher watermark."`
-	Count     int    `json:"count" doc:"The number of keys that are not empty."`
-	Sum       int64  `json:"sum" doc:"The sum of their integers."`
-}
 
 // analyticsNode returns the analytics replica of this node's region, which is the region's last node.
 func analyticsNode(env nodes.Env) nodes.ID {
@@ -111,7 +91,7 @@ func (n *node) startReplica(env nodes.Env) {
 	if analyticsNode(env) != env.ID() {
 		return
 	}
-	n.replica = &replica{has: map[string]*row{}, copies: map[string]*held{}}
+	n.replica = &replica{has: newTable[row](), copies: map[string]*held{}}
 	env.After(n.pullEvery, pulling)
 }
 
@@ -121,8 +101,15 @@ func (n *node) pull(env nodes.Env) {
 	env.After(n.pullEvery, pulling)
 	for _, name := range r.order {
 		c := r.copies[name]
-		c.asked, c.sent = "", 0
 		c.quiet++
+		c.stalled++
+		if c.more && c.stalled <= periods(partSilent, n.pullEvery) {
+			continue // a window is in flight
+		}
+		if c.more {
+			env.Reached("multi-master: an interrupted pull was resumed")
+		}
+		c.asked, c.sent = "", 0
 	}
 	n.sendPulls(env)
 	for i := range r.waiting {
@@ -160,7 +147,14 @@ func (n *node) sendPulls(env nodes.Env) {
 		if to := n.groups.Leader(rng.Group); to != c.asked && c.sent < pullsMost {
 			c.asked = to
 			c.sent++
-			env.Send(to, Pull{Range: rng.Name, Group: c.group, After: c.index, Want: want})
+			p := Pull{
+				Range: rng.Name, Group: c.group, After: c.index, Want: want,
+				Parts: n.windowParts, Skip: c.skip, Key: c.key, Known: r.known(c),
+			}
+			if c.quiet > periods(pullSilent, n.pullEvery) { // pulls may be piling up at a slow node
+				p.Parts = 1
+			}
+			env.Send(to, p)
 		}
 	}
 }
@@ -185,45 +179,104 @@ func (n *node) onPulled(env nodes.Env, p Pulled) {
 	if p.Leader != "" {
 		n.groups.Heard(p.Group, p.Leader)
 	}
-	switch same := p.Group == c.group; {
-	case p.Epoch < c.epoch, same && p.Index <= c.index, !p.Whole && (!same || p.After > c.index):
-		return // a stale reply, or nothing new
-	case p.Whole:
-		for _, v := range p.Changes {
-			c.whole = max(c.whole, v.Mark)
+	if !r.follows(c, &p) {
+		if len(p.Changes) > 0 || p.Whole {
+			c.early = append(c.early[max(0, len(c.early)-n.windowParts+1):], p)
 		}
+		return
 	}
-	c.epoch, c.group, c.from, c.to, c.index, c.mark, c.closed = p.Epoch, p.Group, p.From, p.To, p.Index, p.Mark, max(c.closed, p.Closed)
-	var added []string
-	for _, v := range p.Changes {
-		if r.has[v.Key] == nil {
-			added = append(added, v.Key)
+	r.apply(env, c, &p)
+	for {
+		i := slices.IndexFunc(c.early, func(p Pulled) bool { return r.follows(c, &p) })
+		if i < 0 {
+			break
 		}
-		r.put(v)
+		r.apply(env, c, &c.early[i])
+		c.early = slices.Delete(c.early, i, i+1)
 	}
-	r.keys = merge(r.keys, added, strings.Compare)
+	if !c.more {
+		c.early = nil
+	}
 	n.advance(env)
 }
 
-// put adds a version of a key unless it is already known. Of several versions with the same mark, it keeps the last.
-func (r *replica) put(v Change) {
-	at := r.has[v.Key]
-	if at == nil {
-		at = &row{}
-		r.has[v.Key] = at
+// known returns a mark such that the replica has the latest version of each key of a range that has no later write.
+func (r *replica) known(c *held) uint64 { return max(r.mark, c.closed) }
+
+// follows reports whether a part adds to the replica's copy of a range, and leaves no gap.
+func (r *replica) follows(c *held, p *Pulled) bool {
+	same, copying := p.Group == c.group, c.key != ""
+	compare := func(index uint64, skip int) int {
+		return cmp.Or(cmp.Compare(index, c.index), cmp.Compare(skip, c.skip))
 	}
-	if n := len(at.versions); n > 0 {
-		switch last := at.versions[n-1]; {
-		case v.N <= last.N:
-			return
-		case v.Mark == last.Mark:
-			at.versions = at.versions[:n-1]
+	switch {
+	case p.Epoch < c.epoch, p.Known > r.known(c): // the latter answers a pull from before a restart
+		return false
+	case !p.Whole:
+		return same && !copying && compare(p.After, p.Skip) <= 0 && compare(p.Index, p.NextSkip) > 0
+	case same && copying:
+		return p.Index >= c.index && p.Key <= c.key && (!p.More || p.NextKey > c.key)
+	}
+	return p.Key == "" && (!same || p.Index > c.index)
+}
+
+// apply adds a part for which follows holds.
+func (r *replica) apply(env nodes.Env, c *held, p *Pulled) {
+	if p.Key == "" {
+		c.index, c.skip, c.closing = p.Index, p.NextSkip, p.Closed
+	}
+	c.epoch, c.group, c.from, c.to, c.mark = p.Epoch, p.Group, p.From, p.To, p.Mark
+	c.key, c.more, c.stalled = p.NextKey, p.More, 0
+	for _, v := range p.Changes {
+		r.put(v)
+		if p.Whole {
+			c.whole = max(c.whole, v.Mark)
 		}
 	}
-	at.versions = append(at.versions, v)
-	for len(at.versions) > 1 && at.versions[1].Mark <= r.mark {
-		at.versions = at.versions[1:]
+	switch {
+	case !p.More:
+		c.closed = max(c.closed, c.closing)
+	case p.Whole:
+		env.Reached("multi-master: an analytics copy came in parts")
+	default:
+		env.Reached("multi-master: a change feed came in parts")
 	}
+	if p.Paused {
+		c.asked, c.sent = "", 0 // so that sendPulls requests the next window
+	}
+}
+
+// put adds a version of a key unless it is already known. Of several versions with the same mark, it keeps the last.
+func (r *replica) put(c Change) {
+	at := r.has.get(c.Key).value
+	if at == nil && c.Base == 0 {
+		at = &row{}
+		r.has.set(c.Key, at)
+		r.bytes += cellBytes(c.Key, nil)
+	}
+	// The previous version is missing if the key was split off during a copy. The new range's copy then has the key.
+	if at == nil || c.N <= at.latest.n || c.Base > 0 && c.Base != len(at.latest.list) {
+		return
+	}
+	last, v := at.latest, version{c.Mark, c.N, slices.Clip(c.List), c.Int}
+	if c.Base > 0 {
+		v.list = append(last.list, c.List...)
+	}
+	r.bytes += resultSize(v.list, nil) - resultSize(last.list, nil)
+	at.latest = v
+	if last.n == 0 || last.mark == v.mark {
+		return
+	}
+	oldest := r.mark // that a query may read at
+	if len(r.running) > 0 {
+		oldest = r.running[0].mark
+	}
+	at.earlier = append(at.earlier, last)
+	drop := 0
+	for drop+1 < len(at.earlier) && at.earlier[drop+1].mark <= oldest {
+		drop++
+	}
+	at.earlier = slices.Delete(at.earlier, 0, drop)
 }
 
 // advance raises the watermark as far as all ranges allow, provided that they cover all keys, and then retries waiting queries.
@@ -253,128 +306,5 @@ func (n *node) advance(env nodes.Env) {
 	for _, q := range waiting {
 		q.rises++
 		n.ask(env, q)
-	}
-}
-
-// after returns the lowest watermark at which the query can be answered.
-func (q query) after() uint64 {
-	switch b := q.body.(type) {
-	case Scan:
-		return max(1, b.After)
-	case Aggregate:
-		return max(1, b.After)
-	}
-	return 1
-}
-
-// expired returns the reply to a query whose watermark has not been reached. A replica whose watermark keeps rising is
-// up to date, so no replica has issued the requested one.
-func (q query) expired(mark uint64) wire.Error {
-	if q.rises > 0 {
-		return refuseQuery("after is %d, but the latest watermark is %d", q.after(), mark)
-	}
-	text := fmt.Sprintf("the query needs watermark %d, but an unavailable range holds it at %d", q.after(), mark)
-	return wire.Error{Code: wire.Unavailable, Text: text}
-}
-
-func refuseQuery(format string, args ...any) wire.Error {
-	return wire.Error{Code: wire.Precondition, Text: fmt.Sprintf(format, args...)}
-}
-
-// ask answers a query, or queues it until the watermark is high enough.
-func (n *node) ask(env nodes.Env, q query) {
-	r := n.replica
-	switch {
-	case r == nil:
-		env.Send(q.from, refuseQuery("this node is not an analytics replica: send the query to %s", analyticsNode(env)))
-		return
-	case r.mark == 0 || r.mark < q.after() && n.bug != forgetsSession:
-		env.Reached("multi-master: a query waited for the watermark")
-		r.waiting = append(r.waiting, q)
-		return
-	}
-	switch b := q.body.(type) {
-	case Scan:
-		env.Send(q.from, n.scan(b))
-	case Aggregate:
-		env.Send(q.from, n.aggregate(b))
-	}
-}
-
-func (n *node) scan(q Scan) (reply any) {
-	a, size := Scanned{Watermark: n.replica.mark}, 0
-	a.Pages = slices.Grow(a.Pages, len(q.Spans))
-	for _, s := range q.Spans {
-		page := n.page(s, q.Limit)
-		size += resultSize(nil, page)
-		if size > resultsMax {
-			return refuseQuery("%s: use a lower limit or fewer spans", abortResults)
-		}
-		a.Pages = append(a.Pages, page)
-	}
-	return a
-}
-
-func (n *node) aggregate(q Aggregate) (reply any) {
-	a := Aggregated{Watermark: n.replica.mark}
-	carry := 0 // the exact sum is a.Sum + carry * 2^64
-	for _, s := range q.Spans {
-		n.each(s, func(v Change) bool {
-			sum := a.Sum + v.Int
-			if v.Int > 0 && sum < a.Sum {
-				carry++
-			} else if v.Int < 0 && sum > a.Sum {
-				carry--
-			}
-			a.Count++
-			a.Sum = sum
-			return true
-		})
-		if a.Count > len(n.replica.keys)+recountsMax {
-			return refuseQuery("the spans overlap in more keys than the limit of %d", recountsMax)
-		}
-	}
-	if carry != 0 {
-		return refuseQuery("the sum overflows a signed 64-bit integer: use smaller spans")
-	}
-	return a
-}
-
-// page returns the first rows of a span. Most lists no longer change, so a page often equals an earlier one.
-func (n *node) page(s Span, limit int) []Row {
-	r := n.replica
-	r.rows = r.rows[:0]
-	n.each(s, func(v Change) bool {
-		r.rows = append(r.rows, Row{v.Key, v.List, v.Int})
-		return len(r.rows) != limit
-	})
-	if len(r.rows) == 0 {
-		return []Row{}
-	}
-	same := func(a, b Row) bool { return a.Key == b.Key && a.Int == b.Int && slices.Equal(a.List, b.List) }
-	page := r.pages[s.From]
-	if len(page) < len(r.rows) || !slices.EqualFunc(page[:len(r.rows)], r.rows, same) {
-		if r.pages == nil || len(r.pages) == pagesKept {
-			r.pages = map[string][]Row{}
-		}
-		page = slices.Clone(r.rows)
-		r.pages[s.From] = page
-	}
-	return slices.Clip(page[:len(r.rows)])
-}
-
-// each calls f with the version of each key in a span as of the watermark, until f returns false.
-func (n *node) each(s Span, f func(Change) bool) {
-	r := n.replica
-	i, _ := slices.BinarySearch(r.keys, s.From)
-	for ; i < len(r.keys) && (s.To == "" || r.keys[i] < s.To); i++ {
-		versions := r.has[r.keys[i]].versions
-		at := len(versions) - 1
-		for at >= 0 && versions[at].Mark > r.mark && n.bug != visibleOnArrival {
-			at--
-		}
-		if at >= 0 && !f(versions[at]) {
-			return
-		}
 	}
 }

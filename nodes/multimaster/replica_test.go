@@ -89,13 +89,14 @@ func TestAReplicaShowsWholeTransactionsInOneOrder(t *testing.T) {
 // Updates to an analytics replica may be duplicated, delayed and reordered. An older version never replaces a newer
 // one.
 func TestAnOlderVersionNeverReplacesANewerOne(t *testing.T) {
-	r := &replica{has: map[string]*row{}, mark: 2}
+	r := &replica{has: newTable[row](), mark: 2}
 	for _, c := range []Change{{Key: "k", Mark: 1, N: 1}, {Key: "k", Mark: 3, N: 3}, {Key: "k", Mark: 3, N: 2}, {Key: "k", Mark: 3, N: 4}, {Key: "k", Mark: 5, N: 5}} {
 		r.put(c)
 	}
 	var got []string
-	for _, v := range r.has["k"].versions {
-		got = append(got, fmt.Sprint(v.Mark, "/", v.N))
+	k := r.has.get("k").value
+	for _, v := range append(k.earlier, k.latest) {
+		got = append(got, fmt.Sprint(v.mark, "/", v.n))
 	}
 	if s := fmt.Sprint(got); s != "[1/1 3/4 5/5]" {
 		t.Errorf("versions %s: want the last one of each mark from the watermark's on", s)
@@ -106,14 +107,14 @@ func TestChangeFeedReportsTrimmedPosition(t *testing.T) {
 	const keptChanges = 8
 	f := &feed{}
 	for i := range uint64(2*keptChanges + 1) {
-		f.add(i+1, Change{N: i + 1})
+		f.changes = append(f.changes, written{cell: &cell{n: i + 1, at: i + 1}})
 	}
 	f.trim(keptChanges + 1)
-	if _, ok := f.after(keptChanges - 1); ok {
+	if f.since < keptChanges {
 		t.Error("a feed answers for what it has forgotten")
 	}
-	list, ok := f.after(keptChanges)
-	if !ok || len(list) != keptChanges+1 || list[0].N != keptChanges+1 {
+	list, ok := f.changes[f.upTo(keptChanges):], f.since <= keptChanges
+	if !ok || len(list) != keptChanges+1 || list[0].n != keptChanges+1 {
 		t.Errorf("after the last one forgotten: %v, %d changes", ok, len(list))
 	}
 }

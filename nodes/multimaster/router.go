@@ -25,8 +25,15 @@ func (w *way) to() *Range {
 func (w *way) Group() string { return w.to().Group }
 
 // Heard implements replicated.Route.
-func (w *way) Heard(env nodes.Env, answer any, _ bool) (any, replicated.Next) {
-	if forgotten, is := answer.(replicated.NotNow); is && w.txn != nil { // see machine.verdict
+func (w *way) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.Next) {
+	if refusal, is := answer.(replicated.Refused); is && w.txn != nil {
+		e := wire.Error{Code: wire.Precondition, Text: refusal.Why}
+		if unsure {
+			e.Code = wire.Timeout
+		}
+		return e, replicated.End
+	}
+	if forgotten, is := answer.(replicated.NotNow); is && w.txn != nil && !exceedsQuota(answer) { // see machine.verdict
 		return wire.Error{Code: wire.Timeout, Text: forgotten.Why}, replicated.End
 	}
 	b, moved := answer.(Moved)
@@ -75,6 +82,10 @@ func (n *node) route(env nodes.Env, client nodes.ID, t Txn) {
 			tell(env, e.Reply)
 		case wire.Error:
 			env.Send(client, e)
+		case replicated.NotNow:
+			if exceedsQuota(e) {
+				env.Send(client, e)
+			}
 		}
 	})
 }
@@ -86,7 +97,7 @@ func (n *node) order(env nodes.Env, client nodes.ID, asked any, o Order) {
 		_, fence := asked.(Fence)
 		_, refused := answer.(replicated.Refused)
 		switch a, answered := answer.(Ordered); {
-		case refused:
+		case refused, exceedsQuota(answer):
 			env.Send(client, answer)
 		case !answered:
 			env.Send(client, NotYet{Why: "range " + w.to().Name + " did not answer in time: perhaps no majority of its group is in reach"})

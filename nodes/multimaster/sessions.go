@@ -3,6 +3,7 @@ package multimaster
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
@@ -46,8 +47,6 @@ type admitted struct {
 	Reply       *Reply // nil while it is in progress, and once the reply has been dropped
 }
 
-type session = replicated.Last[memory]
-
 // fingerprint returns a hash of a program, which is never 0. Snapshots store it, so it must not change.
 func fingerprint(ops []Op) (h uint64) {
 	for i := range ops {
@@ -65,7 +64,7 @@ func fingerprint(ops []Op) (h uint64) {
 // admit reports whether a transaction is new to this range, and if so records it as the session's latest. Otherwise it
 // answers the requests that wait for the transaction.
 func (m *machine) admit(env nodes.Env, c *command) bool {
-	s, number := m.sessions.Of(c.ID.Session), c.ID.Number
+	s, number := m.session(c.ID.Session), c.ID.Number
 	switch {
 	case number < max(s.Number, s.Answer.prepared):
 		env.Reached("multi-master: a straggler was refused")
@@ -132,7 +131,7 @@ func (u *usage) find(number uint64) *admitted {
 
 // answer stores a transaction's reply in its session and sends it.
 func (m *machine) answer(env nodes.Env, id ID, ops []Op, r Reply) {
-	if s := m.sessions.Of(id.Session); s.Number == id.Number {
+	if s := m.session(id.Session); s.Number == id.Number {
 		s.Answer.reply = &r
 	} else if a := s.Answer.find(id.Number); a != nil {
 		a.Reply = ifSmall(&r)
@@ -142,7 +141,7 @@ func (m *machine) answer(env nodes.Env, id ID, ops []Op, r Reply) {
 
 // recall reports whether this range may have admitted a transaction, and returns the reply if that is stored.
 func (m *machine) recall(id ID, ops []Op) (reply *Reply, perhaps bool) {
-	s := m.sessions[id.Session]
+	s := m.sessions.find(id.Session)
 	if s == nil || id.Number == 0 || id.Number > s.Number {
 		return nil, false
 	}
@@ -186,7 +185,7 @@ func (l *leader) repeat(env nodes.Env, c *command, reason string) {
 
 // reused reports whether, in this range, the ID of a prepare or a resolve belongs to another coordinator's transaction.
 func (m *machine) reused(c *command) bool {
-	s := m.sessions[c.ID.Session]
+	s := m.sessions.find(c.ID.Session)
 	if s == nil || !c.Checked {
 		return false
 	}
@@ -208,6 +207,6 @@ func (m *machine) reused(c *command) bool {
 func (s *memory) attempted(c *command) {
 	s.prepared, s.attempt, s.Coordinator = c.ID.Number, c.Attempt, ""
 	if c.Checked {
-		s.Coordinator = c.Coordinator
+		s.Coordinator = strings.Clone(c.Coordinator) // it points into a log entry
 	}
 }

@@ -138,11 +138,11 @@ func TestOldLogAndOldSnapshotGiveStateThatClientsSaw(t *testing.T) {
 	apply(env, replayed, 4, &command{Kind: execute, ID: ID{"s", 2}, Ops: appends(1, "A1/b")})
 	old := replayed.save()
 	old.Usage = nil
-	loaded.load(marshal(old))
+	loaded.load(marshal(old), 4)
 	for _, m := range []*machine{replayed, loaded} {
 		apply(env, m, 5, &command{Kind: execute, ID: ID{"s", 2}, Ops: appends(1, "A1/b"), Checked: true})
 		apply(env, m, 6, &command{Kind: execute, ID: ID{"s", 3}, Ops: overflow, Checked: true})
-		if c := m.store.cells["A1/b"]; c.value != math.MinInt64 || len(c.list) != 1 {
+		if c := m.store.get("A1/b").value; c.value != math.MinInt64 || len(c.list) != 1 {
 			t.Errorf("the range holds %v", shown(&m.store))
 		}
 		if _, perhaps := m.recall(ID{"s", 1}, overflow); !perhaps {

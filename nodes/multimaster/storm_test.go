@@ -27,23 +27,24 @@ type deed struct {
 // real time. No key may stay locked.
 func TestTransactionsAreAtomicExactlyOnceAndOrderedUnderRandomFaults(t *testing.T) {
 	for _, seed := range stormSeeds {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { storm(t, "", seed, 20*time.Second, false) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { storm(t, nil, seed, 20*time.Second, false) })
 	}
 }
 
 // The same while ranges are moved, split and fenced.
 func TestTransactionsAreAtomicExactlyOnceAndOrderedWhileRangesMove(t *testing.T) {
 	for _, seed := range stormSeeds {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { storm(t, "", seed, 20*time.Second, true) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { storm(t, nil, seed, 20*time.Second, true) })
+		t.Run(fmt.Sprint(seed, " in parts"), func(t *testing.T) { storm(t, tinyParts(), seed, 20*time.Second, true) })
 	}
 }
 
 var stormSeeds = []uint64{1, 2, 3}
 
-func storm(t *testing.T, bug string, seed uint64, long time.Duration, moving bool) {
+func storm(t *testing.T, knobs map[string]int64, seed uint64, long time.Duration, moving bool) {
 	ctx := context.Background()
 	chance := rand.New(rand.NewPCG(seed, 7))
-	w := worldOf(t, System(), bug, seed)
+	w := tunedWorld(t, System(), "", seed, knobs)
 	keys := []string{"A1/k", "A1/l", "A2/k", "B1/k", "B1/l", "C2/k", "C2/l"}
 	var deeds []*deed
 	end := w.c.Now() + long

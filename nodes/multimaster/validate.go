@@ -15,7 +15,7 @@ import (
 // Limits of a request.
 const (
 	stepsMax = 10_000
-	findsMax = 100 // find steps in a transaction; each may read the whole index of its range
+	findsMax = 100 // find steps in a transaction; each may read the indexes of two blocks in vain
 	spansMax = 10_000
 	nameMax  = 4096 // bytes of a name, or of a key that is written
 )
@@ -24,6 +24,12 @@ const (
 const (
 	listMax    = 100_000 // values
 	resultsMax = 4 << 20 // bytes in the results of a transaction or a scan; see resultSize
+)
+
+// The leader refuses a transaction whose find steps may pass over more rows, before it logs the transaction.
+const (
+	skipsMax     = 200_000
+	refusedSkips = "the find steps would skip more than the limit of 200000 rows: raise low instead"
 )
 
 // resultSize returns the approximate size in bytes of a list and some rows.

@@ -122,10 +122,9 @@ func TestLargeTransactionsLeaveRangeThatCanBeRestored(t *testing.T) {
 		}
 		m.write(slices.Repeat(ops, 2), 1, true)
 	}
-	m.checkStore()
-	sum := m.sum()
-	m.load(m.state())
-	if m.sum() != sum || len(m.store.cells) != total {
+	g, sum := m.group, m.group.Sum()
+	g.Load(nil, g.Save(nil))
+	if g.Sum() != sum || g.ranges["A1"].store.keys != total {
 		t.Error("the restored range differs")
 	}
 }
@@ -183,17 +182,6 @@ func TestRemovedMembersReferSendersToLeader(t *testing.T) {
 			must(t, w.c.Boot(t.Context(), id))
 		}
 	}
-}
-
-func TestRangeTooLargeToMoveKeepsServing(t *testing.T) {
-	w := newWorld(t, "")
-	w.expect("a1", w.txn(slices.Repeat(appends(math.MaxInt64, "A1/l"), stepsMax)...), TxnOK{})
-	ops := append(appends(1, "A1/k"), slices.Repeat([]Op{{F: Read, Key: "A1/l"}}, 50)...)
-	for session := range moveMax/resultsMax + 1 { // each session stores its reply
-		w.expect("a1", Txn{fmt.Sprint(session), 1, ops}, TxnOK{})
-	}
-	w.expect("b1", MoveRange{"A1", "A2"}, replicated.Refused{})
-	w.expect("a1", w.txn(appends(2, "A1/k")...), TxnOK{})
 }
 
 func TestRemovedMemberFollowsLaterLeaders(t *testing.T) {

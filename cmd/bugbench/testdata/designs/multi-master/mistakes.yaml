@@ -60,7 +60,8 @@
           inUse := slices.ContainsFunc(m.parts(), func(p *part) bool { return p.ID.Session == id.Session }) ||
             slices.ContainsFunc(m.queue, func(w waiter) bool { return w.command.ID.Session == id.Session })
           if !inUse {
-            delete(m.sessions, id.Session)
+            m.sessions.close()
+            m.sessions.Delete(m.sessions.take(id.Session))
           }
         }
 
@@ -89,12 +90,12 @@
   flags: --time 30s --rate 100
   edits:
     - file: nodes/multimaster/snapshot.go
-      old: "saved := g.ranges[name].save()"
+      old: "g.ranges[name].checkSaved()"
       new: |-
         if mistake("snapshot-omits-moved-ranges") && g.ranges[name].stage == gone {
           continue
         }
-        saved := g.ranges[name].save()
+        g.ranges[name].checkSaved()
     - file: nodes/multimaster/digest.go
       old: "for _, m := range g.ranges {"
       new: |-
