@@ -8,8 +8,9 @@ import (
 	"faultlab/nodes"
 )
 
-// Probes of package raftlog at the receiver of a snapshot.
+// Probes of package raftlog.
 const (
+	offered      = "raft: snapshot sent"
 	halfReceived = "raft: half of a snapshot received"
 	installed    = "raft: snapshot installed"
 )
@@ -35,11 +36,14 @@ func (c *Cluster) CatchUp(group string, follower nodes.ID) time.Duration {
 	interrupt(leader)
 
 	began := time.Now()
-	halves := c.Reached(follower, halfReceived)
+	offers := map[nodes.ID]int{}
+	for _, id := range c.Running() {
+		offers[id] = c.Reached(id, offered)
+	}
 	c.Await(follower, installed, installs+1)
 	took := time.Since(began)
-	if c.Reached(follower, halfReceived) == halves {
-		c.tb.Fatalf("%s needed no new transfer: %s had sent the whole snapshot before it was killed", follower, leader)
+	if next := c.Leader(group); c.Reached(next, offered) == offers[next] {
+		c.tb.Fatalf("%s had sent the whole snapshot before it was killed: %s offered none", leader, next)
 	}
 	c.Start(leader)
 	return took
