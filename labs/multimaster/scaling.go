@@ -12,6 +12,7 @@ import (
 )
 
 func scaling() *labs.Scaling {
+	const splitKnob = "split-threshold"
 	return &labs.Scaling{
 		Unit: "range", MaxShards: 16, Spans: true,
 		Clients: 64, RampUp: 100 * time.Millisecond, Time: 300 * time.Millisecond,
@@ -20,20 +21,30 @@ func scaling() *labs.Scaling {
 		Bottleneck: "Each range is limited by its leader's CPU. A transaction on two ranges needs " +
 			"five log entries instead of one.",
 		Topology: func(ranges int) nodes.Topology {
-			return standard.ScaledRegions(ranges, map[string]int64{"split-threshold": math.MaxInt32})
+			return standard.ScaledRegions(ranges, map[string]int64{splitKnob: math.MaxInt32})
 		},
 		Client: func(own, i int) (nodes.ID, func(uint64, int) any) {
-			session := fmt.Sprint("s", own, "-", i)
-			write := func(r int, value uint64) mm.Op {
-				return mm.Op{F: mm.Write, Key: fmt.Sprint("A", r+1, "/", session), Value: int64(value)}
-			}
-			return standard.ScaledNode(own, i), func(number uint64, other int) any {
-				ops := []mm.Op{write(own, number)}
-				if other != own {
-					ops = append(ops, write(other, number))
-				}
-				return mm.Txn{Session: session, Number: number, Ops: ops}
-			}
+			return standard.ScaledNode(own, i), scalingWrites(own, i)
 		},
+		SplitKnob: splitKnob,
+		HotClient: func(i int) (nodes.ID, func(uint64, int) any) {
+			return standard.ScaledNode(i%2, i), scalingWrites(0, i)
+		},
+		AfterSplit: func(reply any) bool { return reply.(mm.TxnOK).Results[0].Epoch > 0 },
+	}
+}
+
+// scalingWrites returns the generator of requests for client i of a range.
+func scalingWrites(own, i int) func(number uint64, other int) any {
+	session := fmt.Sprint("s", own, "-", i)
+	write := func(r int, value uint64) mm.Op {
+		return mm.Op{F: mm.Write, Key: fmt.Sprint("A", r+1, "/", session), Value: int64(value)}
+	}
+	return func(number uint64, other int) any {
+		ops := []mm.Op{write(own, number)}
+		if other != own {
+			ops = append(ops, write(other, number))
+		}
+		return mm.Txn{Session: session, Number: number, Ops: ops}
 	}
 }

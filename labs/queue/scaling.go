@@ -13,14 +13,18 @@ import (
 )
 
 func scaling() *labs.Scaling {
+	const splitKnob = "split-rate"
 	return &labs.Scaling{
 		Unit: "shard", MaxShards: 2 * q.GroupsPerRegion,
-		Clients: 256, RampUp: 200 * time.Millisecond, Time: 500 * time.Millisecond,
-		About: "Region A has three nodes per shard. A send has one record of 100 bytes. Automatic splits are off.",
-		Bottleneck: "A region has four Raft groups, whatever its size. They use its first six nodes, and further " +
-			"shards share the four leaders.",
+		Clients: 512, RampUp: 800 * time.Millisecond, Time: time.Second,
+		About: "Each region has three nodes per shard, and placement=spread. A send to region A has one record of " +
+			"100 bytes. Automatic splits are off.",
+		Bottleneck: "Each shard is limited by its leader's CPU, which receives every send.",
 		Topology: func(shards int) nodes.Topology {
-			return standard.ScaledRegions(shards, map[string]int64{"split-rate": math.MaxInt32})
+			t, _ := topology(9 * shards) // the size and the knob are valid
+			t, _ = q.System().Tuned(t, map[string]string{"placement": "spread"})
+			t.Knobs[splitKnob] = math.MaxInt32
+			return t
 		},
 		Prepare: func(shards int) (splits []any) {
 			for _, s := range q.First("A")[:max(shards-q.GroupsPerRegion, 0)] {
@@ -29,13 +33,31 @@ func scaling() *labs.Scaling {
 			return splits
 		},
 		Client: func(shard, i int) (nodes.ID, func(uint64, int) any) {
-			producer := fmt.Sprint("p", shard, "-", i)
-			key := scalingKey(shard, producer)
-			values := []string{strings.Repeat("x", 100)}
-			return standard.ScaledNode(shard, i), func(number uint64, _ int) any {
-				return q.Send{Home: "A", Key: key, Producer: producer, Number: number, Values: values}
-			}
+			return standard.ScaledNode(shard, i), scalingSends(shard, i)
 		},
+		Mirrors: []nodes.ID{"b1", "c1"}, MirrorQuery: q.Describe{Home: "A"},
+		Mirrored: func(reply any) (records int) {
+			for _, s := range reply.(q.Described).Shards {
+				records += int(s.End)
+			}
+			return records
+		},
+		SplitKnob: splitKnob,
+		HotClient: func(i int) (nodes.ID, func(uint64, int) any) {
+			half := i / 2 % 2
+			return standard.ScaledNode(i%2, i), scalingSends(half*q.GroupsPerRegion, i)
+		},
+		AfterSplit: func(reply any) bool { return reply.(q.SendOK).Shard.Epoch > 1 },
+	}
+}
+
+// scalingSends returns the generator of requests for client i of a shard.
+func scalingSends(shard, i int) func(uint64, int) any {
+	producer := fmt.Sprint("p", shard, "-", i)
+	key := scalingKey(shard, producer)
+	values := []string{strings.Repeat("x", 100)}
+	return func(number uint64, _ int) any {
+		return q.Send{Home: "A", Key: key, Producer: producer, Number: number, Values: values}
 	}
 }
 

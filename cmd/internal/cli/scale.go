@@ -34,11 +34,13 @@ that span two of them. Each client keeps one request in flight. scale prints thr
 by kind of request and its cost model, and writes a plot. It injects no faults and checks no
 guarantees.
 
-"Of linear" compares the throughput per shard with that of the smallest cluster at the same share.
-Real nodes share this machine, so their defaults are --shards 1,2 --cross 0,10 --clients 64
---time 2s.`,
+Without --clients, scale doubles the clients per shard until every cluster is saturated: a CPU is
+fully used, or the throughput stops rising. "Of linear" compares the throughput per shard with that
+of the smallest cluster at the same share, if both are saturated. Real nodes share this machine, so
+their defaults are --shards 1,2 --cross 0,10 --time 2s.`,
 		Example: `  lab scale multi-master
   lab scale settlement --shards 2,4 --cross 25 --format json
+  lab scale queue --shards 1 --split
   lab scale queue --on process`,
 		ValidArgs: designs,
 		Args:      atMost(1, "one design"),
@@ -64,8 +66,9 @@ Real nodes share this machine, so their defaults are --shards 1,2 --cross 0,10 -
 	f.StringVar(&study.On, "on", onSim, "the `runtime`: sim, process or docker")
 	f.IntSliceVar(&study.Shards, "shards", nil, "the `numbers` of shards or ranges (default: 1,2,4 and so on)")
 	f.IntSliceVar(&study.Cross, "cross", nil, "the `percentages` of requests that span two shards (default: 0,10,50)")
-	f.IntVar(&study.Clients, "clients", 0, "the `number` of clients per shard (default: the design's)")
+	f.IntVar(&study.Clients, "clients", 0, "the `number` of clients per shard (default: enough to saturate)")
 	f.DurationVar(&study.Time, "time", 0, "how long each cluster is measured (default: the design's)")
+	f.BoolVar(&study.Split, "split", false, "also measure a hot shard before and after it splits")
 	f.StringVar(&plot, "plot", "", "the SVG `file` to write (default: DESIGN-scaling.svg)")
 	f.StringVar(&format, "format", "text", "the output `format`: text or json")
 	return c

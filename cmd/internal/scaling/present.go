@@ -13,23 +13,19 @@ import (
 	"faultlab/labs/report"
 )
 
-func (r *Result) title() string {
-	return fmt.Sprintf("%s on %s, %s per %s", r.Lab, r.On, phrase.Count(r.Clients, "client"), r.Unit)
-}
+func (r *Result) title() string { return r.Lab + " on " + r.On }
 
-// Print prints a table of throughput, a table for each kind of request, the cost model and the bottleneck.
+func percent(n int) string { return fmt.Sprint(n, "%") }
+
+// Print prints the tables of throughput, of each kind of request, of mirrors and of a split, and then the cost model and
+// the bottleneck.
 func (r *Result) Print(out *terminal.Printer) {
 	row := func(cells ...any) {
-		out.Line(fmt.Sprintf("%6v %6v %11v %10v %8v %8v", cells[:6]...) + fmt.Sprint(cells[6:]...))
+		out.Line(fmt.Sprintf("%6v %6v %11v %10v %8v %8v", cells...))
 	}
-	percent := func(n int) string { return fmt.Sprint(n, "%") }
 	out.Paragraph(fmt.Sprintf("%s, %s per cluster. %s", r.title(), phrase.Duration(r.Time), r.Load))
 	out.Line("")
-	row(r.Unit+"s", "cross", "requests/s", "of linear", "failed", "nodes", "  busiest CPU")
-	for _, p := range r.Points {
-		row(p.Shards, percent(p.Cross), report.Number(p.Rate), percent(p.Linear), p.Failed, p.Nodes,
-			fmt.Sprintf("  %3d%% %s", p.CPU, cmp.Or(p.Busiest, "this machine")))
-	}
+	r.printRates(out)
 	for _, kind := range r.kinds() {
 		out.Line("")
 		out.Line(kind)
@@ -41,9 +37,61 @@ func (r *Result) Print(out *terminal.Printer) {
 			}
 		}
 	}
+	r.printMirrors(out)
+	r.printSplit(out)
 	out.Line("")
 	out.Text("Cost model: " + r.CostModel)
 	out.Text("Bottleneck: " + r.Bottleneck)
+}
+
+func (r *Result) printRates(out *terminal.Printer) {
+	const row = "%6v %6v %11v %10v %7v %6v %8v  %v"
+	out.Line(fmt.Sprintf(row, r.Unit+"s", "cross", "requests/s", "of linear", "failed", "nodes", "clients", "busiest CPU"))
+	for _, p := range r.Points {
+		linear := "-"
+		if p.Linear > 0 {
+			linear = percent(p.Linear)
+		}
+		out.Line(fmt.Sprintf(row, p.Shards, percent(p.Cross), report.Number(p.Rate), linear, p.Failed, p.Nodes,
+			report.Number(p.Clients*p.Shards), p.busiest()))
+	}
+	if slices.ContainsFunc(r.Points, func(p *Point) bool { return !p.Saturated }) {
+		out.Text("-: this cluster or the smallest one was not saturated, so the clients limit its rate.")
+	}
+}
+
+func (p *Point) busiest() string {
+	return fmt.Sprintf("%3d%% %s", p.CPU, cmp.Or(p.Busiest, "this machine"))
+}
+
+func (r *Result) printMirrors(out *terminal.Printer) {
+	if r.Points[0].Mirrored == nil {
+		return
+	}
+	const row = "%6v %6v %11v %12v"
+	out.Line("")
+	out.Line("the slowest mirror, in the same period")
+	out.Line(fmt.Sprintf(row, r.Unit+"s", "cross", "mirrored/s", "of requests"))
+	for _, p := range r.Points {
+		mirrored := *p.Mirrored
+		out.Line(fmt.Sprintf(row, p.Shards, percent(p.Cross), report.Number(mirrored), percent(100*mirrored/p.Rate)))
+	}
+}
+
+func (r *Result) printSplit(out *terminal.Printer) {
+	if r.Split == nil {
+		return
+	}
+	const row = "%13v %11v %10v %7v  %v"
+	out.Line("")
+	out.Line(fmt.Sprintf("a hot %s with %s clients, which split automatically after %.1f s",
+		r.Unit, report.Number(r.Split.Before.Clients), r.Split.At.Seconds()))
+	out.Line(fmt.Sprintf(row, "", "requests/s", "median", "failed", "busiest CPU"))
+	line := func(when string, p Point) {
+		out.Line(fmt.Sprintf(row, when, report.Number(p.Rate), report.Duration(p.Kinds[0].P50), p.Failed, p.busiest()))
+	}
+	line("before", r.Split.Before)
+	line("after", r.Split.After)
 }
 
 // kinds returns the kinds of request in the order of their first appearance.
@@ -91,6 +139,16 @@ func (r *Result) Plot() []byte {
 		times.Title += fmt.Sprintf(", %d%% spanning", last.Cross)
 	} else {
 		rates.Lines[1].Name = "measured"
+	}
+	if first.Mirrored != nil {
+		mirrored := plot.Line{Name: "slowest mirror", Color: len(rates.Lines), Dashed: true}
+		for _, p := range r.Points {
+			mirrored.Points = append(mirrored.Points, plot.Point{X: p.Shards, Y: *p.Mirrored})
+		}
+		rates.Lines = append(rates.Lines, mirrored)
+	}
+	if !first.Saturated {
+		rates.Lines = rates.Lines[1:] // "linear" would only extrapolate the number of clients
 	}
 	for i, kind := range r.kinds() {
 		median, tail := plot.Line{Name: kind, Color: i + 1}, plot.Line{Color: i + 1, Dashed: true}

@@ -17,7 +17,11 @@ import (
 
 const (
 	maxClients = 4096
-	saturated  = 85 // percent of CPU utilization from which a node or this machine counts as the limit
+
+	// A point is saturated from this utilization, or if twice the clients gain less than minGain. All are percentages.
+	busyNode    = 95
+	busyMachine = 85
+	minGain     = 5
 )
 
 // A Study measures one cluster for each combination of Shards and Cross. Zero settings select the design's defaults.
@@ -28,8 +32,9 @@ type Study struct {
 	Real  bool // the runtime uses real time
 
 	Shards, Cross []int
-	Clients       int // per shard
+	Clients       int // per shard; 0 doubles the clients until the clusters are saturated
 	Time          time.Duration
+	Split         bool // also measure a hot shard that splits
 }
 
 // A Result is the outcome of a [Study]. Points are ordered by Cross, and then by Shards.
@@ -38,13 +43,14 @@ type Result struct {
 	Lab            string        `json:"lab"`
 	On             string        `json:"on"`
 	Unit           string        `json:"unit"`
-	Clients        int           `json:"clients_per_shard"`
+	Clients        int           `json:"clients_per_shard"` // of the first point
 	Time           time.Duration `json:"time_ns"`
 	Load           string        `json:"load"`
 	CostModel      string        `json:"cost_model"`
 	Bottleneck     string        `json:"bottleneck"`
 	MachineLimited bool          `json:"machine_limited"`
 	Points         []*Point      `json:"points"`
+	Split          *Split        `json:"split,omitempty"`
 }
 
 // setDefaults fills in the zero settings. Real clusters get less load, because they share one machine.
@@ -79,13 +85,15 @@ func (s *Study) points() (all []*Point, err error) {
 			case cross > 0 && !design.Spans:
 				return nil, usage.Errorf("--cross %d: no request of %s spans %ss", cross, s.Lab.Name, design.Unit)
 			case cross == 0 || shards > 1:
-				all = append(all, &Point{Shards: shards, Cross: cross})
+				all = append(all, &Point{Shards: shards, Cross: cross, Clients: s.Clients})
 			}
 		}
 	}
 	switch {
 	case all == nil:
 		return nil, usage.Errorf("--cross needs --shards 2 or more")
+	case s.Split && design.SplitKnob == "":
+		return nil, usage.Errorf("--split: the %ss of %s never split", design.Unit, s.Lab.Name)
 	case s.Clients < 1 || s.Clients > maxClients:
 		return nil, usage.Errorf("--clients %d: it must be from 1 to %d", s.Clients, maxClients)
 	case s.Time < 0 || s.Time > time.Minute:
@@ -96,6 +104,7 @@ func (s *Study) points() (all []*Point, err error) {
 
 // Run measures all points. It calls progress with a description of the point that it waits for.
 func (s Study) Run(ctx context.Context, progress func(string)) (*Result, error) {
+	fixedClients := s.Clients != 0
 	s.setDefaults()
 	points, err := s.points()
 	if err != nil {
@@ -104,27 +113,77 @@ func (s Study) Run(ctx context.Context, progress func(string)) (*Result, error) 
 	if s.Real {
 		ctx = pool.WithJobs(ctx, 1)
 	}
-	measure := func(ctx context.Context, p *Point) (*Point, error) { return p, s.measure(ctx, p) }
-	base := points[0]
-	for p, wait := range pool.Start(ctx, len(points), slices.Values(points), measure) {
-		name := fmt.Sprintf("%s, %d%% cross", phrase.Count(p.Shards, s.Lab.Scaling.Unit), p.Cross)
-		progress(fmt.Sprintf("cluster %d of %d: %s", slices.Index(points, p)+1, len(points), name))
-		if _, err := wait(); err != nil {
-			return nil, fmt.Errorf("measure %s: %w", name, err)
+	for pending := points; len(pending) > 0; pending = doubleClients(pending) {
+		if err := s.measureAll(ctx, pending, progress); err != nil {
+			return nil, err
 		}
+		if fixedClients {
+			break
+		}
+	}
+	compareWithLinear(points)
+	r := s.result(points)
+	if s.Split {
+		progress("a hot " + r.Unit)
+		r.Split, err = s.measureSplit(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("measure a hot %s: %w", r.Unit, err)
+		}
+	}
+	return r, ctx.Err()
+}
+
+// measureAll measures points in parallel. A point that has a rate was measured before, with half as many clients.
+func (s *Study) measureAll(ctx context.Context, points []*Point, progress func(string)) error {
+	measure := func(ctx context.Context, p *Point) (*Point, error) {
+		fresh := &Point{Shards: p.Shards, Cross: p.Cross, Clients: p.Clients}
+		return fresh, s.measure(ctx, fresh)
+	}
+	for p, wait := range pool.Start(ctx, len(points), slices.Values(points), measure) {
+		name := fmt.Sprintf("%s, %d%% cross, %s each",
+			phrase.Count(p.Shards, s.Lab.Scaling.Unit), p.Cross, phrase.Count(p.Clients, "client"))
+		progress(fmt.Sprintf("cluster %d of %d: %s", slices.Index(points, p)+1, len(points), name))
+		fresh, err := wait()
+		if err != nil {
+			return fmt.Errorf("measure %s: %w", name, err)
+		}
+		fresh.Saturated = fresh.Saturated || 100*fresh.Rate < (100+minGain)*p.Rate
+		*p = *fresh
+	}
+	return ctx.Err()
+}
+
+// doubleClients returns the points to measure again, with twice the clients: all that share their Cross with an
+// unsaturated point. Points that are compared need equal clients per shard, because a longer queue makes larger batches.
+func doubleClients(points []*Point) (again []*Point) {
+	for _, p := range points {
+		unsaturated := slices.ContainsFunc(points, func(o *Point) bool { return o.Cross == p.Cross && !o.Saturated })
+		if unsaturated && 2*p.Clients <= maxClients {
+			p.Clients *= 2
+			again = append(again, p)
+		}
+	}
+	return again
+}
+
+// compareWithLinear sets Linear. Without saturation, a rate would only show the number of clients.
+func compareWithLinear(points []*Point) {
+	base := points[0]
+	for _, p := range points {
 		if p.Cross != base.Cross {
 			base = p
 		}
-		p.Linear = 100 * p.Rate * base.Shards / (base.Rate * p.Shards)
+		if p.Saturated && base.Saturated {
+			p.Linear = 100 * p.Rate * base.Shards / (base.Rate * p.Shards)
+		}
 	}
-	return s.result(points), ctx.Err()
 }
 
 // result adds the settings, the cost model and the bottleneck to the measured points.
 func (s *Study) result(points []*Point) *Result {
 	design := s.Lab.Scaling
 	r := &Result{
-		Format: labs.Format, Lab: s.Lab.Name, On: s.On, Unit: design.Unit, Clients: s.Clients, Time: s.Time,
+		Format: labs.Format, Lab: s.Lab.Name, On: s.On, Unit: design.Unit, Clients: points[0].Clients, Time: s.Time,
 		Load: design.About, Bottleneck: design.Bottleneck, Points: points,
 		CostModel: fmt.Sprintf("Time is simulated. A node needs %d µs of CPU time per received message, whatever its "+
 			"size. An fsync takes 0.5 ms, and covers all waiting writes. Links keep messages in order, and have "+
@@ -140,7 +199,9 @@ func (s *Study) result(points []*Point) *Result {
 	}
 	busiest := slices.MaxFunc(points, func(a, b *Point) int { return a.CPU - b.CPU })
 	switch {
-	case busiest.CPU < saturated:
+	case busiest.CPU < busyMachine && busiest.Saturated:
+		r.Bottleneck = "No CPU was found saturated, but more clients did not raise the rate."
+	case !busiest.Saturated:
 		r.Bottleneck = "No CPU was found saturated, so more --clients may raise these rates. " +
 			"The design has these limits: " + design.Bottleneck
 	case s.Real:
