@@ -27,7 +27,6 @@ type disk struct {
 	dir    string
 	limit  func() // called before each disk operation of the node
 	logs   map[string]*log
-	synced marks
 	marker *marker
 	dirty  []*log // written since the last fsync started
 	faults DiskFaults
@@ -38,7 +37,10 @@ type disk struct {
 	wanted      bool   // another fsync must start
 	barrier     uint64 // messages sent now wait for this fsync
 	results     chan error
-	next        marks // the marks after the running fsync
+
+	opened  []*log   // the logs whose files are open
+	uses    uint64   // counts the uses of files
+	buffers [][]byte // empty, for appends
 }
 
 // A log holds the current generation (file) of one log. Each snapshot starts a new generation. Earlier generations are
@@ -49,9 +51,9 @@ type log struct {
 	salt uint32
 
 	gen    uint64
-	file   *os.File
-	size   int64  // of the file, including buf
-	buf    []byte // appended, but not yet written
+	file   *os.File // nil while the log is idle; see use
+	size   int64    // of the file, including buf
+	buf    []byte   // appended, but not yet written
 	first  uint64
 	frames []int64 // the offset of each record's frame
 	bad    int64   // the offset of damage to synced data; -1 if there is none
@@ -60,6 +62,10 @@ type log struct {
 	old   []generation
 	fresh bool // its file name is not yet durable
 	dirty bool
+
+	used    uint64     // disk.uses at the last use of its file
+	fsync   uint64     // the last fsync that covers it
+	verdict chan error // of the running Verify
 }
 
 type generation struct {
@@ -89,7 +95,7 @@ func openDisk(dir string, faults DiskFaults) (*disk, error) {
 			found[stem] = nil
 		}
 	}
-	d.synced = marks{}
+	synced := marks{}
 	for _, stem := range slices.Sorted(maps.Keys(found)) {
 		m, marked := known[stem]
 		if !marked {
@@ -103,20 +109,21 @@ func openDisk(dir string, faults DiskFaults) (*disk, error) {
 			l.bad = l.size
 		}
 		d.logs[stem] = l
+		d.addOpened(l)
 		if marked || l.bad >= 0 {
 			if m.gen == l.gen {
 				m.bad = l.bad
 			}
-			d.synced[stem] = m
+			synced[stem] = m
 		}
 		if lost {
-			d.synced[stem] = mark{l.gen, l.size, l.bad}
+			synced[stem] = mark{l.gen, l.size, l.bad}
 		}
-		if l.fresh || l.size > d.synced[stem].size {
+		if l.fresh || l.size > synced[stem].size {
 			l.markDirty()
 		}
 	}
-	if d.marker, err = openMarker(dir, d.synced, number); err != nil {
+	if d.marker, err = openMarker(dir, synced, number); err != nil {
 		return nil, fmt.Errorf("host: disk: %w", err)
 	}
 	return d, nil
@@ -227,6 +234,7 @@ func (d *disk) Log(name string) nodes.Log {
 		d.logs[stem] = l
 		if d.err == nil {
 			d.fail("create a log", l.create(1))
+			d.addOpened(l)
 		}
 	}
 	return l
@@ -276,25 +284,25 @@ func (l *log) flush() {
 	}
 	switch {
 	case d.faults.IOError:
-		d.fail("write "+l.file.Name(), syscall.EIO)
+		d.fail("write "+l.name(), syscall.EIO)
 		return
 	case d.faults.Full:
-		d.fail("write "+l.file.Name(), syscall.ENOSPC)
+		d.fail("write "+l.name(), syscall.ENOSPC)
 		return
 	}
 	_, err := l.file.WriteAt(l.buf, l.size-int64(len(l.buf)))
 	d.fail("write", err)
-	if cap(l.buf) > 1<<20 {
-		l.buf = nil
+	if cap(l.buf) <= 1<<20 && len(d.buffers) < buffersMax {
+		d.buffers = append(d.buffers, l.buf[:0])
 	}
-	l.buf = l.buf[:0]
+	l.buf = nil
 }
 
 // A job describes the work of one fsync.
 type job struct {
 	dir    string
 	names  bool // file names must be made durable too
-	files  []*os.File
+	files  []generation
 	mark   func() error
 	remove []generation
 	fail   bool
@@ -304,18 +312,18 @@ type job struct {
 func (d *disk) begin() {
 	d.wanted, d.running = false, true
 	d.begun++
-	d.next = maps.Clone(d.synced)
+	next := marks{}
 	j := job{dir: d.dir, fail: d.faults.FailSync, slow: time.Duration(d.faults.Slow)}
 	for _, l := range d.dirty {
 		l.dirty = false
-		j.files = append(j.files, l.file)
+		l.fsync = d.begun
+		j.files = append(j.files, generation{l.file, l.name()})
 		j.names = j.names || l.fresh
 		j.remove = append(j.remove, l.old...)
 		l.fresh, l.old = false, nil
-		d.next[l.stem] = mark{l.gen, l.size, l.bad}
+		next[l.stem] = mark{l.gen, l.size, l.bad}
 	}
 	d.dirty = d.dirty[:0]
-	next := d.next
 	j.mark = func() error { return d.marker.write(next) }
 	go func() { d.results <- j.do() }()
 }
@@ -327,15 +335,10 @@ func (j job) do() error {
 	if j.fail {
 		return syscall.EIO
 	}
-	errs := make([]error, len(j.files))
-	var all sync.WaitGroup
-	for i, f := range j.files[1:] {
-		all.Go(func() { errs[i+1] = f.Sync() })
-	}
-	errs[0] = j.files[0].Sync()
-	all.Wait()
-	if err := errors.Join(errs...); err != nil {
-		return err
+	for files := range slices.Chunk(j.files, syncsMax) {
+		if err := syncAll(files); err != nil {
+			return err
+		}
 	}
 	if j.names {
 		if err := syncDir(j.dir); err != nil {
@@ -351,6 +354,29 @@ func (j job) do() error {
 		}
 	}
 	return nil
+}
+
+// syncAll syncs files concurrently.
+func syncAll(files []generation) error {
+	errs := make([]error, len(files))
+	var all sync.WaitGroup
+	for i, g := range files[1:] {
+		all.Go(func() { errs[i+1] = g.sync() })
+	}
+	errs[0] = files[0].sync()
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+func (g generation) sync() error {
+	if g.file != nil {
+		return g.file.Sync()
+	}
+	file, err := os.OpenFile(g.name, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Sync(), file.Close())
 }
 
 // remove deletes the file. Freeing the blocks of a large file is slow, and happens when it is closed, so remove does
@@ -369,7 +395,7 @@ func (d *disk) complete(err error) {
 	d.running = false
 	d.fail("fsync", err)
 	if d.err == nil {
-		d.done, d.synced = d.begun, d.next
+		d.done = d.begun
 	}
 }
 
@@ -380,12 +406,7 @@ func (d *disk) close() {
 	}
 	for _, l := range d.logs {
 		l.discardDraft()
-		l.file.Close()
-		for _, g := range l.old {
-			if g.file != nil {
-				g.file.Close()
-			}
-		}
+		l.closeFiles()
 	}
 	d.marker.file.Close()
 }
@@ -400,6 +421,9 @@ func (l *log) Append(rec []byte) uint64 {
 		l.d.fail("append", fmt.Errorf("a record of %d bytes is too large", len(rec)))
 		return number
 	}
+	if last := len(l.d.buffers) - 1; l.buf == nil && last >= 0 {
+		l.buf, l.d.buffers = l.d.buffers[last], l.d.buffers[:last]
+	}
 	before := len(l.buf)
 	l.buf = appendFrame(l.buf, l.salt, 'r', number, rec)
 	l.size += int64(len(l.buf) - before)
@@ -410,6 +434,7 @@ func (l *log) read(from, to int64) ([]byte, error) {
 	if l.d.faults.IOError {
 		return nil, syscall.EIO
 	}
+	l.use()
 	b := make([]byte, to-from)
 	n, err := l.file.ReadAt(b, from)
 	if n == len(b) || errors.Is(err, io.EOF) {
@@ -430,7 +455,7 @@ func (l *log) Read() (snapshot []byte, first uint64, records [][]byte, err error
 	var file []byte
 	if d.err == nil {
 		file, err = l.read(0, to)
-		d.fail("read "+l.file.Name(), err)
+		d.fail("read "+l.name(), err)
 	}
 	if d.err != nil {
 		return nil, l.first, nil, d.err
@@ -443,6 +468,7 @@ func (l *log) Read() (snapshot []byte, first uint64, records [][]byte, err error
 }
 
 func (l *log) markDirty() {
+	l.use()
 	if !l.dirty {
 		l.dirty = true
 		l.d.dirty = append(l.d.dirty, l)

@@ -40,6 +40,7 @@ type draft struct {
 func (l *log) PrepareSnapshot(upTo uint64, write func(io.Writer)) {
 	l.d.limit()
 	l.discardDraft()
+	l.use()
 	d := &draft{upTo: upTo, done: make(chan struct{}), copied: l.size}
 	if kept := l.frames[upTo+1-l.first:]; len(kept) > 0 {
 		d.copied = kept[0]

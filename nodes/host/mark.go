@@ -1,9 +1,9 @@
 package host
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"io/fs"
 	"maps"
@@ -19,11 +19,15 @@ import (
 //	file = slot, slot at markSlot    slot = number uint64  length uint32  checksum uint32 of all else  content
 //
 // The writer alternates between the slots, so that one is always intact. The slot with the higher number is current.
+// A slot that is longer than markSlot continues in every second stripe of that size. If the content has several marks
+// for a log, the last one counts.
 
 const (
 	markName = "synced"
 	markSlot = 1 << 20
 	markHead = 16
+
+	recentMax = 128 // changed marks after which a marker encodes all marks again
 )
 
 // A mark records the durable part of one log.
@@ -35,8 +39,7 @@ type mark struct {
 
 type marks map[string]mark // by the stem of the log's files
 
-func (m marks) encode(number uint64) []byte {
-	b := make([]byte, markHead, 256)
+func (m marks) append(b []byte) []byte {
 	for _, stem := range slices.Sorted(maps.Keys(m)) {
 		x := m[stem]
 		b = binary.AppendUvarint(b, uint64(len(stem)))
@@ -45,10 +48,14 @@ func (m marks) encode(number uint64) []byte {
 		b = binary.AppendUvarint(b, uint64(x.size))
 		b = binary.AppendUvarint(b, uint64(x.bad+1))
 	}
+	return b
+}
+
+// sealSlot fills in the head of a slot.
+func sealSlot(b []byte, number uint64) {
 	binary.LittleEndian.PutUint64(b, number)
 	binary.LittleEndian.PutUint32(b[8:], uint32(len(b)-markHead))
 	binary.LittleEndian.PutUint32(b[12:], markSum(b))
-	return b
 }
 
 func markSum(slot []byte) uint32 {
@@ -105,8 +112,12 @@ func readMarks(dir string) (m marks, number uint64, err error) {
 		return nil, 0, err
 	}
 	found := false
-	for at := 0; at < min(len(file), 2*markSlot); at += markSlot {
-		x, n, ok := decodeMarks(file[at:min(at+markSlot, len(file))])
+	var slots [2][]byte
+	for i, stripe := range slices.Collect(slices.Chunk(file, markSlot)) {
+		slots[i%2] = append(slots[i%2], stripe...)
+	}
+	for _, slot := range slots {
+		x, n, ok := decodeMarks(slot)
 		if ok && (!found || n > number) {
 			m, number, found = x, n, true
 		}
@@ -117,35 +128,67 @@ func readMarks(dir string) (m marks, number uint64, err error) {
 	return m, number, nil
 }
 
-// A marker writes the file "synced", which records the durable length of each log.
+// A marker writes the file "synced", which records the durable length of each log. A node may have thousands of idle
+// logs, so a slot starts with a base that seldom changes, and ends with the marks that have changed since.
 type marker struct {
 	file   *os.File
 	number uint64
+
+	all, recent marks
+	base        []byte // room for the head, and all marks when recent was empty
+	stale       int    // the number of slots that lack the base
 }
 
 // openMarker atomically replaces the file "synced", and returns a marker that continues after the given sequence
-// number.
+// number. The marker keeps m.
 func openMarker(dir string, m marks, number uint64) (*marker, error) {
-	number += number % 2 // a new file has only the first slot, which the next write must not overwrite
+	w := &marker{all: m, number: number + number%2} // a new file has only the first slot, so the next write is odd
+	w.rebase()
+	sealSlot(w.base, w.number)
 	name := filepath.Join(dir, markName)
-	if err := writeWhole(name, m.encode(number)); err != nil {
-		return nil, err
+	err := writeWhole(name, bytes.Join(slices.Collect(slices.Chunk(w.base, markSlot)), make([]byte, markSlot)))
+	if err == nil {
+		w.file, err = os.OpenFile(name, os.O_RDWR, 0)
 	}
-	file, err := os.OpenFile(name, os.O_RDWR, 0)
-	if err != nil {
-		return nil, err
-	}
-	return &marker{file, number}, nil
+	return w, err
 }
 
-func (w *marker) write(m marks) error {
-	w.number++
-	slot := m.encode(w.number)
-	if len(slot) > markSlot {
-		return fmt.Errorf("the names of %d logs do not fit into %s", len(m), markName)
+func (w *marker) rebase() {
+	w.base = w.all.append(make([]byte, markHead))
+	w.recent = marks{}
+	w.stale = 2
+}
+
+// write records the marks that have changed.
+func (w *marker) write(changed marks) error {
+	maps.Copy(w.all, changed)
+	maps.Copy(w.recent, changed)
+	if len(w.recent) > recentMax {
+		w.rebase()
 	}
-	_, err := w.file.WriteAt(slot, int64(w.number%2)*markSlot)
-	return err
+	w.number++
+	slot := w.recent.append(w.base)
+	w.base = slot[:len(w.base)]
+	sealSlot(slot, w.number)
+	if w.stale > 0 || len(w.base) < os.Getpagesize() {
+		w.stale = max(w.stale-1, 0)
+		return w.writeFrom(0, slot)
+	}
+	return errors.Join(w.writeFrom(len(w.base), slot), w.writeFrom(0, slot[:markHead]))
+}
+
+// writeFrom writes the bytes of the current slot from an offset on.
+func (w *marker) writeFrom(at int, slot []byte) error {
+	for at < len(slot) {
+		stripe := at / markSlot
+		offset := int64(at) + (int64(stripe)+int64(w.number%2))*markSlot
+		n, err := w.file.WriteAt(slot[at:min(len(slot), (stripe+1)*markSlot)], offset)
+		if err != nil {
+			return err
+		}
+		at += n
+	}
+	return nil
 }
 
 // writeWhole writes a file atomically: it writes under a temporary name, syncs and renames.
