@@ -38,6 +38,7 @@ type command struct {
 	Version  uint64 // of the rules that a verdict is based on
 	Report   bool
 	Rules    *Rules
+	Previous uint64
 	Base     uint64
 	Balances []SavedBalance
 
@@ -49,24 +50,25 @@ type command struct {
 type deed uint8
 
 const (
-	accept   deed = iota + 1 // Client, Key, Body, From, To, Amount, Within, Memo, Quote; or Payment, to be reversed
-	screen                   // Payment, Region, Verdict; Version and Report if the region has published rules
-	quote                    // Payment, Quote
-	decide                   // Payment, State, Why
-	forget                   // IDs: payments that have been resolved everywhere
-	prepare                  // Order
-	resolve                  // Payment, Commit
-	closing                  // Region, Window: this shard stops posting into the window
-	settle                   // Region, Window, Nets; Item only under the bug batchRerun
-	plant                    // Item, From, Amount
-	match                    // IDs, Unconfirmed: the two lists of a [Matched]
-	correct                  // Item, From, Amount
-	compact                  // no fields
-	agree                    // Agreed
-	adopt                    // Rules
-	expire                   // Base, Balances: the entries below Base have outlived the retention period
-	snapshot                 // no fields: every replica takes a snapshot
-	export                   // Base: an auditor has stored the entries below Base
+	accept     deed = iota + 1 // Client, Key, Body, From, To, Amount, Within, Memo, Quote; or Payment, to be reversed
+	screen                     // Payment, Region, Verdict; Version and Report if the region has published rules
+	quote                      // Payment, Quote
+	decide                     // Payment, State, Why
+	forget                     // IDs: payments that have been resolved everywhere
+	prepare                    // Order
+	resolve                    // Payment, Commit
+	closing                    // Region, Window: this shard stops posting into the window
+	settle                     // Region, Window, Nets; Item only under the bug batchRerun
+	plant                      // Item, From, Amount
+	match                      // IDs, Unconfirmed: the two lists of a [Matched]
+	correct                    // Item, From, Amount
+	compact                    // no fields
+	agree                      // Agreed
+	adopt                      // Rules
+	expire                     // Base, Balances: the entries below Base have outlived the retention period
+	snapshot                   // no fields: every replica takes a snapshot
+	export                     // Base: an auditor has stored the entries below Base
+	expireNext                 // Previous, Base, Balances: like expire, with only the changes of balances since the base Previous
 )
 
 // The flags in a command's first octet.
@@ -149,6 +151,9 @@ func (c *command) pack(p *pack.Pack) {
 		}
 	case export:
 		p.Number(&c.Base)
+	case expireNext:
+		p.Number(&c.Previous)
+		fallthrough
 	case expire:
 		p.Number(&c.Base)
 		pack.List(p, &c.Balances, (*SavedBalance).pack)

@@ -148,7 +148,7 @@ func (c *command) description() (d nodes.Description) {
 		d.Text = "old ledger entries"
 	case adopt:
 		d = description(*c.Rules)
-	case expire:
+	case expire, expireNext:
 		d = describe.Text("the ledger entries before %d, after the retention period", c.Base)
 	}
 	d.Type = deedNames[c.Do]
@@ -165,7 +165,7 @@ func (c *command) description() (d nodes.Description) {
 var deedNames = map[deed]string{
 	screen: "screen", quote: "quote", decide: "decide", forget: "forget", prepare: "prepare", resolve: "resolve",
 	closing: "close", settle: "settle", plant: "plant", match: "match", correct: "correct", compact: "compact",
-	adopt: "adopt", expire: "expire",
+	adopt: "adopt", expire: "expire", expireNext: "expire",
 }
 
 // recordDescription describes a record of the ledger's own logs. Their names are a shard, a dot and a suffix.

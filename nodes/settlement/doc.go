@@ -130,13 +130,15 @@
 //   - validate.go and requests.go: client requests
 //   - leader.go: the leader of a shard
 //   - clock.go: ledger time and uptime
-//   - machine.go: the replicated state
+//   - machine.go and accounts.go: the replicated state
+//   - quota.go and transfer.go: the limits on data and on transfers
 //   - payments.go: accept, screen and decide
 //   - legs.go: prepare and post
 //   - overflow.go: the limits of balances and totals
 //   - drive.go: the leader's side of a payment
 //   - windows.go and reconcile.go: settlement windows and reconciliation
-//   - tree.go, ledger.go and scrub.go: the Merkle tree, the entries on disk, and their repair
+//   - tree.go, ledger.go and index.go: the Merkle tree, the entries on disk, and their index
+//   - scrub.go and repair.go: finding damaged entries, and fetching them
 //   - retention.go: automatic compaction
 //   - rules.go: the versions of the regions' rules
 //   - query.go: proofs and statements

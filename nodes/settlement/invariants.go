@@ -18,6 +18,8 @@ import (
 const (
 	checkEvery = 64 // commands
 	checkFew   = 16
+
+	entriesPerItem = 8 // entries that weigh as much as a payment in the size of the state
 )
 
 // Holds checks the whole state every checkEvery commands, or less often if the state is large.
@@ -30,7 +32,6 @@ func (m *machine) Holds() {
 // checkDue reports whether the whole state is read at an occasion, given the size of its largest collection. All
 // replicas get the same result. Occasion 0 is due unless the state is too large for the event loop.
 func (m *machine) checkDue(occasion uint64) bool {
-	const entriesPerItem = 8 // a payment has up to that many entries in its home shard
 	retained := int(m.tree.size-m.base) / entriesPerItem
 	return spacing.Due(occasion,
 		max(len(m.accounts), len(m.keys), len(m.ended), m.items.Len(), len(m.blocks), len(m.closed), retained))
@@ -166,14 +167,13 @@ func (m *machine) checkSegments() {
 			panic(fmt.Sprintf("segment %d of %s has %d entries, but %d on disk", s.number, m.Name, have, s.count))
 		}
 		if m.at%wholeEvery == 0 {
-			for account, lines := range s.lines {
-				for _, line := range lines {
-					sums[account] += line.Amount
-				}
+			for _, p := range s.postings {
+				sums[p.on.account] += p.Amount
 			}
 		}
 	}
-	if _, err := m.tree.root((m.written + 1) * m.blockSize); whole && err == nil && m.written < uint64(len(m.blocks)) {
+	_, err := m.tree.root((m.written + 1) * m.blockSize)
+	if whole && err == nil && !m.signing && m.written < uint64(len(m.blocks)) {
 		panic(fmt.Sprintf("%s has %d sealed blocks, but %d on disk", m.Name, len(m.blocks), m.written))
 	}
 	if !whole || m.at%wholeEvery != 0 {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/spacing"
 	"faultlab/nodes/pack"
 )
 
@@ -16,7 +17,7 @@ func (m *machine) checkCompacted(env nodes.Env) {
 	if m.bug != "" {
 		return
 	}
-	for _, s := range m.segments[:m.base/SegmentSize] {
+	for _, s := range m.segments[:m.stripped] {
 		if !s.bare && !s.lost {
 			panic(fmt.Sprintf("compacted segment %d of %s still has its entries", s.number, m.Name))
 		}
@@ -50,7 +51,7 @@ func (l *ledger) checkMended(env nodes.Env, n uint64, entries [][]byte) {
 
 // checkRecovered panics if a replica's view of its disk after recovery differs from the disk's content.
 func (l *ledger) checkRecovered(env nodes.Env) {
-	if l.bug != "" {
+	if l.bug != "" || !spacing.Due(0, int(l.tree.size/entriesPerItem)) {
 		return
 	}
 	for _, s := range l.segments {

@@ -24,7 +24,9 @@ type leader struct {
 	origin    int64 // the ledger time at which the monotonic clock read 0
 	downtime  int64 // of the shard, before this leader started
 
-	closingFull bool // a request of closeFullWindow is pending
+	closingFull bool  // a request of closeFullWindow is pending
+	compacting  bool  // a step of an automatic compaction is proposed
+	cutoff      int64 // the uptime up to which that compaction drops entries
 }
 
 // Lead makes this member the leader of the shard, and resumes unfinished payments and windows.

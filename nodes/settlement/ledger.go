@@ -29,8 +29,17 @@ type ledger struct {
 	scanned  uint64         // entries read in the current scrub round
 	ill      bool           // damage to the consensus log has been reported
 
-	entryBytes int    `inspect:"-"` // of the indexed entries
-	blockSize  uint64 // entries in a block
+	// Segment numbers at which searches continue, so that no search reads all segments.
+	intact   uint64 `inspect:"-"` // no segment below is lost
+	indexed  uint64 `inspect:"-"` // no segment from the base up to this one is lost or bare
+	stripped uint64 `inspect:"-"` // every segment below is bare or lost
+
+	signing    bool                 `inspect:"-"` // writeBlocks has left blocks for its next call
+	verifying  bool                 `inspect:"-"` // the consensus log is being read in the background
+	activities map[string]*activity `inspect:"-"` // by account
+	partBytes  int                  `inspect:"-"` // of a transfer
+	entryBytes int                  `inspect:"-"` // of the indexed entries
+	blockSize  uint64               // entries in a block
 }
 
 // A sealed is the stored part of a block. Its root is computed from the tree.
@@ -45,13 +54,16 @@ type segment struct {
 	number uint64
 	count  uint64 // valid entries on disk
 	ahead  [][]byte
-	lines  map[string][]Line // the index: effects on posted balances, by account
-	time   int64             // the ledger time of its last indexed entry
-	lost   bool              // some of its entries on disk are missing or damaged
-	held   [][]byte          // entries appended while it is lost
-	bare   bool              // it holds leaf hashes in place of entries
-	asked  int               // Fetch requests sent for it
-	told   bool              // Halted has been emitted for it
+	time   int64    // the ledger time of its last indexed entry
+	lost   bool     // some of its entries on disk are missing or damaged
+	held   [][]byte // entries appended while it is lost
+	bare   bool     // it holds leaf hashes in place of entries
+	asked  int      // Fetch requests sent for it
+	told   bool     // Halted has been emitted for it
+
+	postings []posting `inspect:"-"` // the index
+	bytes    int       `inspect:"-"` // of the indexed entries
+	download *download `inspect:"-"` // nil unless it is being fetched
 }
 
 // The first octet of a snapshot in a segment's log.
@@ -70,7 +82,7 @@ func (l *ledger) segmentLog(segment uint64) string {
 
 func (l *ledger) segment(n uint64) *segment {
 	for uint64(len(l.segments)) <= n {
-		l.segments = append(l.segments, &segment{number: uint64(len(l.segments)), lines: map[string][]Line{}})
+		l.segments = append(l.segments, &segment{number: uint64(len(l.segments))})
 	}
 	return l.segments[n]
 }
@@ -86,7 +98,7 @@ func (l *ledger) append(env nodes.Env, e *Entry) {
 	l.tree.grow(leaf)
 	s := l.segment(index / SegmentSize)
 	l.store(env, s, data)
-	l.index(s, e)
+	l.index(s, e, len(data))
 	if l.tree.size%l.blockSize == 0 {
 		l.seal(env, e.Time)
 	}
@@ -106,19 +118,6 @@ func (l *ledger) store(env nodes.Env, s *segment, data []byte) {
 		s.ahead = nil
 		l.lose(env, s, "changed", l.tree.size-1, 1)
 		s.held = append(s.held, data)
-	}
-}
-
-// index records an entry's time, and its effects on accounts.
-func (l *ledger) index(s *segment, e *Entry) {
-	if l.bug != retentionFromFirst || e.Index%SegmentSize == 0 {
-		s.time = e.Time
-	}
-	if !posts(e.Kind) && (l.bug != indexBeforeCommit || e.Kind != KindPrepared) {
-		return
-	}
-	for _, leg := range e.Legs {
-		s.lines[leg.Account] = append(s.lines[leg.Account], Line{e.Index, e.Payment, leg.Amount})
 	}
 }
 
@@ -149,9 +148,11 @@ func (l *ledger) block(number uint64, time int64) *Block {
 	return b
 }
 
-// writeBlocks writes pending blocks to disk, as far as the tree knows their roots.
+// writeBlocks writes up to blocksPerCall pending blocks to disk, as far as the tree knows their roots.
 func (l *ledger) writeBlocks(env nodes.Env) {
-	for ; l.written < uint64(len(l.blocks)); l.written++ {
+	end := min(l.written+blocksPerCall, uint64(len(l.blocks)))
+	l.signing = end < uint64(len(l.blocks))
+	for ; l.written < end; l.written++ {
 		if _, err := l.tree.root((l.written + 1) * l.blockSize); err != nil {
 			return
 		}
@@ -231,9 +232,8 @@ func (l *ledger) read(env nodes.Env, n uint64) (entries [][]byte, leaves []tlog.
 }
 
 func packBytes(b *[]byte, p *pack.Pack) {
-	text := string(*b)
-	p.Text(&text)
-	*b = []byte(text)
+	pack.Count(p, b)
+	p.Octets(*b)
 }
 
 // rewrite replaces a segment on disk.
@@ -303,22 +303,26 @@ func (l *ledger) entry(env nodes.Env, index uint64) (*Entry, error) {
 	return ParseEntry(data[0]), nil
 }
 
-// compact drops the entries of the full segments below base. opening holds the balances at base. A lost segment needs only its
-// hashes from now on, and is no longer lost if the tree has them. This matters when a replica restarts from a snapshot in the
-// middle of a segment that all replicas have since compacted: no replica can supply the entries.
+// compact drops the entries of the full segments below base. opening holds the balances at base.
 func (l *ledger) compact(env nodes.Env, base uint64, opening []SavedBalance) {
-	for n := l.base / SegmentSize; n < base/SegmentSize; n++ {
-		leaves := make([]tlog.Hash, SegmentSize)
+	l.base, l.opening = base, opening
+	l.stripCompacted(env)
+	l.writeBase(env)
+}
+
+// stripCompacted removes the entries of up to segmentsPerCall compacted segments from the disk. A lost segment needs only
+// its hashes from now on, and is no longer lost if the tree has them. This matters when a replica restarts from a snapshot
+// in the middle of a segment that all replicas have since compacted: no replica can supply the entries.
+func (l *ledger) stripCompacted(env nodes.Env) {
+	for end := min(l.stripped+segmentsPerCall, l.base/SegmentSize); l.stripped < end; l.stripped++ {
+		s, leaves := l.segment(l.stripped), make([]tlog.Hash, SegmentSize)
 		for i := range leaves {
-			leaves[i] = l.tree.leaf(n*SegmentSize + uint64(i))
+			leaves[i] = l.tree.leaf(s.number*SegmentSize + uint64(i))
 		}
-		if s := l.segment(n); !s.lost || l.tree.fits(n, leaves) {
-			s.lost, s.held = false, nil
+		if !s.lost || l.tree.fits(s.number, leaves) {
 			l.strip(env, s, leaves)
 		}
 	}
-	l.base, l.opening = base, opening
-	l.writeBase(env)
 }
 
 // writeBase writes the base and its balances to disk, for readers that have only the files. The node itself restores them from
@@ -352,7 +356,8 @@ func (l *ledger) strip(env nodes.Env, s *segment, leaves []tlog.Hash) {
 		}
 	}
 	l.rewrite(env, s.number, nil, leaves)
-	s.bare, s.count, s.lines, s.ahead = true, 0, nil, nil
+	l.reindex(s, nil)
+	*s = segment{number: s.number, bare: true}
 }
 
 // replaceLog replaces all records of a log, including damaged ones, with a snapshot. It first appends a marker, to get a record

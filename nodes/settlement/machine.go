@@ -125,7 +125,7 @@ type settled struct {
 func newMachine(bug string, s *Shard) *machine {
 	return &machine{
 		Shard: s, bug: bug, tuning: &s.layout.tuning,
-		ledger:   ledger{shard: s.Name, bug: bug, blockSize: s.layout.tuning.BlockEntries},
+		ledger:   ledger{shard: s.Name, bug: bug, blockSize: s.layout.tuning.BlockEntries, partBytes: s.layout.tuning.transferBytes},
 		accounts: map[string]*account{}, payments: map[string]*payment{}, keys: map[string]*payment{},
 		open: map[string]*payment{}, parts: map[string]*part{}, ended: map[string]bool{}, used: map[string]bool{},
 		window: 1, closed: map[uint64][]Net{}, settled: map[uint64]settled{}, orders: map[string]bool{},
@@ -214,7 +214,7 @@ func (m *machine) apply(env nodes.Env, c *command) {
 		m.compactTo(env)
 	case adopt:
 		m.adopt(env, c.Rules)
-	case expire:
+	case expire, expireNext:
 		m.expire(env, c)
 	case export:
 		m.exported = max(m.exported, c.Base)

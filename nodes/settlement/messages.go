@@ -115,6 +115,7 @@ type GetStatement struct {
 	Account string `json:"account" doc:"The account, as SHARD/HOLDER/CURRENCY."`
 	From    uint64 `json:"from,omitempty" doc:"The index of the first entry. 0 means the first entry that is not compacted."`
 	AsOf    uint64 `json:"as_of,omitempty" doc:"The log size at which the statement ends. 0 means the node's newest head."`
+	Paged   bool   `json:"paged,omitempty" doc:"Lets the statement end early, at the knob transfer-bytes. The lab does not send it."`
 }
 
 // A Statement summarizes one account in the log below Head.Size. Lines covers the indices [From, Head.Size), and Opening is the
@@ -126,6 +127,7 @@ type Statement struct {
 	Lines   []Line `json:"lines" doc:"The changes of the balance from that index up to the head's size, in order."`
 	Closing int64  `json:"closing" doc:"The posted balance at the head's size."`
 	Head    Head   `json:"head" required:"true" doc:"The head at which the statement ends."`
+	More    bool   `json:"more,omitempty" doc:"A paged statement ends early. The next page starts at the head's size."`
 }
 
 // A Line is one entry's effect on the posted balance of an account.
@@ -203,6 +205,8 @@ type GetEntries struct {
 	Shard string `json:"shard" doc:"The shard."`
 	First uint64 `json:"first" doc:"The index of the first entry."`
 	Count uint64 `json:"count" doc:"The maximum number of entries. A node need not return more than 256."`
+	Paged bool   `json:"paged,omitempty" doc:"Limits the entries and the balances to the knob transfer-bytes each. The lab does not send it."`
+	After string `json:"after,omitempty" doc:"Omits the balances up to and including this account. The lab does not send it."`
 }
 
 // Entries holds canonical entries, and the node's newest head, against which they can be verified. There may be fewer than
@@ -215,6 +219,7 @@ type Entries struct {
 	Head     Head           `json:"head" doc:"The node's newest head."`
 	Base     uint64         `json:"base" doc:"The entries below this index are compacted."`
 	Balances []SavedBalance `json:"balances,omitempty" doc:"If first equals base: the posted balances that the compacted entries left."`
+	More     bool           `json:"more,omitempty" doc:"In a paged reply: more balances follow the last account."`
 }
 
 // A SavedBalance is the posted balance of an account after the entries below the base of a compacted log.
@@ -482,8 +487,13 @@ type ShardClosed struct {
 	Nets   []Net  `json:"nets"`
 }
 
-// AskItems asks a shard for the items on its accounts with other shards. The read is linearizable.
-type AskItems struct{}
+// AskItems asks a shard for the items on its accounts with other shards. The read is linearizable. Earlier versions
+// set no field, and get all items.
+type AskItems struct {
+	After string   `json:"after,omitempty"` // requests the unmatched and unconfirmed items after this name
+	Bytes int      `json:"bytes,omitempty"` // limits those items
+	Names []string `json:"names,omitempty"` // requests the items and payments with these sorted names instead
+}
 
 // Items is the reply to AskItems. Live lists the payments that the shard coordinates and that have not ended in all shards.
 type Items struct {
@@ -492,6 +502,7 @@ type Items struct {
 
 	Unconfirmed []string `json:"unconfirmed,omitempty"` // see [Matched]
 	Shadowed    []string `json:"shadowed,omitempty"`    // payment ids that earlier versions accepted as names of breaks
+	More        bool     `json:"more,omitempty"`        // All ends at the limit of the request
 }
 
 // Matched tells a shard that these items are on both sides. Items are forgotten after ten minutes. Unconfirmed items are
@@ -510,15 +521,20 @@ type CorrectBreak struct {
 type Fetch struct {
 	Shard   string `json:"shard"`
 	Segment uint64 `json:"segment"`
+	Offset  uint64 `json:"offset,omitempty"` // of the first requested item in the segment
+	Bytes   int    `json:"bytes,omitempty"`  // limits each part of the reply; earlier versions send 0, and get one part
 }
 
-// Fetched is the reply to Fetch. It holds the segment's canonical entries, or its leaf hashes if it was compacted, or nothing
-// if this replica lacks it too. The requester accepts the data only if it matches its tree.
+// Fetched is one part of the reply to Fetch. Its items are canonical entries, or leaf hashes if the segment was compacted.
+// It has none if this replica lacks the segment too. The requester accepts a segment only if it matches its tree.
 type Fetched struct {
 	Shard   string   `json:"shard"`
 	Segment uint64   `json:"segment"`
 	Entries [][]byte `json:"entries,omitempty"`
 	Leaves  []Hash   `json:"leaves,omitempty"`
+	Offset  uint64   `json:"offset,omitempty"` // of the first item in the segment
+	Count   uint64   `json:"count,omitempty"`  // the items in all parts
+	More    bool     `json:"more,omitempty"`   // the reply ends here, and the next items need another Fetch
 }
 
 // Events that nodes emit as evidence.

@@ -22,6 +22,8 @@ type node struct {
 	office  *office
 	service *service // part of engine or office, if this node is one of them
 	scrubs  uint64
+
+	fullScrubs []*fullScrub // oldest first
 }
 
 // Boot reports damaged consensus logs, before they are read and rewritten.
@@ -84,7 +86,9 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	case Flip:
 		n.local(env, m.From, b.Shard, func(r *machine) any { return r.flip(env, b) })
 	case TakeSnapshot:
-		n.local(env, m.From, b.Shard, func(*machine) any { return n.groups.Snapshot(env, b.Shard) })
+		if n.replicaFor(env, m.From, b.Shard) != nil {
+			n.groups.SnapshotFor(env, m.From, b.Shard)
+		}
 	case Scrub:
 		n.scrubNow(env, m.From)
 	case Service:
@@ -95,7 +99,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 		}
 	case Fetched:
 		if r := n.replica(b.Shard); r != nil {
-			r.fetched(env, b, m.From, r.Voters)
+			r.fetched(env, b, m.From)
 		}
 	case PriceQuote:
 		if n.engine != nil {
@@ -113,6 +117,8 @@ func (n *node) Wake(env nodes.Env, timer string) {
 	switch {
 	case timer == "scrub":
 		n.scrub(env)
+	case timer == "full scrub":
+		n.continueScrub(env)
 	case timer == "rates":
 		n.engine.renew(env)
 	case strings.HasPrefix(timer, "slow "):
@@ -122,27 +128,28 @@ func (n *node) Wake(env nodes.Env, timer string) {
 
 // local answers a request from this node's own replica of a shard.
 func (n *node) local(env nodes.Env, client nodes.ID, shard string, answer func(*machine) any) {
-	switch r := n.replica(shard); {
-	case r != nil:
+	if r := n.replicaFor(env, client, shard); r != nil {
 		env.Send(client, answer(r))
-	case n.layout.Shard(shard) == nil:
-		env.Send(client, noShard(shard))
-	case !slices.Contains(n.layout.Shard(shard).Voters, env.ID()):
-		env.Send(client, Refused{Why: fmt.Sprintf("this node has no replica: use one of %v", n.layout.replicas(shard))})
-	default:
-		env.Send(client, NotYet{Why: "this node is restoring its replica of " + shard})
 	}
 }
 
-// replicas returns the nodes that have a shard, in the order of the topology, or all ledger nodes for an unknown shard.
-func (l *Layout) replicas(shard string) []nodes.ID {
-	s := l.Shard(shard)
-	lacks := func(id nodes.ID) bool { return s != nil && !slices.Contains(s.Voters, id) }
-	return slices.DeleteFunc(slices.Clone(l.Ledger), lacks)
+// replicaFor returns this node's replica of a shard. If there is none, it sends the reason to the client.
+func (n *node) replicaFor(env nodes.Env, client nodes.ID, shard string) *machine {
+	switch r := n.replica(shard); {
+	case r != nil:
+		return r
+	case n.layout.Shard(shard) == nil:
+		env.Send(client, noShard(shard))
+	case !slices.Contains(n.layout.Shard(shard).Voters, env.ID()):
+		env.Send(client, Refused{Why: fmt.Sprintf("this node has no replica: use one of %v", n.layout.Shard(shard).replicas)})
+	default:
+		env.Send(client, NotYet{Why: "this node is restoring its replica of " + shard})
+	}
+	return nil
 }
 
-// scrub verifies one segment, taking the shards in turn, and requests lost segments. It also applies the retention
-// period in the shards that this node leads.
+// scrub verifies one segment, taking the shards in turn, and requests lost segments. It also continues work that was
+// too large for one call, and applies the retention period in the shards that this node leads.
 func (n *node) scrub(env nodes.Env) {
 	env.After(n.layout.tuning.ScrubInterval, "scrub")
 	n.scrubs++
@@ -154,8 +161,10 @@ func (n *node) scrub(env nodes.Env) {
 		if uint64(i) == n.scrubs%uint64(len(n.layout.Shards)) {
 			r.scrub(env)
 		}
-		r.mend(env, r.Voters)
+		r.mend(env, r.replicas)
+		r.resume(env)
 		if r.lead != nil {
+			r.lead.retireIdle(env)
 			r.lead.retain(env)
 		}
 	}

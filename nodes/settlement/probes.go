@@ -4,6 +4,7 @@ package settlement
 var probes = []string{
 	"settlement: a break was corrected",
 	"settlement: a break was found",
+	"settlement: a compaction took several steps",
 	"settlement: a key came twice in the log",
 	"settlement: a key was used for another body",
 	"settlement: a known key was answered",
@@ -24,6 +25,7 @@ var probes = []string{
 	"settlement: a scheduler asked a shard again",
 	"settlement: a scheduler took over a window",
 	"settlement: a second reversal was refused",
+	"settlement: a segment arrived in several parts",
 	"settlement: a segment was repaired from another replica",
 	"settlement: a service was told to be down",
 	"settlement: a service was told to be slow",
@@ -32,6 +34,7 @@ var probes = []string{
 	"settlement: a used quote was refused",
 	"settlement: an acknowledgement waited for a second cloud",
 	"settlement: an idempotency key expired",
+	"settlement: an interrupted repair was resumed",
 	"settlement: another replica sent what does not fit",
 	"settlement: entries outlived the retention period",
 	"settlement: payments rolled over to the next window",

@@ -24,34 +24,20 @@ func (r *machine) statement(env nodes.Env, b GetStatement) any {
 	case b.From < r.base && b.From > 0 || size < r.base || b.From > size:
 		return Refused{Why: "the log is compacted there, or that is no range"}
 	}
+	switch part := r.unindexed(); {
+	case part == nil || part.number*SegmentSize >= size:
+	case part.lost:
+		return Refused{Why: "that part of the log is being repaired"}
+	default:
+		return Refused{Why: "that part of the log is compacted"}
+	}
 	s := Statement{Account: b.Account, From: max(b.From, r.base)}
-	for _, saved := range r.opening {
-		if saved.Account == b.Account {
-			s.Opening = saved.Posted
-		}
+	end := r.fold(&s, size, r.replyBytes(b.Paged))
+	s.More = end < size
+	if s.More && !b.Paged {
+		return Refused{Why: fmt.Sprintf("the statement is too large for one reply: set paged, or as_of to at most %d", end)}
 	}
-	s.Closing = s.Opening
-	for n := r.base / SegmentSize; n*SegmentSize < size; n++ {
-		part := r.segment(n)
-		if part.lost {
-			return Refused{Why: "that part of the log is being repaired"}
-		}
-		if part.bare {
-			return Refused{Why: "that part of the log is compacted"}
-		}
-		for _, line := range part.lines[b.Account] {
-			switch {
-			case line.Index >= size:
-			case line.Index < s.From:
-				s.Opening += line.Amount
-				s.Closing += line.Amount
-			default:
-				s.Lines = append(s.Lines, line)
-				s.Closing += line.Amount
-			}
-		}
-	}
-	head, err := r.head(env, size)
+	head, err := r.head(env, end)
 	if err != nil {
 		return Refused{Why: err.Error()}
 	}
@@ -141,30 +127,28 @@ func (r *machine) list(env nodes.Env, b GetEntries) any {
 		}
 		return Refused{Why: err.Error()}
 	}
-	if b.First == r.base {
-		e.Balances = r.opening
+	if b.Paged {
+		e.Entries, _ = prefix(e.Entries, r.partBytes, length)
+	}
+	if b.First != r.base {
+		return e
+	}
+	at, found := findBalance(r.opening, b.After)
+	if found {
+		at++
+	}
+	e.Balances, _ = prefix(r.opening[at:], r.replyBytes(b.Paged), SavedBalance.bytes)
+	e.More = at+len(e.Balances) < len(r.opening)
+	if e.More && !b.Paged {
+		return Refused{Why: "the balances at the base are too large for one reply: set paged"}
 	}
 	return e
 }
 
-// scrubNow verifies all of this node's segments and blocks.
-func (n *node) scrubNow(env nodes.Env, client nodes.ID) {
-	s := Scrubbed{Node: env.ID()}
-	for _, shard := range n.layout.Shards {
-		r := n.replica(shard.Name)
-		if r == nil {
-			continue // this node is a router, or the replica is being restored
-		}
-		for _, part := range r.segments {
-			before := part.lost
-			s.Entries += r.look(env, part)
-			if part.lost && !before {
-				s.Damaged++
-			}
-		}
-		r.scrubRest(env)
-		s.Missing += r.missing()
-		r.mend(env, r.Voters)
+// replyBytes returns the limit on a list in a reply.
+func (l *ledger) replyBytes(paged bool) int {
+	if paged {
+		return l.partBytes
 	}
-	env.Send(client, s)
+	return maxReplyBytes
 }

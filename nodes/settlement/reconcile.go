@@ -127,7 +127,14 @@ func (m *machine) match(c *command) {
 	}
 }
 
-func (m *machine) allItems() Items {
+// listItems answers AskItems.
+func (m *machine) listItems(b AskItems) Items {
+	switch {
+	case len(b.Names) > 0:
+		return m.namedItems(b.Names)
+	case b.Bytes > 0:
+		return m.openItems(b.After, b.Bytes)
+	}
 	items := Items{All: m.copyItems(), Unconfirmed: sortedKeys(m.unconfirmed)}
 	for _, p := range m.unfinished() {
 		items.Live = append(items.Live, p.ID)
@@ -140,21 +147,98 @@ func (m *machine) allItems() Items {
 	return items
 }
 
-// A reconciler is one reconciliation that a node runs for a client. All its steps can be repeated. It queries all shards in
-// three consecutive rounds. If an item appears in the first round and its payment is not live in the second, the payment was
-// posted everywhere before the third, so the other shard must list the item then.
+// openItems returns up to limit bytes of the unmatched and unconfirmed items after a name.
+func (m *machine) openItems(after string, limit int) (items Items) {
+	m.items.AscendGreaterOrEqual(Break{Item: after + "\x00"}, func(b Break) bool {
+		if b.Matched && !m.unconfirmed[b.Item] {
+			return true
+		}
+		limit -= b.bytes()
+		items.More = limit < 0 && len(items.All) > 0
+		if items.More {
+			return false
+		}
+		items.All = append(items.All, b)
+		if b.Matched {
+			items.Unconfirmed = append(items.Unconfirmed, b.Item)
+		}
+		return true
+	})
+	return items
+}
+
+// namedItems returns the items, live payments and shadowed ids that have one of the names.
+func (m *machine) namedItems(names []string) (items Items) {
+	for _, name := range names {
+		if b, found := m.item(name); found {
+			items.All = append(items.All, b)
+		}
+		if m.open[name] != nil {
+			items.Live = append(items.Live, name)
+		}
+		if m.planted[name] && m.layout.isPaymentID(name) {
+			items.Shadowed = append(items.Shadowed, name)
+		}
+	}
+	return items
+}
+
+// A reconciler is one reconciliation that a node runs for a client. All its steps can be repeated. For each page of items,
+// it queries all shards in three consecutive rounds. The first round lists the page, and the others look up its names. If
+// the payment of a listed item is not live in the second round, the payment was posted everywhere before the third, so
+// the other shard must have the item then.
 type reconciler struct {
 	client nodes.ID
-	start  int64              // by the monotonic clock
+	after  map[string]string  // by shard whose items are not all listed: the last listed item
+	start  int64              // of the page, by the monotonic clock
+	names  []string           // of the page's items
 	looks  []map[string]Items // by round and shard
 	breaks []Break
-	left   int  // corrections that are not yet confirmed
+	left   int  // steps of the page that are not yet confirmed
 	failed bool // a shard did not answer
 }
 
 // reconcile starts a reconciliation.
 func (n *node) reconcile(env nodes.Env, client nodes.ID) {
-	n.look(env, &reconciler{client: client, start: elapsed(env)})
+	r := &reconciler{client: client, after: map[string]string{}}
+	for _, s := range n.layout.Shards {
+		r.after[s.Name] = ""
+	}
+	n.nextPage(env, r)
+}
+
+// nextPage runs the first round of the next page, or replies if all items are reconciled.
+func (n *node) nextPage(env nodes.Env, r *reconciler) {
+	shards := sortedKeys(r.after)
+	if len(shards) == 0 {
+		slices.SortStableFunc(r.breaks, func(a, b Break) int { return strings.Compare(a.Item, b.Item) })
+		env.Send(r.client, Reconciled{r.breaks})
+		return
+	}
+	page, names := map[string]Items{}, map[string]bool{}
+	r.start = elapsed(env)
+	r.looks = []map[string]Items{page}
+	for _, shard := range shards {
+		request := AskItems{After: r.after[shard], Bytes: windowBytes(n.layout.tuning.transferBytes) / len(shards)}
+		n.ask(env, r, shard, request, func(env nodes.Env, answer any) {
+			page[shard] = answer.(Items)
+			for _, b := range page[shard].All {
+				names[b.Item] = true
+				r.after[shard] = b.Item
+			}
+			if !page[shard].More {
+				delete(r.after, shard)
+			}
+			switch {
+			case len(page) < len(shards):
+			case len(names) == 0:
+				n.nextPage(env, r)
+			default:
+				r.names = sortedKeys(names)
+				n.look(env, r)
+			}
+		})
+	}
 }
 
 // ask sends a request to a shard. If there is no answer, the whole reconciliation fails. It also fails after a long
@@ -181,12 +265,12 @@ func (r *reconciler) timeout() any {
 	return wire.Error{Code: wire.Timeout, Text: "a shard did not answer in time, and some breaks may be corrected"}
 }
 
-// look runs one round: it asks every shard for the items on its accounts with other shards.
+// look runs the second or third round: it looks up the names of the page in every shard.
 func (n *node) look(env nodes.Env, r *reconciler) {
 	look := map[string]Items{}
 	r.looks = append(r.looks, look)
 	for _, s := range n.layout.Shards {
-		n.ask(env, r, s.Name, AskItems{}, func(env nodes.Env, answer any) {
+		n.ask(env, r, s.Name, AskItems{Names: r.names}, func(env nodes.Env, answer any) {
 			if look[s.Name] = answer.(Items); len(look) < len(n.layout.Shards) {
 				return
 			}
@@ -199,7 +283,7 @@ func (n *node) look(env nodes.Env, r *reconciler) {
 	}
 }
 
-// compare finds the breaks, and corrects them.
+// compare finds the breaks of a page, and corrects them. The next page waits until the shards have applied the results.
 func (n *node) compare(env nodes.Env, r *reconciler) {
 	live := map[string]bool{}
 	there := func(shard, with, item string) bool { // in the last round
@@ -220,6 +304,14 @@ func (n *node) compare(env nodes.Env, r *reconciler) {
 			}
 		}
 	}
+	known := len(r.breaks)
+	r.left = 1 // this call
+	confirm := func(env nodes.Env, _ any) {
+		r.left--
+		if r.left == 0 {
+			n.nextPage(env, r)
+		}
+	}
 	for _, s := range n.layout.Shards {
 		var matched Matched
 		for _, item := range r.looks[0][s.Name].Unconfirmed {
@@ -238,23 +330,21 @@ func (n *node) compare(env nodes.Env, r *reconciler) {
 				r.breaks = append(r.breaks, b)
 			}
 		}
-		if matched.Items != nil || matched.Unconfirmed != nil {
+		switch {
+		case matched.Items == nil && matched.Unconfirmed == nil:
+		case len(r.after) == 0: // the reply does not depend on it
 			n.groups.Ask(env, s.Name, matched, func(nodes.Env, any) {})
+		default:
+			r.left++
+			n.ask(env, r, s.Name, matched, confirm)
 		}
 	}
-	slices.SortFunc(r.breaks, func(a, b Break) int { return strings.Compare(a.Item, b.Item) })
-	r.left = len(r.breaks)
-	for _, b := range r.breaks {
+	for _, b := range r.breaks[known:] {
 		env.Reached("settlement: a break was found")
-		n.ask(env, r, b.Shard, CorrectBreak{b}, func(env nodes.Env, _ any) {
-			if r.left--; r.left == 0 {
-				env.Send(r.client, Reconciled{r.breaks})
-			}
-		})
+		r.left++
+		n.ask(env, r, b.Shard, CorrectBreak{b}, confirm)
 	}
-	if r.left == 0 {
-		env.Send(r.client, Reconciled{r.breaks})
-	}
+	confirm(env, nil)
 }
 
 // with returns the other shard of a break.

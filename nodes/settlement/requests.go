@@ -109,7 +109,7 @@ func (l *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	case CloseWindow:
 		l.closeWindow(env, a, b)
 	case AskItems:
-		l.group.Confirm(env, a, func(nodes.Env) any { return l.allItems() })
+		l.group.Confirm(env, a, func(nodes.Env) any { return l.listItems(b) })
 	case Matched:
 		l.order(env, a, &command{Do: match, IDs: b.Items, Unconfirmed: b.Unconfirmed})
 	case Plant:

@@ -64,7 +64,7 @@ func TestImpossibleRequestsAreRefusedAtEveryNode(t *testing.T) {
 		for _, request := range []any{
 			GetConsistency{"EU1", 1, math.MaxInt64}, GetConsistency{"EU1", math.MaxUint64, math.MaxUint64},
 			GetHead{"EU1", math.MaxInt64}, GetHead{Shard: long}, GetProof{"EU1", math.MaxUint64},
-			GetStatement{"EU1/a/EUR", math.MaxUint64, 0}, ConfirmExport{"EU1", math.MaxUint64},
+			GetStatement{Account: "EU1/a/EUR", From: math.MaxUint64}, ConfirmExport{"EU1", math.MaxUint64},
 			Lead{"EU1", "fx"}, Lead{"EU1", ""}, Service{"off"}, Flip{Shard: "EU1", Back: math.MaxUint64},
 			CloseWindow{"EU1", 0}, CloseWindow{"EU", math.MaxUint64}, SetRules{Rules{Region: "EU", Version: math.MaxUint64}},
 		} {

@@ -66,7 +66,8 @@ func TestRestartedReplicaRejectsReadsOfCompactedSegmentUntilCompactionIsReplayed
 	before.ledger = *filled(disk, 2*SegmentSize)
 	request := GetStatement{Account: "EU1/bert/EUR", From: SegmentSize}
 	want := before.statement(disk, request).(Statement)
-	snapshot, balances := before.saved().encode(), before.balancesAt(SegmentSize)
+	snapshot := before.saved().encode()
+	_, balances := before.changesUpTo(SegmentSize, maxReplyBytes)
 	before.ledger.compact(disk, SegmentSize, balances)
 
 	restarted := ledgerOf()

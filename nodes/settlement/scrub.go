@@ -16,6 +16,8 @@ func (l *ledger) lose(env nodes.Env, s *segment, how string, first, count uint64
 		return
 	}
 	s.lost = true
+	l.intact = min(l.intact, s.number)
+	l.indexed = min(l.indexed, s.number)
 	if l.bug == misdirectedOK {
 		return
 	}
@@ -51,11 +53,10 @@ func (l *ledger) recover(env nodes.Env) {
 			if l.bug == indexSkips && have < SegmentSize {
 				break
 			}
-			for _, data := range entries[:have] {
-				l.index(s, ParseEntry(data))
-			}
+			l.reindex(s, entries[:have])
 		}
 	}
+	l.stripped = l.base / SegmentSize
 	l.recoverBlocks(env)
 	if l.base > 0 {
 		l.writeBase(env)
@@ -190,9 +191,33 @@ func (l *ledger) scrubRest(env nodes.Env) (blocks uint64) {
 // lookAtConsensus reads the consensus log back and reports damage once. The disk layer verifies the records. The repair happens
 // at the next boot.
 func (l *ledger) lookAtConsensus(env nodes.Env) {
-	if _, _, _, err := env.Disk().Log(l.shard).Read(); err != nil && !l.ill {
+	done, err := verify(env.Disk().Log(l.shard))
+	l.verifying = !done
+	if err != nil && !l.ill {
 		l.ill = true
 		env.Emit(Damaged{Shard: l.shard, Log: l.shard, How: "unreadable"})
+	}
+}
+
+// A verifier is a log that checks itself without stalling the node. Verify must be repeated until it is done.
+type verifier interface{ Verify() (done bool, err error) }
+
+func verify(log nodes.Log) (done bool, err error) {
+	if v, ok := log.(verifier); ok {
+		return v.Verify()
+	}
+	_, _, _, err = log.Read()
+	return true, err
+}
+
+// resume continues the work on the disk that was too large for one call.
+func (l *ledger) resume(env nodes.Env) {
+	l.stripCompacted(env)
+	if l.signing {
+		l.writeBlocks(env)
+	}
+	if l.verifying {
+		l.lookAtConsensus(env)
 	}
 }
 
@@ -236,112 +261,57 @@ func (l *ledger) look(env nodes.Env, s *segment) uint64 {
 	return min(s.count, uint64(len(entries)))
 }
 
-// mend requests the shard's first lost segment from the next peer.
-func (l *ledger) mend(env nodes.Env, all []nodes.ID) {
-	i := slices.IndexFunc(l.segments, func(s *segment) bool { return s.lost })
-	if i < 0 {
-		return
-	}
-	s := l.segments[i]
-	if first := s.number * SegmentSize; len(s.held) > 0 && uint64(len(s.held)) == min(l.tree.size-first, SegmentSize) {
-		l.mended(env, s, s.held, leafHashes(s.held)) // it was lost before its first entry was written
-		return
-	}
-	peers := slices.DeleteFunc(slices.Clone(all), func(id nodes.ID) bool { return id == env.ID() })
-	if len(peers) == 0 {
-		return
-	}
-	if s.asked >= 2*len(peers) && !s.told {
-		s.told = true
-		env.Reached("settlement: a replica halted, since nobody has what it lacks")
-		env.Emit(Halted{l.shard, s.number})
-	}
-	s.asked++
-	env.Send(peers[(s.asked+int(s.number))%len(peers)], Fetch{l.shard, s.number})
+// A fullScrub is the progress of a client's Scrub.
+type fullScrub struct {
+	Scrubbed
+	client  nodes.ID
+	shard   int // the position in the layout
+	segment int
 }
 
-// missing counts the entries in lost segments.
-func (l *ledger) missing() (count uint64) {
-	for _, s := range l.segments {
-		if s.lost {
-			count += min(l.tree.size-s.number*SegmentSize, SegmentSize)
-		}
+// scrubNow starts to verify all of this node's segments and blocks, after any earlier request for that.
+func (n *node) scrubNow(env nodes.Env, client nodes.ID) {
+	n.fullScrubs = append(n.fullScrubs, &fullScrub{Scrubbed: Scrubbed{Node: env.ID()}, client: client})
+	if len(n.fullScrubs) == 1 {
+		n.continueScrub(env)
 	}
-	return count
 }
 
-// fetch replies to a replica that lacks a segment. The reply is empty if this replica lacks it too.
-func (l *ledger) fetch(env nodes.Env, b Fetch, from nodes.ID) {
-	f := Fetched{Shard: l.shard, Segment: b.Segment}
-	first := b.Segment * SegmentSize
-	if b.Segment < uint64(len(l.segments)) && !l.segments[b.Segment].lost {
-		if l.segments[b.Segment].bare {
-			f.Leaves = l.tree.leaves(first, first+SegmentSize)
-		} else {
-			f.Entries, _ = l.entries(env, first, SegmentSize)
-		}
+// continueScrub takes one step of the oldest Scrub, and replies after the last step.
+func (n *node) continueScrub(env nodes.Env) {
+	if s := n.fullScrubs[0]; n.scrubStep(env, s) {
+		env.Send(s.client, s.Scrubbed)
+		n.fullScrubs = n.fullScrubs[1:]
 	}
-	env.Send(from, f)
+	if len(n.fullScrubs) > 0 {
+		env.After(0, "full scrub")
+	}
 }
 
-// fetched stores a fetched segment if it matches the tree.
-func (l *ledger) fetched(env nodes.Env, f Fetched, from nodes.ID, all []nodes.ID) {
-	if f.Segment >= uint64(len(l.segments)) || !l.segments[f.Segment].lost {
-		return
-	}
-	s := l.segments[f.Segment]
-	leaves := make([]tlog.Hash, 0, SegmentSize)
-	should := min(l.tree.size-s.number*SegmentSize, SegmentSize)
-	entries := f.Entries[:min(uint64(len(f.Entries)), should)] // the peer may be ahead
-	for i, data := range entries {
-		leaves = append(leaves, tlog.RecordHash(data))
-		if index := s.number*SegmentSize + uint64(i); l.bug == flipLeaf && index%64 == 63 {
-			leaves[i][7] ^= 1
+// scrubStep verifies up to segmentsPerCall segments, and reports whether the scrub is complete.
+func (n *node) scrubStep(env nodes.Env, s *fullScrub) bool {
+	for left := segmentsPerCall; s.shard < len(n.layout.Shards); s.shard, s.segment = s.shard+1, 0 {
+		r := n.replica(n.layout.Shards[s.shard].Name)
+		if r == nil {
+			continue // this node has no replica, or the replica is being restored
 		}
-	}
-	bare := len(f.Entries) == 0 && len(f.Leaves) > 0
-	for i := range f.Leaves {
-		if bare {
-			leaves = append(leaves, tlog.Hash(f.Leaves[i]))
+		for ; s.segment < len(r.segments); s.segment++ {
+			if left == 0 {
+				return false
+			}
+			left--
+			part := r.segments[s.segment]
+			before := part.lost
+			s.Entries += r.look(env, part)
+			if part.lost && !before {
+				s.Damaged++
+			}
+			if part.lost {
+				s.Missing += r.expected(part)
+			}
 		}
+		r.scrubRest(env)
+		r.mend(env, r.replicas)
 	}
-	switch {
-	case len(leaves) == 0:
-		return // the next scrub asks the next peer
-	case bare && (s.number+1)*SegmentSize > l.base:
-		return // this replica has yet to apply that compaction
-	}
-	for _, data := range s.held[max(0, len(s.held)-max(0, int(should)-len(leaves))):] { // the entries after the peer's last
-		entries = append(entries, data)
-		leaves = append(leaves, tlog.RecordHash(data))
-	}
-	if !l.tree.fits(s.number, leaves) && l.bug != misdirectedOK {
-		env.Reached("settlement: another replica sent what does not fit")
-		return
-	}
-	l.mended(env, s, entries, leaves)
-	env.Disk().Sync()
-	l.checkSynced(env, s)
-	if l.bug != misdirectedOK {
-		env.Reached("settlement: a segment was repaired from another replica")
-		env.Emit(Repaired{l.shard, s.number, from})
-	}
-	l.writeBlocks(env)
-	l.mend(env, all)
-}
-
-// mended writes all entries of a repaired segment to disk. For a compacted segment it writes the hashes, which other replicas
-// may request.
-func (l *ledger) mended(env nodes.Env, s *segment, entries [][]byte, leaves []tlog.Hash) {
-	if (s.number+1)*SegmentSize <= l.base {
-		s.lost, s.held = false, nil
-		l.strip(env, s, leaves)
-		return
-	}
-	l.rewrite(env, s.number, entries, nil)
-	l.checkMended(env, s.number, entries)
-	*s = segment{number: s.number, count: uint64(len(entries)), lines: map[string][]Line{}}
-	for _, data := range entries {
-		l.index(s, ParseEntry(data))
-	}
+	return true
 }

@@ -63,6 +63,16 @@ func (p *paper) Read() ([]byte, uint64, [][]byte, error) {
 	return p.snapshot, p.first, slices.Clip(p.records), p.err
 }
 
+// missing counts the entries in lost segments.
+func (l *ledger) missing() (count uint64) {
+	for _, s := range l.segments {
+		if s.lost {
+			count += l.expected(s)
+		}
+	}
+	return count
+}
+
 // filled is a ledger of n entries.
 func filled(d *desk, n int) *ledger {
 	l := &ledger{shard: "EU1", blockSize: BlockSize}
@@ -118,10 +128,10 @@ func TestCorruptEntryIsNeverServedAndIsReportedAndRepaired(t *testing.T) {
 		lie := answer
 		lie.Entries = slices.Clone(answer.Entries)
 		lie.Entries[index%SegmentSize] = rec
-		if l.fetched(d, lie, "l2", n); !l.segments[number].lost {
+		if l.fetched(d, lie, "l2"); !l.segments[number].lost {
 			t.Fatal("a replica believed what another sent, though it does not fit")
 		}
-		l.fetched(d, answer, "l2", n)
+		l.fetched(d, answer, "l2")
 		data, err := l.entries(d, index, 1)
 		want, _ := whole.entries(good, index, 1)
 		if err != nil || !bytes.Equal(data[0], want[0]) {
@@ -156,8 +166,8 @@ func TestBootDetectsCorruptionAndKeepsAppending(t *testing.T) {
 				l.append(d, e)
 			}
 			good.sent = nil
-			whole.fetch(good, Fetch{"EU1", uint64(number)}, "l1")
-			l.fetched(d, good.sent[0].Body.(Fetched), "l2", nil)
+			whole.fetch(good, Fetch{Shard: "EU1", Segment: uint64(number)}, "l1")
+			l.fetched(d, good.sent[0].Body.(Fetched), "l2")
 			for i := range uint64(size + 5) {
 				got, err := l.entries(d, i, 1)
 				want, _ := whole.entries(good, i, 1)
@@ -289,7 +299,7 @@ func TestReplicaServesFetchesAfterReapplyingCompaction(t *testing.T) {
 		}
 		for segment := range uint64(2) {
 			d.sent = nil
-			again.fetch(d, Fetch{"EU1", segment}, "l2")
+			again.fetch(d, Fetch{Shard: "EU1", Segment: segment}, "l2")
 			if f := d.sent[0].Body.(Fetched); len(f.Leaves) != SegmentSize {
 				t.Errorf("from entry %d on: of segment %d it has %d leaf hashes and %d entries for others", from, segment, len(f.Leaves), len(f.Entries))
 			}
@@ -309,7 +319,7 @@ func TestUnrepairableReplicaHalts(t *testing.T) {
 	n := []nodes.ID{"l1", "l2", "l3"}
 	for range 20 {
 		l.mend(d, n)
-		l.fetched(d, Fetched{Shard: "EU1"}, "l2", n)
+		l.fetched(d, Fetched{Shard: "EU1"}, "l2")
 	}
 	halts := 0
 	for _, e := range d.events {

@@ -37,6 +37,8 @@ type world struct {
 	bases   map[string]uint64 // sizes up to which shards were compacted, as far as logs has seen
 	opened  map[string]int64  // balances that lay below
 	differs nodes.ID          // a node that is allowed to diverge
+
+	replica func(shard string) *machine // of the first node; only worldWith sets it
 }
 
 func (w *world) Event(_ time.Duration, node nodes.ID, event any) {

@@ -60,8 +60,8 @@ func (n *node) flaw(request any) string {
 	case SetRules:
 		return n.layout.rulesFlaw(&b.Rules)
 	case Lead:
-		if replicas := n.layout.replicas(b.Shard); !slices.Contains(replicas, b.Node) {
-			return fmt.Sprintf("node %.40q is not one of the ledger nodes %v", b.Node, replicas)
+		if s := n.layout.Shard(b.Shard); s != nil && !slices.Contains(s.replicas, b.Node) {
+			return fmt.Sprintf("node %.40q is not one of the ledger nodes %v", b.Node, s.replicas)
 		}
 	case Service:
 		if b.Be != "up" && b.Be != "slow" && b.Be != "down" {

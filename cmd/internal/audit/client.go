@@ -57,18 +57,33 @@ func (j Job) currentLog(ctx context.Context) (log settlement.Entries, err error)
 
 // fetch returns the entries of the segment that starts at first, or ErrIncomplete if they are compacted.
 func (j Job) fetch(ctx context.Context, first uint64) (entries []settlement.Entry, err error) {
-	var page settlement.Entries
-	if err := j.call(ctx, settlement.GetEntries{Shard: j.Shard, First: first, Count: segmentSize}, &page); err != nil {
-		return nil, err
-	}
-	if first < page.Base {
-		return nil, ErrIncomplete
-	}
-	for _, data := range page.Entries {
-		if _, err := ledger.Decode(data); err != nil {
-			return nil, fmt.Errorf("an entry %w: %w", ErrInvalid, err)
+	for len(entries) < segmentSize {
+		have := uint64(len(entries))
+		page, err := j.page(ctx, settlement.GetEntries{Shard: j.Shard, First: first + have, Count: segmentSize - have})
+		switch {
+		case err != nil:
+			return nil, err
+		case first < page.Base:
+			return nil, ErrIncomplete
+		case len(page.Entries) == 0:
+			return entries, nil
 		}
-		entries = append(entries, *settlement.ParseEntry(data))
+		for _, data := range page.Entries {
+			if _, err := ledger.Decode(data); err != nil {
+				return nil, fmt.Errorf("an entry %w: %w", ErrInvalid, err)
+			}
+			entries = append(entries, *settlement.ParseEntry(data))
+		}
 	}
 	return entries, nil
+}
+
+// page returns the first page of the reply to a request. An earlier version has no pages, and sends the whole reply.
+func (j Job) page(ctx context.Context, request settlement.GetEntries) (page settlement.Entries, err error) {
+	paged := request
+	paged.Paged = true
+	if j.call(ctx, paged, &page) != nil {
+		err = j.call(ctx, request, &page)
+	}
+	return page, err
 }

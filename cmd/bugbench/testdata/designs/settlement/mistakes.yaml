@@ -166,7 +166,7 @@
   plan: plans/segment-repair-gives-up.yaml
   flags: --time 40s --rate 60 --set raft-snapshot-entries=20
   edits:
-    - file: nodes/settlement/scrub.go
+    - file: nodes/settlement/repair.go
       old: "s.asked++"
       new: |-
         if mistake("segment-repair-gives-up") && s.told {

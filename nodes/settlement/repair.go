@@ -1,0 +1,237 @@
+package settlement
+
+import (
+	"slices"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"faultlab/nodes"
+)
+
+// This file fetches lost segments from other replicas. A peer answers a Fetch with one window of parts, and keeps no
+// state. All replicas have the same entries, so any peer can continue a transfer that a fault has interrupted.
+
+// fetchesInFlight is the number of a shard's segments that a replica fetches at a time.
+const fetchesInFlight = 4
+
+// A download holds the parts of a lost segment that have arrived. They are verified once the segment is complete.
+type download struct {
+	entries [SegmentSize][]byte
+	leaves  [SegmentSize]Hash
+	bare    bool // the last part had leaf hashes
+	awaited bool // it was requested in this scrub interval
+}
+
+// has reports whether the item at an offset has arrived.
+func (d *download) has(offset uint64) bool {
+	if d.bare {
+		return d.leaves[offset] != Hash{}
+	}
+	return d.entries[offset] != nil
+}
+
+// gap returns the offset of the first item that has not arrived.
+func (d *download) gap() (offset uint64) {
+	for offset < SegmentSize && d.has(offset) {
+		offset++
+	}
+	return offset
+}
+
+// nextLost returns the first fetchesInFlight lost segments.
+func (l *ledger) nextLost() (lost []*segment) {
+	for l.intact < uint64(len(l.segments)) && !l.segments[l.intact].lost {
+		l.intact++
+	}
+	for _, s := range l.segments[l.intact:] {
+		if s.lost {
+			lost = append(lost, s)
+		}
+		if len(lost) == fetchesInFlight {
+			break
+		}
+	}
+	return lost
+}
+
+// expected returns the number of entries that a segment has in the tree.
+func (l *ledger) expected(s *segment) uint64 {
+	return min(l.tree.size-s.number*SegmentSize, SegmentSize)
+}
+
+// mend requests the shard's first lost segment from the next peer. The node calls it once per scrub interval.
+func (l *ledger) mend(env nodes.Env, all []nodes.ID) {
+	lost := l.nextLost()
+	if len(lost) == 0 || l.mendAlone(env, lost[0]) {
+		return
+	}
+	for _, s := range lost {
+		if s.download != nil {
+			s.download.awaited = false
+		}
+	}
+	s := lost[0]
+	peers := slices.DeleteFunc(slices.Clone(all), func(id nodes.ID) bool { return id == env.ID() })
+	if len(peers) == 0 {
+		return
+	}
+	if s.asked >= 2*len(peers) && !s.told {
+		s.told = true
+		env.Reached("settlement: a replica halted, since nobody has what it lacks")
+		env.Emit(Halted{l.shard, s.number})
+	}
+	s.asked++
+	l.request(env, s, peers[(s.asked+int(s.number))%len(peers)])
+}
+
+// mendAlone repairs a segment that was lost before its first entry was written, and reports whether it did.
+func (l *ledger) mendAlone(env nodes.Env, s *segment) bool {
+	complete := len(s.held) > 0 && uint64(len(s.held)) == l.expected(s)
+	if complete {
+		l.mended(env, s, s.held, leafHashes(s.held))
+	}
+	return complete
+}
+
+// request fetches the part of a lost segment that has not arrived.
+func (l *ledger) request(env nodes.Env, s *segment, peer nodes.ID) {
+	if s.download == nil {
+		s.download = new(download)
+	}
+	s.download.awaited = true
+	offset := s.download.gap()
+	if offset > 0 {
+		env.Reached("settlement: an interrupted repair was resumed")
+	}
+	env.Send(peer, Fetch{l.shard, s.number, offset, l.partBytes})
+}
+
+// fetch replies to a replica that lacks a segment. The reply is empty if this replica lacks it too.
+func (l *ledger) fetch(env nodes.Env, b Fetch, from nodes.ID) {
+	f := Fetched{Shard: l.shard, Segment: b.Segment}
+	first := b.Segment * SegmentSize
+	if b.Segment < uint64(len(l.segments)) && !l.segments[b.Segment].lost {
+		if l.segments[b.Segment].bare || first < l.base {
+			f.Leaves = l.tree.leaves(first, first+SegmentSize)
+		} else {
+			f.Entries, _ = l.entries(env, first, SegmentSize)
+		}
+	}
+	count := f.end()
+	if b.Bytes == 0 || count == 0 {
+		env.Send(from, f)
+		return
+	}
+	for at, window := min(b.Offset, count-1), windowBytes(b.Bytes); at < count && window > 0; {
+		part := Fetched{Shard: l.shard, Segment: b.Segment, Offset: at, Count: count}
+		var size int
+		if f.Leaves != nil {
+			part.Leaves, size = prefix(f.Leaves[at:], b.Bytes, func(Hash) int { return hashBytes })
+		} else {
+			part.Entries, size = prefix(f.Entries[at:], b.Bytes, length)
+		}
+		at = part.end()
+		window -= max(size, b.Bytes)
+		part.More = window <= 0 && at < count
+		env.Send(from, part)
+	}
+}
+
+// end returns the offset after a part's last item.
+func (f *Fetched) end() uint64 { return f.Offset + uint64(len(f.Entries)+len(f.Leaves)) }
+
+// fetched stores a part of a lost segment. After a repair, it requests the next lost segments from the same peer.
+func (l *ledger) fetched(env nodes.Env, f Fetched, from nodes.ID) {
+	count := max(f.Count, f.end())
+	if f.end() == f.Offset || count > SegmentSize {
+		return // the next scrub asks the next peer
+	}
+	if f.Segment >= uint64(len(l.segments)) || !l.segments[f.Segment].lost {
+		return
+	}
+	s := l.segments[f.Segment]
+	if s.download == nil {
+		s.download = new(download)
+	}
+	d := s.download
+	d.bare = len(f.Entries) == 0
+	isNew := !d.has(f.end() - 1)
+	copy(d.entries[f.Offset:], f.Entries)
+	copy(d.leaves[f.Offset:], f.Leaves)
+	if d.gap() < count {
+		env.Reached("settlement: a segment arrived in several parts")
+		if f.More && isNew {
+			env.Send(from, Fetch{l.shard, s.number, f.end(), l.partBytes})
+		}
+		return
+	}
+	s.download = nil
+	if d.bare {
+		f.Leaves = d.leaves[:count]
+	} else {
+		f.Entries = d.entries[:count]
+	}
+	l.repair(env, s, f, from)
+	if s.lost {
+		return
+	}
+	for _, next := range l.nextLost() {
+		if !l.mendAlone(env, next) && (next.download == nil || !next.download.awaited) {
+			l.request(env, next, from)
+		}
+	}
+}
+
+// repair stores a peer's whole copy of a lost segment if the copy matches the tree.
+func (l *ledger) repair(env nodes.Env, s *segment, f Fetched, from nodes.ID) {
+	leaves := make([]tlog.Hash, 0, SegmentSize)
+	should := l.expected(s)
+	entries := f.Entries[:min(uint64(len(f.Entries)), should)] // the peer may be ahead
+	for i, data := range entries {
+		leaves = append(leaves, tlog.RecordHash(data))
+		if index := s.number*SegmentSize + uint64(i); l.bug == flipLeaf && index%64 == 63 {
+			leaves[i][7] ^= 1
+		}
+	}
+	bare := len(f.Entries) == 0 && len(f.Leaves) > 0
+	for i := range f.Leaves {
+		if bare {
+			leaves = append(leaves, tlog.Hash(f.Leaves[i]))
+		}
+	}
+	switch {
+	case len(leaves) == 0:
+		return // the next scrub asks the next peer
+	case bare && (s.number+1)*SegmentSize > l.base:
+		return // this replica has yet to apply that compaction
+	}
+	for _, data := range s.held[max(0, len(s.held)-max(0, int(should)-len(leaves))):] { // the entries after the peer's last
+		entries = append(entries, data)
+		leaves = append(leaves, tlog.RecordHash(data))
+	}
+	if !l.tree.fits(s.number, leaves) && l.bug != misdirectedOK {
+		env.Reached("settlement: another replica sent what does not fit")
+		return
+	}
+	l.mended(env, s, entries, leaves)
+	env.Disk().Sync()
+	l.checkSynced(env, s)
+	if l.bug != misdirectedOK {
+		env.Reached("settlement: a segment was repaired from another replica")
+		env.Emit(Repaired{l.shard, s.number, from})
+	}
+	l.writeBlocks(env)
+}
+
+// mended writes all entries of a repaired segment to disk. For a compacted segment it writes the hashes, which other replicas
+// may request.
+func (l *ledger) mended(env nodes.Env, s *segment, entries [][]byte, leaves []tlog.Hash) {
+	if (s.number+1)*SegmentSize <= l.base {
+		l.strip(env, s, leaves)
+		return
+	}
+	l.rewrite(env, s.number, entries, nil)
+	l.checkMended(env, s.number, entries)
+	l.reindex(s, entries)
+	*s = segment{number: s.number, count: uint64(len(entries)), time: s.time, postings: s.postings, bytes: s.bytes}
+}
