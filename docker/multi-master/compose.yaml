@@ -9,7 +9,9 @@ version: "2.4"
 
 x-node: &node
   build: {context: ../.., dockerfile: docker/Dockerfile}
-  command: node multi-master --listen :7000 --data /data --bug=${bug:-} --set raft-snapshot-entries=${snapshot:-1000}
+  command: >-
+    node multi-master --listen :7000 --data /data --bug=${bug:-}
+    --set raft-snapshot-entries=${snapshot:-1000},transfer-bytes=${part:-262144}
   x-lab-go: ../../cmd/node
 
 services:
@@ -32,6 +34,7 @@ x-lab:
   client: ../client multi-master
   rate: 20
   concurrency: 6
-  set: {bug: "", snapshot: 1000}
+  set: {bug: "", snapshot: 1000, part: 262144}
   knobs:
     snapshot: {min: 20, max: 200}
+    part: {min: 512, max: 16384}

@@ -10,7 +10,8 @@ version: "2.4"
 x-node: &node
   build: {context: ../.., dockerfile: docker/Dockerfile}
   command: >-
-    node settlement --listen :7000 --data /data --bug=${bug:-} --set raft-snapshot-entries=${snapshot:-1000}
+    node settlement --listen :7000 --data /data --bug=${bug:-}
+    --set raft-snapshot-entries=${snapshot:-1000},transfer-bytes=${part:-262144}
     --set retention-period=${retention:-24h}
   x-lab-go: ../../cmd/node
 
@@ -41,6 +42,7 @@ x-lab:
   timeout: 15s # the client retries a payment
   rate: 20
   concurrency: 6
-  set: {bug: "", snapshot: 1000, retention: 20s} # short, so that a run under lab reaches a compaction
+  set: {bug: "", snapshot: 1000, part: 262144, retention: 20s} # short, so that a run under lab reaches a compaction
   knobs:
     snapshot: {min: 20, max: 200}
+    part: {min: 512, max: 16384}
