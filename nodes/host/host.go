@@ -28,7 +28,8 @@ const (
 	askedMax    = 1 << 16 // unanswered requests; the oldest are dropped
 	untoldMax   = 1 << 16 // lines queued while the lab is not connected; the oldest are dropped
 	inboxSize   = 1 << 10
-	batchMax    = 64 // arrivals handled before the disk is written and messages are sent
+	batchMax    = 64                    // arrivals handled before the disk is written and messages are sent
+	batchTime   = 10 * time.Millisecond // a longer batch would delay heartbeats
 	closeTime   = time.Second
 )
 
@@ -181,7 +182,7 @@ func (h *Host) Run(ctx context.Context, t Transport) error {
 			h.disk.complete(err)
 		case <-alarm.C:
 		}
-		h.batch()
+		h.batch(batchTime)
 		h.wake()
 		h.settle()
 	}
@@ -196,14 +197,16 @@ func (h *Host) synced() <-chan error {
 	return h.disk.results
 }
 
-// batch handles further queued inputs, so that they share one disk write and perhaps one fsync.
-func (h *Host) batch() {
+// batch handles further queued inputs, so that they share one disk write and perhaps one fsync. It takes no
+// further input after the given time.
+func (h *Host) batch(most time.Duration) {
+	began := time.Now()
 	mine := h.mine
 	h.mine = nil
 	for _, a := range mine {
 		h.handle(a)
 	}
-	for range batchMax {
+	for i := 0; i < batchMax && time.Since(began) < most; i++ {
 		select {
 		case a := <-h.in:
 			h.handle(a)
@@ -340,7 +343,7 @@ func (h *Host) call(f func()) {
 // finish waits until all writes are durable, and releases the messages that waited for them.
 func (h *Host) finish() {
 	for range 1 + len(h.in)/batchMax { // the arrivals so far, which may include init
-		h.batch()
+		h.batch(time.Hour)
 	}
 	if h.disk == nil || h.err != nil {
 		return

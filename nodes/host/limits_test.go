@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/limits"
@@ -26,5 +27,22 @@ func TestFullQueueReportsDroppedMessages(t *testing.T) {
 	}
 	if !slices.Equal(reports, []uint64{1, 2, 4}) {
 		t.Errorf("the reported counts are %v", reports)
+	}
+}
+
+type slowWriter struct{}
+
+func (slowWriter) Write(p []byte) (int, error) {
+	time.Sleep(batchTime)
+	return len(p), nil
+}
+
+func TestSlowInputEndsBatch(t *testing.T) {
+	h := Host{cfg: Config{Out: slowWriter{}}, in: make(chan arrival, 2)}
+	h.in <- arrival{line: "first"}
+	h.in <- arrival{line: "second"}
+	h.batch(batchTime)
+	if len(h.in) == 0 {
+		t.Error("the batch took both inputs")
 	}
 }
