@@ -95,8 +95,35 @@ func TestExplainFindsTheFaultAndTheMomentOnAnyNumberOfProcessors(t *testing.T) {
 	}
 }
 
+// runWithTwoSufficientFaults returns a failed run with two power losses, which also fails with either of them alone. A
+// loss shows only if a read precedes the next write, so the function tries seeds.
+func runWithTwoSufficientFaults(t *testing.T) *labs.Run {
+	t.Helper()
+	o := registerRun(t, "", "power-loss", "power-loss").Options
+	o.Bug, o.Start = "ack-before-sync", startSim
+	both := o.Plan
+	var run *labs.Run
+	fails := func(plan nemesis.Schedule) bool {
+		var err error
+		o.Plan = plan
+		run, err = labs.Do(t.Context(), register.Lab(), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return run.Verdict == history.Fail
+	}
+	for seed := range uint64(100) {
+		o.Seed = seed + 1
+		if fails(both[:1]) && fails(both[1:]) && fails(both) {
+			return run
+		}
+	}
+	t.Fatal("no seed fails with each power loss")
+	return nil
+}
+
 func TestIndividuallySufficientFaultsAreNoted(t *testing.T) {
-	run := registerRun(t, "ack-before-sync", "power-loss", "power-loss")
+	run := runWithTwoSufficientFaults(t)
 	x := mustExplain(t, run, Options{NoShrink: true, NoCertainty: true})
 	wantNeeds(t, x, Unnecessary, Unnecessary)
 	wantNote(t, x, "can stand in for another")

@@ -191,12 +191,12 @@ func TestDownNodeReceivesNothingAndReboots(t *testing.T) {
 }
 
 func TestInFlightMessageSurvivesSenderCrash(t *testing.T) {
-	w := start(t, echo, nodes.Spec{})
+	w := start(t, echo, nodes.Spec{NoJitter: true})
 	w.call("c1", "a1", "tell b1")
 	w.run(time.Millisecond)
 	w.must(w.Kill(t.Context(), "a1"))
 	w.run(100 * time.Millisecond)
-	w.want("300µs a1 hears tell b1 from c1:1; 41.2ms b1 hears hello from a1")
+	w.want("300µs a1 hears tell b1 from c1:1; 40.3ms b1 hears hello from a1")
 }
 
 func TestResumedNodeHandlesQueuedEventsInOrder(t *testing.T) {

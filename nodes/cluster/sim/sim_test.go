@@ -145,14 +145,14 @@ var echo = funcs{receive: func(env nodes.Env, m nodes.Message) {
 }}
 
 func TestCallGetsOneReplyOrTimesOut(t *testing.T) {
-	w := start(t, echo, nodes.Spec{})
+	w := start(t, echo, nodes.Spec{NoJitter: true})
 	w.call("c1", "a1", "one")
 	w.call("c1", "nobody", "two")
 	w.run(500 * time.Millisecond)
 	w.call("c1", "b1", "three")
 	w.run(3 * time.Second)
 	w.want("300µs a1 hears one from c1:1; 600µs c1 {one}; " +
-		"542.6ms b1 hears three from c1:3; 585ms c1 {three}; 1s c1 silence after two")
+		"540ms b1 hears three from c1:3; 580ms c1 {three}; 1s c1 silence after two")
 }
 
 func TestReplyAfterTimeoutIsIgnored(t *testing.T) {
@@ -169,14 +169,14 @@ func TestReplyAfterTimeoutIsIgnored(t *testing.T) {
 }
 
 func TestLateReplyIsNotMatchedToAnotherCall(t *testing.T) {
-	w := start(t, echo, nodes.Spec{})
+	w := start(t, echo, nodes.Spec{NoJitter: true})
 	w.degrade(nodes.Quality{Delay: time.Second}, nodes.Link{From: "a1", To: nodes.Clients})
 	w.call("c1", "a1", "one")
 	w.run(time.Second)
 	w.said()
 	w.call("c1", "b1", "two")
 	w.run(2 * time.Second)
-	w.want("1.0426s b1 hears two from c1:2; 1.085s c1 {two}")
+	w.want("1.04s b1 hears two from c1:2; 1.08s c1 {two}")
 }
 
 func TestLatencyFollowsTopology(t *testing.T) {
@@ -391,11 +391,11 @@ func TestRecodeGivesEachDeliveryACopyOfItsOwn(t *testing.T) {
 			return
 		}
 		env.Send("a2", Shared{Items: []int{1}})
-	}}, nodes.Spec{Recode: true})
+	}}, nodes.Spec{Recode: true, NoJitter: true})
 	w.degrade(nodes.Quality{DuplicatePerMille: 1000}, link("a1", "a2"))
 	w.call("c1", "a1", "go")
 	w.run(100 * time.Millisecond)
-	w.want("900µs a2 has [2]; 900µs a2 has [2]")
+	w.want("800µs a2 has [2]; 800µs a2 has [2]")
 }
 
 func TestRecodeSharesNoMemoryAndRefusesUndeclaredBodies(t *testing.T) {
