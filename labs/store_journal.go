@@ -1,6 +1,7 @@
 package labs
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"io"
@@ -156,16 +157,47 @@ func appendLines(path string, from, end int, line func(dst []byte, i int) ([]byt
 	return errors.Join(err, f.Close())
 }
 
-// handOver links a file of the history into the run's final folder. It reports false if the caller must write the file.
+// handOver puts a file of the history into the run's final folder. It reports false if the caller must write the file.
 func (w *journalWriter) handOver(run *Run, name, dir string) bool {
 	if w == nil || w.dir == "" || w.err != nil || name != historyFile && name != eventsFile {
 		return false
 	}
-	if name == historyFile && hasLateReplies(run.History) { // they were added after their operations had been written
+	from, to := filepath.Join(w.dir, name), filepath.Join(dir, name)
+	switch h := run.History; {
+	case w.written != recorded{len(h.Ops), len(h.Events)}:
 		return false
+	case name == historyFile && hasLateReplies(h):
+		return writeFile(to, func(out io.Writer) error { return w.amend(out, from, h.Ops) }) == nil
 	}
-	whole := w.written == recorded{len(run.History.Ops), len(run.History.Events)}
-	return whole && os.Link(filepath.Join(w.dir, name), filepath.Join(dir, name)) == nil
+	return os.Link(from, to) == nil
+}
+
+// amend copies the journal's file of operations, which is faster than encoding them again. It replaces the line of each
+// operation with a late reply, because the reply may have been added after the line was written.
+func (w *journalWriter) amend(out io.Writer, path string, ops []history.Op) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	in := bufio.NewReaderSize(f, 1<<16)
+	for i := range ops {
+		line, err := in.ReadSlice('\n')
+		usable := err == nil && ops[i].Late == nil
+		for err == bufio.ErrBufferFull { // a line that exceeds the buffer is skipped, and encoded again
+			_, err = in.ReadSlice('\n')
+		}
+		if err == nil && !usable {
+			line, err = history.AppendOp(nil, &ops[i], w.codec)
+		}
+		if err == nil {
+			_, err = out.Write(line)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // remove removes the folder, once the run has been saved.

@@ -89,12 +89,15 @@ func (b *bounds) farthest(region string) (way time.Duration) {
 // drift of a clock but not its jumps, and the queue measures every expiry with timers.
 func timerError(h *history.History, from, to time.Duration) (lost, gained time.Duration) {
 	var drifts history.History
-	for _, w := range h.Windows {
-		if w.ClockDriftPPM != 0 || w.Form == "drift" {
-			w.Start, w.ClockOffset = max(w.Start, from), 0
-			w.ClockDriftPPM = cmp.Or(w.ClockDriftPPM, largestDriftPPM)
-			drifts.Windows = append(drifts.Windows, w)
+	for i := range h.Windows {
+		w := &h.Windows[i]
+		if w.End < from || w.Start > to || w.ClockDriftPPM == 0 && w.Form != "drift" {
+			continue
 		}
+		drift := *w
+		drift.Start, drift.ClockOffset = max(w.Start, from), 0
+		drift.ClockDriftPPM = cmp.Or(w.ClockDriftPPM, largestDriftPPM)
+		drifts.Windows = append(drifts.Windows, drift)
 	}
 	return judging.ClockError(&drifts, from, to)
 }

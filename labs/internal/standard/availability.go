@@ -78,6 +78,7 @@ func (o Outage) Guarantee() labs.Guarantee {
 
 // Check judges the requests that were made during the outage.
 func (o Outage) Check(h *history.History) history.Result {
+	scopeOf := o.cachedScope(h)
 	a := checker.Availability{
 		Class: o.Requests.Name,
 		When:  func(f checker.Faults) bool { _, ok := o.Scope(h, f); return ok },
@@ -88,8 +89,7 @@ func (o Outage) Check(h *history.History) history.Result {
 			if o.Covers == nil {
 				return true
 			}
-			scope, _ := o.Scope(h, f)
-			return o.Covers(h, op, scope, f)
+			return o.Covers(h, op, scopeOf(f), f)
 		},
 		During: o.during, Per: o.Per, Refuse: o.Refuse, Settle: o.Settle, Gap: o.Gap, PerMille: o.PerMille, Least: o.Least,
 		Deadline: o.Requests.Deadline, AtLeast: o.Requests.AtLeast, Grace: o.Grace,
@@ -101,6 +101,31 @@ func (o Outage) Check(h *history.History) history.Result {
 		h = soften.With(h, nil)
 	}
 	return a.Check(h)
+}
+
+// cachedScope returns a function that calls Scope once for each period of equal faults, because Scope may read all
+// windows of the history. The operations of a period get the same slices of faults, so their addresses identify it.
+func (o Outage) cachedScope(h *history.History) func(checker.Faults) string {
+	type identity struct {
+		first *history.Window
+		count int
+	}
+	identify := func(windows []history.Window) identity {
+		if len(windows) == 0 {
+			return identity{}
+		}
+		return identity{&windows[0], len(windows)}
+	}
+	scopes := map[[2]identity]string{}
+	return func(f checker.Faults) string {
+		period := [2]identity{identify(f.Active), identify(f.Recent)}
+		scope, known := scopes[period]
+		if !known {
+			scope, _ = o.Scope(h, f)
+			scopes[period] = scope
+		}
+		return scope
+	}
 }
 
 // OneNodeDown returns A1: requests are answered while one node is down, frozen or cut off. It is also enforced while no
