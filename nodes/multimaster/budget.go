@@ -5,8 +5,12 @@ package multimaster
 const (
 	windowBytes    = 1 << 20
 	windowPartsMax = 64
+)
 
-	skippedBytes = 4 // the charge for an item that is examined but not sent, which bounds the work for one part
+// These charges bound the work for a part of many small items.
+const (
+	sentBytes    = 48 // beyond the item's size; it also covers the field names of JSON
+	skippedBytes = 4  // for an item that is examined but not sent
 )
 
 // A budget counts the bytes of one part of a transfer.
@@ -14,6 +18,7 @@ type budget struct{ used, limit int }
 
 // take reports whether an item fits in the part, and if so counts it. The first item always fits.
 func (b *budget) take(bytes int, sent bool) bool {
+	bytes += sentBytes
 	if !sent {
 		bytes = skippedBytes
 	}

@@ -20,7 +20,6 @@ const (
 	rejoinsAsVoter     = "reformat-rejoins-as-voter"
 	serveBeforeMove    = "serve-before-move-ts"
 	serveAfterMove     = "serve-after-move"
-	resumesAfterSent   = "move-resumes-after-sent"
 	writePastSplit     = "write-past-split"
 	noWriteFence       = "no-write-fence"
 	leaseOnWallClock   = "lease-on-wall-clock"
@@ -28,6 +27,7 @@ const (
 	closesOverPrepared = "replica-closes-over-prepared"
 	forgetsSession     = "replica-forgets-session"
 	feedHidesTrim      = "trimmed-feed-claims-complete"
+	resumesPastGap     = "transfer-resumes-past-gap"
 	oneLogForAll       = "one-log-for-all"
 	indexSkipsPageEnd  = "index-skips-page-end"
 	indexUnsigned      = "index-unsigned-compare"
@@ -88,11 +88,6 @@ var bugs = []nodes.Bug{
 		About:   "the old owner of a moved range keeps serving reads from its stale data (Dgraph #4538)",
 		Refutes: []string{"O1", "O2", "O12"}, Seeds: 6,
 	}, {
-		Name: resumesAfterSent,
-		About: "an interrupted move resumes after the last part that was sent, not the last part that was stored, so " +
-			"the new owner lacks keys",
-		Refutes: []string{"O1", "O2", "O5"}, Set: "transfer-bytes=512", Seeds: 4,
-	}, {
 		Name: writePastSplit,
 		About: "a range checks its bounds when it logs a transaction but not when it applies it, so a write that is " +
 			"ordered after a split is acknowledged and lost",
@@ -122,6 +117,11 @@ var bugs = []nodes.Bug{
 		Name:    feedHidesTrim,
 		About:   "a range trims its change feed but still reports it as complete, so an analytics replica that lags misses changes",
 		Refutes: []string{"O11"}, Nemesis: "pause", Set: "feed-retention=32", Seeds: 3,
+	}, {
+		Name: resumesPastGap,
+		About: "an interrupted transfer to an analytics replica resumes after the last part that arrived, although an " +
+			"earlier part was lost",
+		Refutes: []string{"O11"}, Nemesis: "loss", Set: "transfer-bytes=512", Seeds: 3,
 	}, {
 		Name: oneLogForAll,
 		About: "one cross-region Raft group orders every transaction, even those on a single range (Calvin's global " +

@@ -93,8 +93,8 @@ func (w written) change() Change {
 	return Change{w.key, w.mark, w.n, w.values()[w.base:], w.value, w.base}
 }
 
-// bytes returns the approximate size of the change in a message.
-func (w written) bytes() int { return 32 + cellBytes(w.key, w.list[w.base:]) }
+// bytes returns the approximate size of the change.
+func (w written) bytes() int { return cellBytes(w.key, w.list[w.base:]) }
 
 // A reader is an analytics replica that has pulled recently. The feed keeps the changes that its readers lack, so that
 // a replica can follow any rate of writes that it can apply, and can continue with the feed after a long copy.

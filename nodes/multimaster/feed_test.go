@@ -15,7 +15,7 @@ func TestReplicaNeverShowsPartOfInterruptedCopy(t *testing.T) {
 		"move":  func(w *world) { w.query("a1", MoveRange{"A1", "A2"}) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := largeWorld(t, "")
+			w := largeWorld(t)
 			w.c.Watch(func(_, _ nodes.ID, message any) {
 				if p, _ := message.(Pulled); len(p.Changes) > 10 {
 					t.Errorf("a part has %d changes", len(p.Changes))
@@ -94,7 +94,7 @@ func TestLongQueryReadsOneWatermarkInTurns(t *testing.T) {
 }
 
 func TestConcurrentLongQueriesAreAnswered(t *testing.T) {
-	w := largeWorld(t, "")
+	w := largeWorld(t)
 	w.run(3 * time.Second)
 	sum, scan := w.query("a3", Aggregate{Spans: make([]Span, 9)}), w.query("a3", Scan{Spans: make([]Span, 9)})
 	w.run(time.Second)

@@ -1,7 +1,9 @@
 package multimaster
 
 import (
+	"iter"
 	"slices"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
@@ -50,6 +52,15 @@ type rangePart struct {
 	Data  []byte   `json:"data,omitempty"` // a savedRange
 }
 
+// patience returns the timeouts for replicated.Design.Patience. A target may take long to store a large part, and a
+// second copy would only slow it further.
+func (p rangePart) patience() (silence, whole time.Duration) {
+	if len(p.Data) < windowBytes/windowPartsMax {
+		return 0, 0
+	}
+	return time.Second, 3 * time.Second
+}
+
 type partsStored struct {
 	Progress progress `json:"progress"`
 }
@@ -58,7 +69,6 @@ type partsStored struct {
 type move struct {
 	to      string
 	stored  progress // as the target reported it
-	sent    progress // after the last part that was sent
 	unsure  bool     // a part got no reply, so stored may be outdated
 	waiting bool     // a window is in flight
 	ready   bool     // the range can be sealed
@@ -84,7 +94,9 @@ func (m *machine) copying() bool { return m.stage == owned && m.move != nil && !
 
 // fits reports whether the whole range fits in the given number of parts.
 func (m *machine) fits(parts int) bool {
-	b := budget{used: 1 + m.store.bytes + m.sessions.totals().bytes, limit: parts * m.n().partBytes}
+	all := m.sessions.totals()
+	all.add(m.store.totals)
+	b := budget{used: 1 + all.bytes + sentBytes*all.keys, limit: parts * m.n().partBytes}
 	return b.used <= b.limit && m.cutTxns(&progress{}, &b, &savedRange{})
 }
 
@@ -114,9 +126,6 @@ func (m *machine) window(mv *move) (parts []rangePart) {
 	if mv.unsure {
 		return []rangePart{p}
 	}
-	if m.bug == resumesAfterSent && mv.sent.Parts > mv.stored.Parts {
-		p.To = mv.sent
-	}
 	for range m.n().windowParts {
 		p.Data = marshal(m.cut(&p.To, m.n().partBytes))
 		parts = append(parts, p)
@@ -125,7 +134,6 @@ func (m *machine) window(mv *move) (parts []rangePart) {
 			break
 		}
 	}
-	mv.sent = p.To
 	return parts
 }
 
@@ -194,7 +202,7 @@ func (m *machine) cut(p *progress, bytes int) savedRange {
 
 // cutKeys, cutSessions and cutTxns add items to s while they fit, and report whether they have reached the last item.
 func (m *machine) cutKeys(p *progress, b *budget, s *savedRange) bool {
-	for key, c := range m.store.from(p.Key, func(b *block) bool { return b.at >= p.Since }) {
+	for key, c := range m.candidates(p.Key, p.Since) {
 		changed := c.at >= p.Since
 		if !b.take(cellBytes(key, c.list), changed) {
 			p.Key = key
@@ -205,6 +213,20 @@ func (m *machine) cutKeys(p *progress, b *budget, s *savedRange) bool {
 		}
 	}
 	return true
+}
+
+// candidates iterates over cells from a key on, among them all that were written at or after a log index. If those are
+// few, the feed names them, so that the final pass need not scan the range.
+func (m *machine) candidates(from string, since uint64) iter.Seq2[string, *cell] {
+	older := m.feed.upTo(max(since, 1) - 1)
+	if since == 0 || older == 0 || len(m.feed.changes)-older > blockKeys {
+		return m.store.from(from, func(b *block) bool { return b.at >= since })
+	}
+	latest := newTable[cell]()
+	for _, w := range m.feed.changes[older:] {
+		latest.set(w.key, w.cell)
+	}
+	return latest.from(from)
 }
 
 func (m *machine) cutSessions(p *progress, b *budget, s *savedRange) bool {

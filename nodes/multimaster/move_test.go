@@ -26,8 +26,8 @@ func writes(first, n int, value int64) (ops []Op) {
 const manyKeys = 6000
 
 // largeWorld returns a cluster whose range A1 needs several windows of parts. Each key holds 100.
-func largeWorld(t *testing.T, bug string) *world {
-	w := tunedWorld(t, System(), bug, 1, tinyParts())
+func largeWorld(t *testing.T) *world {
+	w := tunedWorld(t, System(), "", 1, tinyParts())
 	w.expect("a1", w.txn(writes(0, manyKeys, 100)...), TxnOK{})
 	return w
 }
@@ -90,7 +90,7 @@ func (w *world) total(from, to string) (sum int64) {
 }
 
 func TestRangeServesWhileItMovesInBoundedParts(t *testing.T) {
-	w := largeWorld(t, "")
+	w := largeWorld(t)
 	w.c.Watch(func(_, to nodes.ID, message any) {
 		if r, ok := message.(replicated.Relay); ok {
 			if p, _ := w.store(to).groups.Request(r).(rangePart); len(p.Data) > 2*512 {
@@ -116,7 +116,7 @@ func TestMoveResumesAfterFaultOnEitherSide(t *testing.T) {
 	for _, victims := range [][]nodes.ID{{"a1"}, {"b1"}, {"a1", "a2", "a3", "b1", "b2", "b3"}} {
 		for _, afterSeal := range []bool{false, true} {
 			t.Run(fmt.Sprint(victims, afterSeal), func(t *testing.T) {
-				w := largeWorld(t, "")
+				w := largeWorld(t)
 				w.shuffle()
 				w.startMove()
 				for _, id := range w.top.In("B") {
@@ -135,7 +135,7 @@ func TestMoveResumesAfterFaultOnEitherSide(t *testing.T) {
 }
 
 func TestSplitDuringCopyMovesOnlyRemainingKeys(t *testing.T) {
-	w := largeWorld(t, "")
+	w := largeWorld(t)
 	w.startMove()
 	w.complete(Split{numbered(2000)}, MoveRange{"A1", "B1"})
 	if keys := w.store("b1").machine("A1").store.keys; keys != 2000 {
@@ -144,7 +144,7 @@ func TestSplitDuringCopyMovesOnlyRemainingKeys(t *testing.T) {
 }
 
 func TestAbandonedCopyIsDropped(t *testing.T) {
-	w := largeWorld(t, "")
+	w := largeWorld(t)
 	w.startMove()
 	w.restart("a1")
 	w.run(abandonAfter + time.Second)

@@ -68,6 +68,9 @@ func System() nodes.System {
 		},
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return &node{bug: bug, groups: n} },
 		Patience: func(request any) (silence, whole time.Duration) {
+			if p, is := request.(rangePart); is {
+				return p.patience()
+			}
 			if _, is := request.(Txn); is {
 				whole = 1500 * time.Millisecond // after this, the client's own timeout applies
 			}

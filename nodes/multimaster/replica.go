@@ -108,6 +108,10 @@ func (n *node) pull(env nodes.Env) {
 		}
 		if c.more {
 			env.Reached("multi-master: an interrupted pull was resumed")
+			if n.bug == resumesPastGap && len(c.early) > 0 {
+				r.apply(env, c, &c.early[len(c.early)-1])
+				c.early = nil
+			}
 		}
 		c.asked, c.sent = "", 0
 	}
@@ -151,7 +155,7 @@ func (n *node) sendPulls(env nodes.Env) {
 				Range: rng.Name, Group: c.group, After: c.index, Want: want,
 				Parts: n.windowParts, Skip: c.skip, Key: c.key, Known: r.known(c),
 			}
-			if c.quiet > periods(pullSilent, n.pullEvery) { // pulls may be piling up at a slow node
+			if c.quiet > periods(partSilent, n.pullEvery) { // pulls may be piling up at a slow node
 				p.Parts = 1
 			}
 			env.Send(to, p)

@@ -80,7 +80,7 @@ func (t *totals) add(more totals) {
 const blockKeys = 4096
 
 func (b *block) full() bool {
-	return b.keys >= blockKeys && b.keys >= blockKeys+int(pack.Mix(pack.Hash(b.first))%blockKeys)
+	return b.keys > blockKeys+int(pack.Mix(pack.Hash(b.first))%blockKeys)
 }
 
 func emptyStore(bug string, holds func(string) bool) store {
@@ -103,7 +103,7 @@ func (s *store) get(key string) entry[cell] { return s.blocks[s.locate(key)].cel
 // put stores a cell, which must not change afterwards.
 func (s *store) put(key string, c *cell) {
 	i := s.locate(key)
-	if s.blocks[i].full() {
+	if s.blocks[i].keys >= blockKeys {
 		s.makeRoom(i, key)
 		i = s.locate(key)
 	}
@@ -124,11 +124,17 @@ func (b *block) put(key string, now *cell) totals {
 	return change
 }
 
-// makeRoom halves the full block at position i. If key follows all keys, as in a snapshot, it starts a block instead.
+// makeRoom halves the block at position i if it is full. A key that follows all keys, as in a snapshot, starts a new
+// block instead, which leaves room in the others.
 func (s *store) makeRoom(i int, key string) {
 	b := s.blocks[i]
-	if last, _ := b.cells.Max(); i == len(s.blocks)-1 && key > last.key {
-		s.blocks = append(s.blocks, s.newBlock(key))
+	if i == len(s.blocks)-1 {
+		if last, _ := b.cells.Max(); key > last.key {
+			s.blocks = append(s.blocks, s.newBlock(key))
+			return
+		}
+	}
+	if !b.full() {
 		return
 	}
 	below := 0

@@ -80,8 +80,18 @@ func TestAppendRarelyCopiesList(t *testing.T) {
 }
 
 func TestSkippedRowsAreLimited(t *testing.T) {
-	w := largeWorld(t, "")
+	w := largeWorld(t)
 	find := []Op{{F: Find, Key: "A1", To: "A2", High: 100, Skip: 1 << 30}}
 	w.expect("b1", w.txn(find...), TxnOK{})
 	w.expect("b1", w.txn(slices.Repeat(find, findsMax)...), wire.Precondition)
+}
+
+func TestWritesAfterLoadInKeyOrderDivideNoBlock(t *testing.T) {
+	s := newStore()
+	s.run(writes(0, 4*blockKeys, 1), false)
+	before := slices.Clone(s.blocks)
+	s.run(writes(0, 4*blockKeys, 2), false)
+	if !slices.Equal(s.blocks, before) {
+		t.Errorf("%d blocks became %d", len(before), len(s.blocks))
+	}
 }
