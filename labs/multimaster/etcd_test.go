@@ -58,13 +58,15 @@ func (c cost) rate() float64   { return c.writes / c.seconds }
 func (c cost) micros() float64 { return 1e6 * c.cpuSeconds / c.writes }
 
 // A putFunc returns when one server has acknowledged a write. Each write has a higher number than all earlier writes.
-type putFunc func(ctx context.Context, key string, number uint64) error
+type putFunc func(ctx context.Context, client int, key string, number uint64) error
 
-// servers are the three processes of one system.
+// servers are the processes of one system.
 type servers struct {
 	cpuSeconds func() float64
 	put        []putFunc
 	number     atomic.Uint64
+	pick       func(client int, number uint64) string // returns the key of a write; if nil, each client has one key
+	kv         etcdserverpb.KVClient                  // nil for the store
 }
 
 func (s *servers) warmUp(b *testing.B) {
@@ -72,7 +74,7 @@ func (s *servers) warmUp(b *testing.B) {
 		sizetest.Retry(b, func() error {
 			ctx, cancel := context.WithTimeout(b.Context(), time.Second)
 			defer cancel()
-			return put(ctx, "A1/first", s.number.Add(1))
+			return put(ctx, 0, "A1/first", s.number.Add(1))
 		})
 	}
 	s.load(b, 64, &cost{})
@@ -88,7 +90,11 @@ func (s *servers) load(b *testing.B, clients int, total *cost) {
 	for i := range clients {
 		all.Go(func() {
 			for key := fmt.Sprint("A1/k", i); time.Since(began) < time.Second; {
-				if err := s.put[i%len(s.put)](ctx, key, s.number.Add(1)); err != nil {
+				number := s.number.Add(1)
+				if s.pick != nil {
+					key = s.pick(i, number)
+				}
+				if err := s.put[i%len(s.put)](ctx, i, key, number); err != nil {
 					b.Errorf("write %s: %v", key, err)
 					return
 				}
@@ -120,7 +126,8 @@ func startEtcd(b *testing.B) *servers {
 		}
 		b.Cleanup(func() { conn.Close() })
 		kv := etcdserverpb.NewKVClient(conn)
-		s.put = append(s.put, func(ctx context.Context, key string, number uint64) error {
+		s.kv = kv
+		s.put = append(s.put, func(ctx context.Context, client int, key string, number uint64) error {
 			_, err := kv.Put(ctx, &etcdserverpb.PutRequest{Key: []byte(key), Value: binary.BigEndian.AppendUint64(nil, number)})
 			return err
 		})
@@ -133,11 +140,20 @@ func startStore(b *testing.B) *servers {
 	topology.Members, topology.RoundTrips = topology.Members[:3], nil
 	c := sizetest.New(b, multimaster.Lab().System, topology)
 	c.Start()
+	return storeServers(c)
+}
+
+// valueOf returns the integer that a write stores. It needs all 8 bytes.
+func valueOf(number uint64) int64 { return 1<<62 + int64(number) }
+
+// storeServers writes through the first three nodes of a cluster, and counts the CPU time of all nodes.
+func storeServers(c *sizetest.Cluster) *servers {
 	s := &servers{cpuSeconds: func() float64 { return c.CPUSeconds() }}
-	for _, id := range topology.IDs() {
-		s.put = append(s.put, func(ctx context.Context, key string, number uint64) error {
-			ops := []mm.Op{{F: mm.Write, Key: key, Value: 1<<62 + int64(number)}} // needs all 8 bytes
-			_, err := sizetest.Once[mm.TxnOK](ctx, c, id, mm.Txn{Session: key, Number: number, Ops: ops})
+	for _, id := range c.Running()[:3] {
+		s.put = append(s.put, func(ctx context.Context, client int, key string, number uint64) error {
+			ops := []mm.Op{{F: mm.Write, Key: key, Value: valueOf(number)}}
+			txn := mm.Txn{Session: fmt.Sprint("client", client), Number: number, Ops: ops}
+			_, err := sizetest.Once[mm.TxnOK](ctx, c, id, txn)
 			return err
 		})
 	}

@@ -51,7 +51,7 @@ func protocol() []labs.Endpoint {
 				"- `stale_session`: the session has already used a higher number.\n" +
 				"- `reused_number`: the session has used this number for other steps.\n" +
 				"- `overflow`: a transfer would take the integer at `to` above 2^63 - 1.\n" +
-				"- `limit`: a list or the results would be too large, or the number is 0.\n" +
+				"- `limit`: a list or the results would be too large, a node is over its quota, or the number is 0.\n" +
 				"- `timeout`: a commit across ranges took too long.\n" +
 				"- `conflict`: another transaction, a move or a split was in the way, or anything else.\n\n" +
 				"The first four count as answers for availability, unless the history contradicts them. If `cause` is absent, an abort\n" +
