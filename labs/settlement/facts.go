@@ -67,6 +67,8 @@ type facts struct {
 	// Only implementation checks read these, which come from events.
 	sealed    []seenHead
 	elections []time.Duration
+
+	clocks *history.History // see clockFaults
 }
 
 // A position is an index or a size in a shard's log.

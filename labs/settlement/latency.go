@@ -274,7 +274,8 @@ func (f *facts) firstFault() time.Duration {
 
 // beforeFaults reports whether an operation ran after start-up and before the first fault.
 func (f *facts) beforeFaults(op *history.Op) bool {
-	return startUp <= op.Call && op.Return < f.firstFault()
+	started := func(w history.Window) bool { return w.Start <= op.Return } // usually true of the first window
+	return startUp <= op.Call && op.Return < f.h.Healed && !slices.ContainsFunc(f.h.Windows, started)
 }
 
 // handedOver returns when operators start to transfer leadership in the final phase.

@@ -7,6 +7,7 @@ import (
 	"sort"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
@@ -107,8 +108,21 @@ func (f *facts) sizeAtMost(shard string, t time.Duration) uint64 {
 func (f *facts) clockError(shard string, from, to time.Duration) time.Duration {
 	size := f.sizeBefore(shard, from)
 	last, _ := around(f.timelines[shard].requested, func(m milestone) bool { return m.size > size })
-	behind, ahead := judging.ClockError(f.h, last.at, to)
+	behind, ahead := judging.ClockError(f.clockFaults(), last.at, to)
 	return 2 * (behind + ahead) // a clock jumps when its fault starts, and again when the fault ends
+}
+
+// clockFaults returns a history that has only the faults of clocks. Several checks read them for each payment.
+func (f *facts) clockFaults() *history.History {
+	if f.clocks == nil {
+		f.clocks = &history.History{}
+		for _, w := range f.h.Windows {
+			if judging.SkewsClocks.Has(w.Kind) || w.ClockDriftPPM != 0 || w.Form == "drift" {
+				f.clocks.Windows = append(f.clocks.Windows, w)
+			}
+		}
+	}
+	return f.clocks
 }
 
 // unrecordedDriftPPM bounds the generated drifts, for saved runs that did not record them.
@@ -116,8 +130,9 @@ const unrecordedDriftPPM = 102_400
 
 // drift returns how much time the injected drift makes a monotonic clock lose and gain at most, between two times.
 func (f *facts) drift(from, to time.Duration) (lost, gained time.Duration) {
-	for i := range f.h.Windows {
-		w := &f.h.Windows[i]
+	faults := f.clockFaults().Windows
+	for i := range faults {
+		w := &faults[i]
 		slow, fast := max(0, -w.ClockDriftPPM), max(0, w.ClockDriftPPM)
 		if w.Form == "drift" && w.ClockDriftPPM == 0 {
 			slow, fast = unrecordedDriftPPM, unrecordedDriftPPM
