@@ -68,7 +68,7 @@ const (
 	expire                     // Base, Balances: the entries below Base have outlived the retention period
 	snapshot                   // no fields: every replica takes a snapshot
 	export                     // Base: an auditor has stored the entries below Base
-	expireNext                 // Previous, Base, Balances: like expire, with only the changes of balances since the base Previous
+	expireNext                 // Previous, Base, Balances: like expire, with only the changes since Previous
 )
 
 // The flags in a command's first octet.

@@ -43,6 +43,9 @@ func (l *ledger) index(s *segment, e *Entry, size int) {
 	if !posts(e.Kind) && (l.bug != indexBeforeCommit || e.Kind != KindPrepared) {
 		return
 	}
+	if s.postings == nil {
+		s.postings = make([]posting, 0, SegmentSize/2) // four entries usually have two legs
+	}
 	payment := strings.Clone(e.Payment) // the original may be part of a whole file
 	for _, leg := range e.Legs {
 		a := l.activityOf(leg.Account)

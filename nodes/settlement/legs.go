@@ -88,11 +88,12 @@ func (m *machine) short(o *Order, legs []Leg) string {
 
 // obstacle returns the reason why this shard cannot post its part of an order, or "".
 func (m *machine) obstacle(o *Order) string {
-	if why := m.short(o, legsOf(o, m.Name)); why != "" && m.bug != unlockBeforeRead {
+	legs := legsOf(o, m.Name)
+	if why := m.short(o, legs); why != "" && m.bug != unlockBeforeRead {
 		return why
 	}
 	if m.strict {
-		return m.overflow(m.changes(o))
+		return m.overflow(m.changes(o, legs))
 	}
 	return ""
 }

@@ -123,9 +123,10 @@ type settled struct {
 }
 
 func newMachine(bug string, s *Shard) *machine {
+	tuning := &s.layout.tuning
 	return &machine{
-		Shard: s, bug: bug, tuning: &s.layout.tuning,
-		ledger:   ledger{shard: s.Name, bug: bug, blockSize: s.layout.tuning.BlockEntries, partBytes: s.layout.tuning.transferBytes},
+		Shard: s, bug: bug, tuning: tuning,
+		ledger:   ledger{shard: s.Name, bug: bug, blockSize: tuning.BlockEntries, partBytes: tuning.transferBytes},
 		accounts: map[string]*account{}, payments: map[string]*payment{}, keys: map[string]*payment{},
 		open: map[string]*payment{}, parts: map[string]*part{}, ended: map[string]bool{}, used: map[string]bool{},
 		window: 1, closed: map[uint64][]Net{}, settled: map[uint64]settled{}, orders: map[string]bool{},

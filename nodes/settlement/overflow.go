@@ -34,16 +34,16 @@ type change struct {
 
 // legChanges returns the changes that legs make.
 func legChanges(legs []Leg) []change {
-	all := make([]change, 0, len(legs))
+	all := make([]change, 0, len(legs)+3) // with room for the totals of one currency
 	for _, leg := range legs {
 		all = append(all, change{total{balanceTotal, leg.Account}, leg.Amount})
 	}
 	return all
 }
 
-// changes returns the changes that an order makes in this shard when it is posted, at most one for each total.
-func (m *machine) changes(o *Order) []change {
-	all := legChanges(legsOf(o, m.Name))
+// changes returns the changes that posting an order with its legs makes in this shard, at most one for each total.
+func (m *machine) changes(o *Order, legs []Leg) []change {
+	all := legChanges(legs)
 	if len(m.places(o)) == 0 {
 		return all
 	}
@@ -59,7 +59,7 @@ func (m *machine) changes(o *Order) []change {
 // promised returns the changes that this shard can no longer refuse.
 func (m *machine) promised() (all []change) {
 	for _, p := range m.sortedParts() {
-		all = append(all, m.changes(&p.Order)...)
+		all = append(all, m.changes(&p.Order, legsOf(&p.Order, m.Name))...)
 	}
 	for _, name := range sortedKeys(m.planted) {
 		if b, open := m.item(name); open {

@@ -47,7 +47,8 @@ func TestRepairInPartsSurvivesLossReorderingAndDeadPeer(t *testing.T) {
 	l.fold(&got, size, maxReplyBytes)
 	peer.fold(&want, size, maxReplyBytes)
 	if !slices.Equal(got.Lines, want.Lines) || l.entryBytes != peer.entryBytes {
-		t.Errorf("the index has %d lines of %d bytes, want %d of %d", len(got.Lines), l.entryBytes, len(want.Lines), peer.entryBytes)
+		t.Errorf("the index has %d lines of %d bytes, want %d of %d",
+			len(got.Lines), l.entryBytes, len(want.Lines), peer.entryBytes)
 	}
 }
 
@@ -96,7 +97,8 @@ func TestCompactionInStepsLeavesBalancesThatAreServedInPages(t *testing.T) {
 		more = page.More
 	}
 	if len(whole.Entries) != SegmentSize || !slices.Equal(balances, whole.Balances) {
-		t.Errorf("the whole reply has %d entries and the balances %v, the pages %v", len(whole.Entries), whole.Balances, balances)
+		t.Errorf("the whole reply has %d entries and the balances %v, the pages %v",
+			len(whole.Entries), whole.Balances, balances)
 	}
 	if paid := len(balances) - 1; paid < 100 || balances[paid].Posted != -7*int64(paid) {
 		t.Errorf("the balances are %v", balances)
