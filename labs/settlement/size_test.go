@@ -46,7 +46,7 @@ func BenchmarkRealSize(b *testing.B) {
 	r.timed("audit", r.audit)
 	r.timed("scrub", func() { r.awaitIntact(r.Leader(home)) })
 	r.timed("reconcile", r.reconcile)
-	b.ReportMetric(float64(r.LeaderChanges()), "leader-changes")
+	r.report(float64(r.LeaderChanges()), "leader-changes")
 	if r.LeaderChanges() > 0 {
 		b.Errorf("%d leaders changed without a fault", r.LeaderChanges())
 	}
@@ -58,10 +58,16 @@ func BenchmarkRealSize(b *testing.B) {
 	r.timed("read-back", r.readBack)
 }
 
+// report records a figure. It also logs the figure, because a benchmark that fails reports no metrics.
+func (r *sizeRun) report(value float64, unit string) {
+	r.b.ReportMetric(value, unit)
+	r.b.Logf("%.1f %s", value, unit)
+}
+
 func (r *sizeRun) timed(name string, step func()) {
 	start := time.Now()
 	step()
-	r.b.ReportMetric(time.Since(start).Seconds(), name+"-s")
+	r.report(time.Since(start).Seconds(), name+"-s")
 }
 
 // account returns the name of the nth account. Every tenth account is in another shard.
@@ -104,25 +110,28 @@ func (r *sizeRun) payUpTo(n int) float64 {
 
 // load measures the cost of a payment at three sizes. Each measurement doubles the data, so it includes a snapshot.
 func (r *sizeRun) load() {
+	r.payUpTo(1)
 	for _, n := range []int{r.size / 100, r.size / 10, r.size} {
 		r.payUpTo(n / 2)
-		r.b.ReportMetric(r.payUpTo(n), fmt.Sprint("CPU-µs/payment@", n))
+		r.report(r.payUpTo(n), fmt.Sprint("CPU-µs/payment@", n))
 	}
 	rss, peak := r.RSS()
-	r.b.ReportMetric(float64(rss/r.size), "RSS-B/payment")
-	r.b.ReportMetric(float64(peak/r.size), "peak-RSS-B/payment")
-	r.b.ReportMetric(float64(r.DiskBytes(follower)/r.size), "disk-B/payment")
+	r.report(float64(rss/r.size), "RSS-B/payment")
+	r.report(float64(peak/r.size), "peak-RSS-B/payment")
+	r.report(float64(r.DiskBytes(follower)/r.size), "disk-B/payment")
 }
 
 // audit has "lab audit" verify the first receipt, and export and verify the log, at the leader.
 func (r *sizeRun) audit() {
 	leader, first, dir := r.Leader(home), r.payment(0), r.b.TempDir()
-	receipt, _ := json.Marshal(sizetest.Must[s.Receipt](r.Cluster, leader, s.GetReceipt{Client: first.Client, Key: first.Key}))
+	request := s.GetReceipt{Client: first.Client, Key: first.Key}
+	receipt, _ := json.Marshal(sizetest.Must[s.Receipt](r.Cluster, leader, request))
 	file := filepath.Join(dir, "receipt.json")
 	if err := os.WriteFile(file, receipt, 0o644); err != nil {
 		r.b.Fatal(err)
 	}
-	output, err := exec.Command(os.Args[0], "audit", r.Address(leader), home, "--receipt", file, "--export", dir).CombinedOutput()
+	audit := exec.Command(os.Args[0], "audit", r.Address(leader), home, "--receipt", file, "--export", dir)
+	output, err := audit.CombinedOutput()
 	r.b.Logf("%s", output)
 	if err != nil {
 		r.b.Fatal(err)
@@ -130,8 +139,9 @@ func (r *sizeRun) audit() {
 }
 
 func (r *sizeRun) reconcile() {
-	if breaks := sizetest.Must[s.Reconciled](r.Cluster, gateway, s.Reconcile{}).Breaks; len(breaks) > 0 {
-		r.b.Errorf("%d breaks were found, including %+v", len(breaks), breaks[0])
+	reply, err := sizetest.Once[s.Reconciled](r.b.Context(), r.Cluster, gateway, s.Reconcile{})
+	if err != nil || len(reply.Breaks) > 0 {
+		r.b.Errorf("the reconciliation found %d breaks: %v", len(reply.Breaks), err)
 	}
 }
 
@@ -158,15 +168,16 @@ func (r *sizeRun) catchUp() {
 	for _, id := range []nodes.ID{"l1", "l2", "l3", "l4", "l6"} {
 		sizetest.Must[s.Done](r.Cluster, id, s.TakeSnapshot{Shard: home})
 	}
-	r.b.ReportMetric(r.CatchUp(home, follower).Seconds(), "catch-up-s")
+	r.report(r.CatchUp(home, follower).Seconds(), "catch-up-s")
 	r.awaitIntact(follower)
 }
 
 // readBack checks the state of every payment, and the balance of every account.
 func (r *sizeRun) readBack() {
+	leader := r.Leader(home)
 	sizetest.Parallel(r.b, clients, len(r.paid), func(_, i int) error {
 		pay := r.payment(i)
-		got, err := sizetest.Call[s.Paid](r.Cluster, gateway, s.Status{Client: pay.Client, Key: pay.Key})
+		got, err := sizetest.Call[s.Paid](r.Cluster, leader, s.Status{Client: pay.Client, Key: pay.Key})
 		if err == nil && got != r.paid[i] {
 			err = fmt.Errorf("%s is %+v, but was acknowledged as %+v", pay.Key, got, r.paid[i])
 		}
@@ -180,9 +191,9 @@ func (r *sizeRun) readBack() {
 			posted++
 		}
 	}
-	r.b.ReportMetric(float64(posted), "posted")
+	r.report(float64(posted), "posted")
 	sizetest.Parallel(r.b, clients, r.size/perAccount, func(_, n int) error {
-		got, err := sizetest.Call[s.Balance](r.Cluster, gateway, s.GetBalance{Account: account(n)})
+		got, err := sizetest.Call[s.Balance](r.Cluster, leader, s.GetBalance{Account: account(n)})
 		if err == nil && (got.Posted != balances[got.Account] || got.Pending != 0) {
 			err = fmt.Errorf("read %+v, want %d", got, balances[got.Account])
 		}
