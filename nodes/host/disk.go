@@ -324,6 +324,9 @@ func (d *disk) begin() {
 		next[l.stem] = mark{l.gen, l.size, l.bad}
 	}
 	d.dirty = d.dirty[:0]
+	if d.marker.tearable {
+		j.files = append(j.files, generation{file: d.marker.file})
+	}
 	j.mark = func() error { return d.marker.write(next) }
 	go func() { d.results <- j.do() }()
 }

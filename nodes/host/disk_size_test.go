@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -77,5 +78,22 @@ func TestVerifyFindsDamageInLargeLog(t *testing.T) {
 	b.must(err)
 	if err := verify(); !errors.Is(err, ErrDamaged) {
 		t.Errorf("got %v, want ErrDamaged", err)
+	}
+}
+
+func TestLongSyncMarksAreSyncedBeforeOtherSlotIsWritten(t *testing.T) {
+	b := newBench(t, "a")
+	defer b.d.close()
+	for i := range 200 {
+		b.d.Log(fmt.Sprint(i)).Append(nil)
+	}
+	b.sync()
+	b.d.marker.file.Close() // the error then names the first operation on the file
+	b.append("a", "x")
+	b.d.Sync()
+	b.d.settle()
+	b.d.complete(<-b.d.results)
+	if err, ok := errors.AsType[*os.PathError](b.d.err); !ok || err.Op != "sync" {
+		t.Errorf("the disk reports %v", b.d.err)
 	}
 }

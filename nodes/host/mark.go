@@ -20,12 +20,14 @@ import (
 //
 // The writer alternates between the slots, so that one is always intact. The slot with the higher number is current.
 // A slot that is longer than markSlot continues in every second stripe of that size. If the content has several marks
-// for a log, the last one counts.
+// for a log, the last one counts. A power loss can tear a slot of several sectors, so the next fsync includes such a
+// slot before the other one is overwritten.
 
 const (
-	markName = "synced"
-	markSlot = 1 << 20
-	markHead = 16
+	markName   = "synced"
+	markSlot   = 1 << 20
+	markHead   = 16
+	markAtomic = 512 // bytes of a sector
 
 	recentMax = 128 // changed marks after which a marker encodes all marks again
 )
@@ -137,6 +139,7 @@ type marker struct {
 	all, recent marks
 	base        []byte // room for the head, and all marks when recent was empty
 	stale       int    // the number of slots that lack the base
+	tearable    bool   // the last slot is longer than markAtomic
 }
 
 // openMarker atomically replaces the file "synced", and returns a marker that continues after the given sequence
@@ -170,6 +173,7 @@ func (w *marker) write(changed marks) error {
 	slot := w.recent.append(w.base)
 	w.base = slot[:len(w.base)]
 	sealSlot(slot, w.number)
+	w.tearable = len(slot) > markAtomic
 	if w.stale > 0 || len(w.base) < os.Getpagesize() {
 		w.stale = max(w.stale-1, 0)
 		return w.writeFrom(0, slot)
