@@ -16,7 +16,7 @@ func scaling() *labs.Scaling {
 	shards := s.NewLayout(t).Shards
 	return &labs.Scaling{
 		Unit: "shard", MaxShards: len(shards), Spans: true,
-		Clients: 2048, RampUp: 600 * time.Millisecond, Time: time.Second,
+		Clients: 2048, RampUp: time.Second, Time: time.Second,
 		About: "The load uses EU1, EU2, US1 and AP1 in that order. Each has its own router, and its own six ledger " +
 			"nodes in three regions. A payment issues one euro cent to the client's account, and counts once it is posted.",
 		Bottleneck: "Each shard is limited by its leader's CPU, which receives the acknowledgements of five followers.",

@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	maxClients = 4096
+	maxClients      = 4096 // per shard
+	parallelClients = 2048 // a cluster with more clients needs gigabytes, so it runs alone
 
 	// A point is saturated from this utilization, or if twice the clients gain less than minGain. All are percentages.
 	busyNode    = 95
@@ -110,9 +111,6 @@ func (s Study) Run(ctx context.Context, progress func(string)) (*Result, error) 
 	if err != nil {
 		return nil, err
 	}
-	if s.Real {
-		ctx = pool.WithJobs(ctx, 1)
-	}
 	for pending := points; len(pending) > 0; pending = doubleClients(pending) {
 		if err := s.measureAll(ctx, pending, progress); err != nil {
 			return nil, err
@@ -133,8 +131,11 @@ func (s Study) Run(ctx context.Context, progress func(string)) (*Result, error) 
 	return r, ctx.Err()
 }
 
-// measureAll measures points in parallel. A point that has a rate was measured before, with half as many clients.
+// measureAll measures each point once. A point that has a rate was measured before, with half as many clients.
 func (s *Study) measureAll(ctx context.Context, points []*Point, progress func(string)) error {
+	if s.Real || slices.ContainsFunc(points, func(p *Point) bool { return p.Clients*p.Shards > parallelClients }) {
+		ctx = pool.WithJobs(ctx, 1)
+	}
 	measure := func(ctx context.Context, p *Point) (*Point, error) {
 		fresh := &Point{Shards: p.Shards, Cross: p.Cross, Clients: p.Clients}
 		return fresh, s.measure(ctx, fresh)
