@@ -322,7 +322,7 @@ func (j *judge) halved(h *history.History) history.Result {
 	return late.Or(judging.EnoughFaultFree(h, r, split, 1, "shards were split while no fault was active"))
 }
 
-// share reports whether two groups have the same members. A node knows only the load of its own groups.
+// share reports whether two groups have the same members. A node always knows the load of its own groups.
 func (j *judge) share(a, b string) bool {
 	voters := standard.Voters(j.groups)
 	return slices.Equal(slices.Sorted(slices.Values(voters(a))), slices.Sorted(slices.Values(voters(b))))

@@ -8,7 +8,7 @@ import (
 )
 
 // A placement is the rule that assigns a region's groups to its nodes. Both rules agree if no region has more than three
-// nodes. The rule is configured, not stored, so that a node with an empty disk finds the same groups as its peers.
+// nodes. The rule is configured, so that a node with an empty disk finds the same groups as its peers.
 type placement int
 
 const (
@@ -50,20 +50,32 @@ func (p placement) voters(members []nodes.ID, i int) (voters []nodes.ID) {
 	return voters
 }
 
-// checkPlacement stops a node whose disk holds a group that only the other placement assigns to it. The node would
-// otherwise abandon that group's records.
+// placementLog names the log in which each node of a spread cluster records the voters of all groups.
+const placementLog = "placement"
+
+// checkPlacement stops a node whose groups differ from those of its first boot. Otherwise nodes would abandon a group's
+// records, and others would form an empty group of the same name. A used disk without a record is of a packed cluster.
 func (n *node) checkPlacement(env nodes.Env) {
 	t := env.Topology()
-	other := packed + spread - placementOf(t)
-	for i := range other.groups(t) {
-		group := name(n.region, i+1)
-		if n.votesIn(env, group) || !slices.Contains(other.voters(t.In(n.region), i), env.ID()) {
-			continue
+	if !slices.ContainsFunc(n.layout.Regions, func(region string) bool { return len(t.In(region)) > groupVoters }) {
+		return
+	}
+	var want []byte
+	if placementOf(t) == spread {
+		for _, g := range n.layout.Groups {
+			want = fmt.Appendln(want, g.Name, g.Voters)
 		}
-		if snapshot, _, records, _ := env.Disk().Log(group).Read(); len(snapshot)+len(records) > 0 {
-			panic(fmt.Sprintf("queue: this disk holds group %s of a cluster with placement=%s, which cannot be changed",
-				group, placementKnob.Format(int64(other))))
-		}
+	}
+	log := env.Disk().Log(placementLog)
+	switch stored, _, _, damage := log.Read(); {
+	case slices.Equal(stored, want):
+	case len(stored) > 0:
+		panic(fmt.Sprintf("queue: this disk needs placement=spread and the nodes that give these groups: %q", stored))
+	case damage == nil && env.Boot() == nodes.Restart:
+		panic("queue: this disk needs placement=packed; if the node crashed during its first start, empty the disk")
+	default:
+		log.Snapshot(0, want)
+		env.Disk().Sync()
 	}
 }
 

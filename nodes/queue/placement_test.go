@@ -74,6 +74,9 @@ func TestRecordsSurviveTheReplacementOfEachDisk(t *testing.T) {
 			must(t, w.c.Wipe(t.Context(), id))
 			must(t, w.c.Boot(t.Context(), id))
 			w.run(5 * time.Second)
+			must(t, w.c.Kill(t.Context(), id))
+			must(t, w.c.Boot(t.Context(), id))
+			w.run(2 * time.Second)
 		}
 		if got := until[Records](w, "A", 3*time.Second, Read{Shard: at.Shard}); len(got.Records) != 1 {
 			t.Errorf("placement %d: read %+v", p, got)
@@ -81,14 +84,23 @@ func TestRecordsSurviveTheReplacementOfEachDisk(t *testing.T) {
 	}
 }
 
-func TestNodeRefusesADiskOfTheOtherPlacement(t *testing.T) {
-	for was, is := range map[placement]placement{packed: spread, spread: packed} {
-		w := placedWorld(t, placed(was, 12))
-		must(t, w.c.Kill(t.Context(), "a5"))
-		w.top.Knobs[placementKnob.Name] = int64(is)
-		got := fmt.Sprint(w.c.Boot(t.Context(), "a5"), w.c.Run(w.c.Now()+time.Second))
-		if want := "placement=" + placementKnob.Format(int64(was)); !strings.Contains(got, want) {
-			t.Errorf("got %s, want an error that names %s", got, want)
+func TestEveryNodeRefusesChangedGroups(t *testing.T) {
+	for _, c := range []struct {
+		was    placement
+		change func(nodes.Topology)
+	}{
+		{packed, func(t nodes.Topology) { t.Knobs[placementKnob.Name] = int64(spread) }},
+		{spread, func(t nodes.Topology) { clear(t.Knobs) }},
+		{spread, func(t nodes.Topology) { t.Members[11].Region = "B" }},
+	} {
+		for _, id := range []nodes.ID{"a1", "a5", "a9", "c1"} { // under packed, a9 is in no group
+			w := placedWorld(t, placed(c.was, 12))
+			must(t, w.c.Kill(t.Context(), id))
+			c.change(w.top)
+			got := fmt.Sprint(w.c.Boot(t.Context(), id), w.c.Run(w.c.Now()+time.Second))
+			if want := "needs placement=" + placementKnob.Format(int64(c.was)); !strings.Contains(got, want) {
+				t.Errorf("%s: got %s, want %q", id, got, want)
+			}
 		}
 	}
 }
