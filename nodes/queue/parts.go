@@ -9,11 +9,12 @@ import (
 
 // This file divides the reply to a pull into parts, and puts the parts in order again at the mirror.
 //
-// The origin sends one window of parts at once, and the mirror pulls again when it has applied them. Each part is a log
-// entry of its own, so an interrupted reply resumes after the last applied part. Only the last part has metadata. It
+// The origin sends one window of parts at once, and the mirror pulls again when it has applied them. Each part is a
+// command of its own, so an interrupted reply resumes after the last applied part. Only the last part has metadata. It
 // lists every shard that the reply has advanced, so it cannot make a mirror that missed a part seem complete.
 
-// A reply ends with the part that reaches one of these limits.
+// The limits of a window. Each sink and each keyspace with new data gets an equal share, and passes on what it does not
+// use. A share ends with the part that reaches a limit.
 const (
 	windowParts = 64
 	windowBytes = 2 << 20
@@ -24,35 +25,62 @@ type reply struct {
 	earlier [][]Brought // the parts before the last
 	last    []Brought
 	more    bool // one part was not enough
+	closed  bool // no further part may start
 
 	tuning                 *Tuning
-	partsLeft, bytesLeft   int // in the window, after the last part
+	partsLeft, bytesLeft   int // in the current share, after the last part
 	roomRecords, roomBytes int // in the last part
 }
 
 // brought returns the reply to a pull, in at most the given number of parts.
 func (m *machine) brought(p *Pull, parts int) reply {
-	r := reply{tuning: m.tuning, partsLeft: parts, bytesLeft: windowBytes}
+	r := reply{tuning: m.tuning, partsLeft: 1}
 	r.startPart()
+	shares := 0
 	for i := range p.Keyspaces {
 		w := &p.Keyspaces[i]
-		served, sink := m.serves(w.Home, w.Generation), m.sinks[w.Home]
-		if !served && sink.after(w.Names, 1) == nil {
+		hasNames := m.sinks[w.Home].after(w.Names, 1) != nil
+		shares += int(flag(hasNames) + flag(m.hasRecordsFor(w)))
+		if served := m.serves(w.Home, w.Generation); served || hasNames {
+			b := Brought{Home: w.Home, Generation: w.Generation, Served: served, Known: w.Known, After: w.Names}
+			r.last = append(r.last, b)
+		}
+	}
+	startShare := func() {
+		r.partsLeft += (parts - 1) / shares
+		r.bytesLeft = max(r.bytesLeft, 0) + windowBytes/shares
+	}
+	for i := range r.last { // names go first, because they rarely need their whole share
+		if b := &r.last[i]; m.sinks[b.Home].after(b.After, 1) != nil {
+			startShare()
+			r.addNames(b, m.sinks[b.Home])
+		}
+	}
+	for i := range r.last {
+		b := &r.last[i]
+		if !b.Served {
 			continue
 		}
-		r.last = append(r.last, Brought{Home: w.Home, Generation: w.Generation, Known: w.Known, After: w.Names})
-		b := &r.last[len(r.last)-1]
-		if served {
-			b.Served, b.Known = true, m.index
-			for _, s := range m.list {
-				if s.home == w.Home {
-					r.addShard(b, s, w)
-				}
+		b.Known = m.index
+		w := &p.Keyspaces[slices.IndexFunc(p.Keyspaces, func(w Wanted) bool { return w.Home == b.Home })]
+		if m.hasRecordsFor(w) {
+			startShare()
+		}
+		for _, s := range m.list {
+			if s.home == w.Home {
+				r.addShard(b, s, w)
 			}
 		}
-		r.addNames(b, sink)
 	}
 	return r
+}
+
+// hasRecordsFor reports whether the group serves records that a mirror lacks.
+func (m *machine) hasRecordsFor(w *Wanted) bool {
+	return m.serves(w.Home, w.Generation) && slices.ContainsFunc(w.Shards, func(c Cursor) bool {
+		s := m.shards[c.Shard]
+		return s != nil && s.retains(c.Seq+1)
+	})
 }
 
 // news reports whether the reply has new data.
@@ -86,7 +114,7 @@ func (r *reply) addShard(b *Brought, s *shard, w *Wanted) {
 		r.use(len(u.Records), sizeOf(u.Records))
 		after += uint64(len(u.Records))
 		if after == s.end() && s.generation() < w.Generation {
-			r.partsLeft = 0 // these records start the shard's children, whose metadata a later part would mark as known
+			r.closed = true // these records start the shard's children, whose metadata a later part would mark as known
 		}
 	}
 }
@@ -113,14 +141,14 @@ func (r *reply) startPart() {
 	r.roomRecords, r.roomBytes = r.tuning.MirrorBatch, r.tuning.transferBytes
 }
 
-// makeRoom moves the records and names of a full last part to a part of their own. It returns false if the window is
+// makeRoom moves the records and names of a full last part to a part of their own. It returns false if the share is
 // full too.
 func (r *reply) makeRoom() bool {
 	if min(r.roomRecords, r.roomBytes) > 0 {
 		return true
 	}
 	r.more = true
-	if min(r.partsLeft, r.bytesLeft) <= 0 {
+	if r.closed || min(r.partsLeft, r.bytesLeft) <= 0 {
 		return false
 	}
 	part := make([]Brought, len(r.last))

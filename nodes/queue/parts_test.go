@@ -89,3 +89,43 @@ func TestReplyToPullEndsWithItsWindow(t *testing.T) {
 		}
 	}
 }
+
+func TestBacklogStarvesNeitherSinkNorOtherKeyspace(t *testing.T) {
+	for _, bytes := range []int{600, windowBytes} {
+		origin, mirror := originAndMirror()
+		origin.regime("B").Region, mirror.regime("B").Region = "A", "A"
+		origin.sort()
+		for i := range uint64(min(2*windowParts, 3*windowBytes/bytes)) {
+			for _, home := range []string{"A", "B"} {
+				origin.put(silent{}, &Send{home, "cat", "p", 1 + i, values(1, bytes)})
+				origin.sinks[home].deliver(values(1, 600+int(i)), "")
+			}
+		}
+		r := origin.brought(&Pull{Keyspaces: mirror.wanted("A")}, windowParts)
+		for _, part := range append(r.earlier, r.last) {
+			(&copied{From: "A", Keyspaces: part}).apply(silent{}, mirror)
+		}
+		for _, s := range mirror.list {
+			if names := mirror.sinks[s.home].names.size; s.end() == 0 || names == 0 || len(r.earlier) >= windowParts {
+				t.Errorf("%d parts brought %s %d names and %d records", len(r.earlier)+1, s.home, names, s.end())
+			}
+		}
+	}
+}
+
+func TestMirrorPausesUnlessOriginHasMore(t *testing.T) {
+	w := tunedWorld(t, map[string]int64{"mirror-interval": int64(time.Second), "transfer-bytes": 512})
+	for i, step := range []struct {
+		sends    int
+		wait     time.Duration
+		mirrored uint64
+	}{{1, 300 * time.Millisecond, 1}, {2, 300 * time.Millisecond, 1}, {0, time.Second, 3}, {1, 300 * time.Millisecond, 4}} {
+		for k := range step.sends {
+			expect[SendOK](w, "A", anonymous("cat", uint64(1+2*i+k), values(1, 600)...))
+		}
+		w.run(step.wait)
+		if end := expect[Records](w, "B", Read{Shard: First("A")[0]}).End; end != step.mirrored {
+			t.Errorf("after step %d the mirror ends at %d, want %d", i, end, step.mirrored)
+		}
+	}
+}
