@@ -221,7 +221,7 @@ const itemBytes = 1024
 
 // roundTripDue reports whether checkSaved is due at an occasion. Only leaders check.
 func (m *machine) roundTripDue(occasion uint64) bool {
-	return m.lead != nil && m.bug == "" && spacing.Due(occasion, m.Bytes()/itemBytes)
+	return m.lead != nil && m.bug == "" && spacing.Due(occasion, m.snapshotBytes()/itemBytes)
 }
 
 // checksSnapshot is roundTripDue for one snapshot in four.

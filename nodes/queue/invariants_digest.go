@@ -115,8 +115,9 @@ func (s *sink) digest() (sum uint64) {
 	for _, n := range s.read {
 		sum += pack.Mix(n)
 	}
-	return sumOf([]uint64{sum, s.names.size, ends(s.recent, hashOf), ends(s.names.families, func(f **family) uint64 {
-		return pack.Hash((*f).prefix) ^ ends((*f).numbers, func(i *interval) uint64 { return pack.Mix(i.from) ^ i.to })
+	return sumOf([]uint64{sum, s.names.size, ends(s.recent, hashOf), ends(s.names.prefixes, func(prefix *string) uint64 {
+		f := s.names.family(*prefix)
+		return pack.Hash(f.prefix) ^ ends(f.numbers, func(i *interval) uint64 { return pack.Mix(i.from) ^ i.to })
 	})})
 }
 

@@ -13,19 +13,27 @@ import (
 // A nameSet is a set of strings. It stores names of the form PRODUCER/NUMBER as intervals of numbers, so its size depends
 // on the gaps between them.
 type nameSet struct {
-	families []*family // in order of arrival
-	byPrefix map[string]*family
-	prefixes *btree.BTreeG[string] `inspect:"-"`
+	families *btree.BTreeG[namedFamily]
+	prefixes []string // in order of arrival
 	size     uint64
-	bytes    int // approximate, of the encoding
+
+	version                uint64 `inspect:"-"` // as in a producerTable
+	prefixBytes, intervals int    `inspect:"-"`
 }
 
+type namedFamily struct {
+	key   string
+	value *family
+}
+
+// intervalBytes is the approximate size of an encoded interval.
 const intervalBytes = 4
 
 // A family holds the names that consist of one prefix and a number. The number 0 stands for the prefix alone.
 type family struct {
 	prefix  string
 	numbers numbers
+	version uint64 `inspect:"-"`
 }
 
 // splitName returns the prefix and the number of a name. The number is 0 unless the name ends with a slash and a positive
@@ -39,33 +47,53 @@ func splitName(name string) (prefix string, number uint64) {
 	return name[:at], number
 }
 
+// family returns the family of a prefix, or nil.
+func (s *nameSet) family(prefix string) *family {
+	if s.families == nil {
+		return nil
+	}
+	found, _ := s.families.Get(namedFamily{key: prefix})
+	return found.value
+}
+
+func (s *nameSet) lacks(name string) bool {
+	prefix, number := splitName(name)
+	f := s.family(prefix)
+	return f == nil || !f.numbers.has(number)
+}
+
 // add adds a name, and reports whether it is new.
 func (s *nameSet) add(name string) bool {
 	prefix, number := splitName(name)
-	f := s.byPrefix[prefix]
-	if f == nil {
-		f = &family{prefix: strings.Clone(prefix)} // the name may keep a whole log entry in memory
-		s.families = append(s.families, f)
-		s.index(f)
-	}
-	if f.numbers.has(number) {
+	f := s.family(prefix)
+	switch {
+	case f == nil:
+		f = &family{prefix: strings.Clone(prefix), version: s.version} // the name may keep a whole log entry in memory
+		s.addFamily(f)
+	case f.numbers.has(number):
 		return false
+	case f.version != s.version:
+		f = &family{f.prefix, slices.Clone(f.numbers), s.version}
+		s.families.ReplaceOrInsert(namedFamily{f.prefix, f})
 	}
-	intervals := len(f.numbers)
+	s.intervals -= len(f.numbers)
 	f.numbers = f.numbers.add(number)
-	s.bytes += intervalBytes * (len(f.numbers) - intervals)
+	s.intervals += len(f.numbers)
 	s.size++
 	return true
 }
 
-// index makes a family known by its prefix.
-func (s *nameSet) index(f *family) {
-	if s.byPrefix == nil {
-		s.byPrefix, s.prefixes = map[string]*family{}, btree.NewOrderedG[string](16)
+func (s *nameSet) addFamily(f *family) {
+	if s.families == nil {
+		s.families = btree.NewG(16, func(a, b namedFamily) bool { return a.key < b.key })
 	}
-	s.byPrefix[f.prefix] = f
-	s.prefixes.ReplaceOrInsert(f.prefix)
-	s.bytes += len(f.prefix) + intervalBytes*len(f.numbers)
+	s.families.ReplaceOrInsert(namedFamily{f.prefix, f})
+	s.prefixes = append(s.prefixes, f.prefix)
+	s.prefixBytes += len(f.prefix)
+	s.intervals += len(f.numbers)
+	for _, i := range f.numbers {
+		s.size += i.to - i.from + 1
+	}
 }
 
 // page returns the first limit names after a name, sorted by their bytes.
@@ -74,19 +102,19 @@ func (s *nameSet) page(after string, limit int) (names []string) {
 		return nil
 	}
 	for i := range len(after) {
-		if f := s.byPrefix[after[:i]]; f != nil {
+		if f := s.family(after[:i]); f != nil {
 			names = f.appendNames(names, after, limit)
 		}
 	}
-	s.prefixes.AscendGreaterOrEqual(after, func(prefix string) bool {
+	s.families.AscendGreaterOrEqual(namedFamily{key: after}, func(f namedFamily) bool {
 		if len(names) >= limit {
 			slices.Sort(names)
 			names = names[:limit]
-			if prefix > names[limit-1] {
+			if f.key > names[limit-1] {
 				return false
 			}
 		}
-		names = s.byPrefix[prefix].appendNames(names, after, limit)
+		names = f.value.appendNames(names, after, limit)
 		return true
 	})
 	slices.Sort(names)
@@ -123,26 +151,29 @@ func (f *family) appendNames(names []string, after string, limit int) []string {
 
 // clone returns a copy of the set that can only be encoded.
 func (s *nameSet) clone() nameSet {
-	c := nameSet{families: copies(s.families), size: s.size}
-	for _, f := range c.families {
-		f.numbers = slices.Clone(f.numbers)
+	c := *s
+	if s.families != nil {
+		c.families = s.families.Clone()
 	}
+	s.version++
 	return c
 }
 
 func (s *nameSet) pack(p *pack.Pack) {
-	pack.List(p, &s.families, pack.New(func(f *family, p *pack.Pack) {
+	var families []*family
+	if !p.Reading() {
+		for _, prefix := range s.prefixes {
+			families = append(families, s.family(prefix))
+		}
+	}
+	pack.List(p, &families, pack.New(func(f *family, p *pack.Pack) {
 		p.Text(&f.prefix)
 		f.numbers.pack(p)
 	}))
-	if !p.Reading() {
-		return
-	}
-	*s = nameSet{families: s.families}
-	for _, f := range s.families {
-		s.index(f)
-		for _, i := range f.numbers {
-			s.size += i.to - i.from + 1
+	if p.Reading() {
+		*s = nameSet{}
+		for _, f := range families {
+			s.addFamily(f)
 		}
 	}
 }

@@ -1,10 +1,54 @@
 package queue
 
-// A node beyond its quota refuses new sends. Every other request frees space, or completes the work on records that were
-// acknowledged, and is served.
+import (
+	"fmt"
+	"slices"
 
-// Bytes returns the approximate size of the state's snapshot.
+	"faultlab/nodes"
+	"faultlab/nodes/internal/limits"
+	"faultlab/nodes/replicated"
+)
+
+// The quota applies separately to two kinds of data. The backlog shrinks when it is consumed, and only its size can stop
+// sends. Consumer state is never deleted, and only its size can stop new names and new consumer groups. Tails and
+// archives count towards neither, because no request could free them.
+
+// The approximate memory of an item, in addition to its encoding.
+const (
+	lineOverhead  = 88
+	nameOverhead  = 16
+	entryOverhead = 128 // of a producer, a family of names, a cursor or a membership
+)
+
+// Bytes returns the approximate memory of the backlog: the retained records and the state of their producers.
 func (m *machine) Bytes() (bytes int) {
+	for _, s := range m.list {
+		bytes += s.Lines.bytes + lineOverhead*s.Lines.len
+		bytes += s.base.settle().bytes + s.producers.settle().bytes + entryOverhead*(s.base.len()+s.producers.len())
+	}
+	return bytes
+}
+
+// consumerBytes returns the approximate memory of the sinks and the consumer groups.
+func (m *machine) consumerBytes() (bytes int) {
+	for _, r := range m.regimes {
+		s := m.sinks[r.Home]
+		bytes += s.names.prefixBytes + entryOverhead*len(s.names.prefixes)
+		bytes += s.recentBytes + nameOverhead*(len(s.recent)+s.names.intervals)
+	}
+	for _, s := range m.list {
+		for _, c := range s.groups {
+			bytes += len(c.Group) + entryOverhead
+		}
+	}
+	for name := range m.memberships {
+		bytes += len(name) + entryOverhead
+	}
+	return bytes
+}
+
+// snapshotBytes returns the approximate size of the state's snapshot.
+func (m *machine) snapshotBytes() (bytes int) {
 	for _, s := range m.list {
 		bytes += s.Lines.bytes + s.base.settle().bytes + s.producers.settle().bytes
 		if !s.Sealed { // a parent shares most of its archive with its children
@@ -19,7 +63,7 @@ func (m *machine) Bytes() (bytes int) {
 	}
 	for _, r := range m.regimes {
 		s := m.sinks[r.Home]
-		bytes += s.names.bytes + s.recentBytes
+		bytes += s.names.prefixBytes + intervalBytes*s.names.intervals + s.recentBytes
 	}
 	return bytes
 }
@@ -28,4 +72,43 @@ func (m *machine) Bytes() (bytes int) {
 func (m *machine) isFresh(b *Send) bool {
 	how, _ := m.live(b.Home, HashOf(b.Key)).standing(b.Producer, b.Number, uint64(len(b.Values)))
 	return how == fresh
+}
+
+// overConsumerQuota reports whether a request would add consumer state to a node that has too much, and returns the reply.
+func (l *leader) overConsumerQuota(env nodes.Env, request any) (refusal NotNow, over bool) {
+	if !l.m.addsConsumerState(request) {
+		return refusal, false
+	}
+	used, quota := 0, limits.Quota.Int(env.Topology())
+	for _, m := range l.n.machines() {
+		used += m.consumerBytes()
+	}
+	if used <= quota {
+		return refusal, false
+	}
+	return NotNow{Why: fmt.Sprintf("%s: node %s holds %d bytes of sinks and consumer groups, but %s is %d",
+		replicated.QuotaExceeded, env.ID(), used, limits.Quota.Name, quota)}, true
+}
+
+// addsConsumerState reports whether a request would add a name or a consumer group to a keyspace that is served here.
+func (m *machine) addsConsumerState(request any) bool {
+	switch b := request.(type) {
+	case Deliver:
+		return m.regime(b.Home).Region == m.Region && slices.ContainsFunc(b.Names, m.sinks[b.Home].names.lacks)
+	case Join:
+		return m.isNewGroup(b.Home, b.Group)
+	case Poll:
+		return m.isNewGroup(b.Shard.Home(), b.Group)
+	case Commit:
+		return m.isNewGroup(b.Shard.Home(), b.Group)
+	}
+	return false
+}
+
+func (m *machine) isNewGroup(home, group string) bool {
+	if slices.ContainsFunc(m.list, func(s *shard) bool { return s.home == home && s.groups.of(group) != nil }) {
+		return false
+	}
+	r := m.regime(home)
+	return r != nil && r.Region == m.Region && m.memberships[coordinated(home, group)] == nil
 }

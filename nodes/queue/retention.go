@@ -41,6 +41,9 @@ func (l *leader) copiedAll(clock int64) (all []Cursor, more bool) {
 func (l *leader) retentionTick(env nodes.Env) {
 	if !l.m.aging() {
 		l.sinceMs = 0 // otherwise the first record after an idle period would age by that period at once
+		if l.ticks%inTicks(l.m.tuning.ClockStep) == 0 {
+			l.trimSinks(env)
+		}
 		return
 	}
 	l.sinceMs += tick.Milliseconds()

@@ -8,12 +8,10 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"faultlab/nodes/pack"
-	"faultlab/nodes/replicated"
 )
 
 func TestLineLogBehavesLikeSlice(t *testing.T) {
@@ -92,26 +90,21 @@ func TestStateLevelsOffWhileSendsAreConsumed(t *testing.T) {
 		m.put(silent{}, &Send{"A", "cat", fmt.Sprint("p", 1000+i), 1, values(1, 100)})
 		m.commit(silent{}, &commit{Shard: s.Shard, Group: "g", Seq: s.end()})
 		(&age{Ms: 1000}).apply(silent{}, m)
-		sizes = append(sizes, m.Bytes())
+		sizes = append(sizes, m.snapshotBytes())
 	}
 	if saved := len(m.Save(nil)); sizes[1199] > sizes[600] || saved > sizes[600]*5/4 || saved < sizes[600]*3/4 {
 		t.Errorf("the size went from %d to %d bytes, and the snapshot has %d", sizes[600], sizes[1199], saved)
 	}
 }
 
-func TestQuotaRefusesOnlyNewSends(t *testing.T) {
-	w := tunedWorld(t, map[string]int64{"quota-bytes": 10_000, "retention": int64(time.Second)})
-	large, next := anonymous("cat", 1, values(1, 20_000)...), anonymous("hen", 2, "v")
-	at := expect[SendOK](w, "A", large)
-	w.run(time.Second)
-	if no := expect[NotNow](w, "B", next); !strings.HasPrefix(no.Why, replicated.QuotaExceeded) {
-		t.Errorf("the refusal is %q", no.Why)
+func TestFreezeDoesNotCopySink(t *testing.T) {
+	m := groupOf()
+	for i := range 1000 {
+		m.sinks["A"].add(fmt.Sprint("p", i, "/1"))
 	}
-	expect[SendOK](w, "A", large)
-	expect[Records](w, "A", Poll{Group: "g", Shard: at.Shard})
-	expect[Delivered](w, "A", Deliver{"A", []string{"/1"}})
-	expect[Committed](w, "A", Commit{Group: "g", Shard: at.Shard, Seq: 1})
-	until[SendOK](w, "A", 10*time.Second, next)
+	if n := testing.AllocsPerRun(1, func() { m.Freeze(nil) }); n > 100 {
+		t.Errorf("Freeze made %v allocations", n)
+	}
 }
 
 func TestBacklogExpiresInSteps(t *testing.T) {
@@ -220,6 +213,9 @@ func BenchmarkLargeState(b *testing.B) {
 					}
 				}
 			})
+			for i := range shape.producers {
+				m.sinks["A"].add(fmt.Sprint("p", i, "/1"))
+			}
 			measure("freeze-ms", time.Millisecond, func() { m.Freeze(nil) })
 			measure("drop-ms", time.Millisecond, func() { s.drop(dropStep) })
 			measure("truncate-ms", time.Millisecond, func() { s.cut(s.end() - 1000) })
