@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"maps"
 	"slices"
 
 	"faultlab/nodes"
@@ -18,6 +19,7 @@ func (l *leader) handOver(env nodes.Env) {
 	if l == nil {
 		return
 	}
+	maps.DeleteFunc(l.sending, func(h *handover, _ *adoptPart) bool { return !slices.Contains(l.m.handovers, h) })
 	for _, h := range l.m.handovers {
 		about := "adopt " + h.Child.Shard.String()
 		if !l.due(about) {
@@ -28,7 +30,9 @@ func (l *leader) handOver(env nodes.Env) {
 			case Done:
 				l.offer(env, &handed{h.Child.Shard, h.From})
 			case partsLogged:
-				h.sending.Offset = a.Bytes
+				if part := l.sending[h]; part != nil {
+					part.Offset = a.Bytes
+				}
 				delete(l.errands, about)
 				l.handOver(env)
 			}
@@ -41,18 +45,18 @@ const fewParts = 4
 
 // nextPart returns the next request of a handover.
 func (l *leader) nextPart(h *handover) any {
-	if h.sending == nil {
+	if l.sending[h] == nil {
 		c := l.m.adoption(h.birth, l.m.shards[h.From])
 		entry := encode(c)
 		if len(entry) <= l.m.tuning.transferBytes {
 			return Adopt{h.Child.Shard, entry}
 		}
-		h.sending = &adoptPart{
+		l.sending[h] = &adoptPart{
 			Birth: h.birth, From: h.From, Generation: c.Generation,
 			Sum: pack.Hash(string(entry)), Size: uint64(len(entry)), Data: entry,
 		}
 	}
-	part := *h.sending
+	part := *l.sending[h]
 	bytes := max(l.m.tuning.transferBytes, min(len(part.Data)/fewParts+1, int(limits.Transfer.Default)))
 	part.Data = part.Data[part.Offset:min(part.Offset+uint64(bytes), part.Size)]
 	return part

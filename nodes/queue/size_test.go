@@ -145,16 +145,17 @@ func TestHandoverResumesFromSnapshotAndRestartsAfterChange(t *testing.T) {
 	(&seal{Shard: parent.Shard, Births: []birth{child}}).apply(silent{}, from)
 	h := from.handovers[0]
 	var answer any
+	var l *leader
 	for step := range 3 + fewParts {
 		if step == 2 {
 			parent.cursor("g")
 		}
-		if step == 2 || step == 4 {
-			h.sending = nil // a new leader
+		if step == 0 || step == 2 || step == 4 {
+			l = &leader{m: from, sending: map[*handover]*adoptPart{}}
 		}
-		answer = decode(encode(new((&leader{m: from}).nextPart(h).(adoptPart)))).apply(silent{}, to)
+		answer = decode(encode(new(l.nextPart(h).(adoptPart)))).apply(silent{}, to)
 		if logged, is := answer.(partsLogged); is {
-			h.sending.Offset = logged.Bytes
+			l.sending[h].Offset = logged.Bytes
 		}
 		reloadState(to)
 	}

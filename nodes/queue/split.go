@@ -41,8 +41,6 @@ func (b *birth) pack(p *pack.Pack) {
 type handover struct {
 	birth
 	From Shard // the parent, sealed here
-
-	sending *adoptPart `inspect:"-"` // not replicated: the whole command, and the offset of its next part
 }
 
 func (h *handover) pack(p *pack.Pack) {
