@@ -168,8 +168,8 @@ func (r *sizeRun) catchUp() {
 	for _, id := range []nodes.ID{"l1", "l2", "l3", "l4", "l6"} {
 		sizetest.Must[s.Done](r.Cluster, id, s.TakeSnapshot{Shard: home})
 	}
-	r.report(r.CatchUp(home, follower).Seconds(), "catch-up-s")
-	r.awaitIntact(follower)
+	r.report(r.CatchUp(home, follower).Seconds(), "snapshot-s")
+	r.timed("repair-and-scrub", func() { r.awaitIntact(follower) })
 }
 
 // readBack checks the state of every payment, and the balance of every account.
@@ -192,6 +192,9 @@ func (r *sizeRun) readBack() {
 		}
 	}
 	r.report(float64(posted), "posted")
+	if posted < len(r.paid)*999/1000 { // a payment can overtake the one that funds its account
+		r.b.Errorf("only %d of %d payments were posted", posted, len(r.paid))
+	}
 	sizetest.Parallel(r.b, clients, r.size/perAccount, func(_, n int) error {
 		got, err := sizetest.Call[s.Balance](r.Cluster, leader, s.GetBalance{Account: account(n)})
 		if err == nil && (got.Posted != balances[got.Account] || got.Pending != 0) {

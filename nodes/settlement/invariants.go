@@ -19,7 +19,8 @@ const (
 	checkEvery = 64 // commands
 	checkFew   = 16
 
-	entriesPerItem = 8 // entries that weigh as much as a payment in the size of the state
+	entriesPerItem = 8   // entries that weigh as much as a payment in the size of the state
+	bytesPerItem   = 512 // likewise for bytes, which matter if memos or names are long
 )
 
 // Holds checks the whole state every checkEvery commands, or less often if the state is large.
@@ -33,8 +34,8 @@ func (m *machine) Holds() {
 // replicas get the same result. Occasion 0 is due unless the state is too large for the event loop.
 func (m *machine) checkDue(occasion uint64) bool {
 	retained := int(m.tree.size-m.base) / entriesPerItem
-	return spacing.Due(occasion,
-		max(len(m.accounts), len(m.keys), len(m.ended), m.items.Len(), len(m.blocks), len(m.closed), retained))
+	items := max(len(m.accounts), len(m.keys), len(m.ended), m.items.Len(), len(m.blocks), len(m.closed))
+	return spacing.Due(occasion, max(items, retained, m.dataBytes/bytesPerItem))
 }
 
 // checkAccounts panics unless money is conserved, and the reservations are those of the prepared payments.

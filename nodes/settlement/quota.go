@@ -9,10 +9,10 @@ import (
 
 // Approximate encoded sizes, in bytes.
 const (
-	numberBytes  = 8
-	hashBytes    = len(Hash{})
-	paymentBytes = 160 // without the texts that the client chooses
-	recordBytes  = 40  // an item of the expiry queue, a block, or the totals of a window
+	numberBytes   = 8
+	hashBytes     = len(Hash{})
+	paymentBytes  = 160 // without the texts that the client chooses
+	retiringBytes = 40
 )
 
 // nameBytes returns the approximate size of a name with a number.
@@ -25,11 +25,9 @@ func (p *payment) bytes() int {
 	return paymentBytes + 2*(len(p.Client)+len(p.Key)) + len(p.Order.From) + len(p.Order.To) + len(p.Memo)
 }
 
-// Bytes returns the approximate size of the replica's data: its snapshot, its entries and their leaf hashes.
-func (m *machine) Bytes() int {
-	records := m.retiring.Len() + len(m.blocks) + len(m.closed) + len(m.settled) + len(m.planted)
-	return m.dataBytes + records*recordBytes + m.entryBytes + int(m.tree.size)*hashBytes
-}
+// Bytes returns the approximate size of the accounts, and of the data that can be freed. It omits the hashes and the
+// windows' totals, which are permanent, so that a node beyond its quota accepts payments again after the retention.
+func (m *machine) Bytes() int { return m.dataBytes + m.retiring.Len()*retiringBytes + m.entryBytes }
 
 // refusesData replies to a request that would add data if the node is beyond its quota, and reports whether it did.
 func (l *leader) refusesData(env nodes.Env, a replicated.Asker) bool {

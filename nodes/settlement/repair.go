@@ -20,6 +20,7 @@ type download struct {
 	leaves  [SegmentSize]Hash
 	bare    bool // the last part had leaf hashes
 	awaited bool // it was requested in this scrub interval
+	asked   int  // segment.asked when the last new part arrived
 }
 
 // has reports whether the item at an offset has arrived.
@@ -75,7 +76,11 @@ func (l *ledger) mend(env nodes.Env, all []nodes.ID) {
 	if len(peers) == 0 {
 		return
 	}
-	if s.asked >= 2*len(peers) && !s.told {
+	unanswered := s.asked
+	if s.download != nil {
+		unanswered -= s.download.asked
+	}
+	if unanswered >= 2*len(peers) && !s.told {
 		s.told = true
 		env.Reached("settlement: a replica halted, since nobody has what it lacks")
 		env.Emit(Halted{l.shard, s.number})
@@ -149,13 +154,22 @@ func (l *ledger) fetched(env nodes.Env, f Fetched, from nodes.ID) {
 	if f.Segment >= uint64(len(l.segments)) || !l.segments[f.Segment].lost {
 		return
 	}
-	s := l.segments[f.Segment]
+	s, bare := l.segments[f.Segment], len(f.Entries) == 0
+	switch {
+	case bare && (s.number+1)*SegmentSize > l.base:
+		return // this replica has yet to apply that compaction
+	case count+uint64(len(s.held)) < l.expected(s):
+		return // the peer lags
+	}
 	if s.download == nil {
 		s.download = new(download)
 	}
 	d := s.download
-	d.bare = len(f.Entries) == 0
+	d.bare = bare
 	isNew := !d.has(f.end() - 1)
+	if isNew {
+		d.asked = s.asked
+	}
 	copy(d.entries[f.Offset:], f.Entries)
 	copy(d.leaves[f.Offset:], f.Leaves)
 	if d.gap() < count {
@@ -193,17 +207,11 @@ func (l *ledger) repair(env nodes.Env, s *segment, f Fetched, from nodes.ID) {
 			leaves[i][7] ^= 1
 		}
 	}
-	bare := len(f.Entries) == 0 && len(f.Leaves) > 0
-	for i := range f.Leaves {
-		if bare {
-			leaves = append(leaves, tlog.Hash(f.Leaves[i]))
-		}
+	for _, h := range f.Leaves {
+		leaves = append(leaves, tlog.Hash(h))
 	}
-	switch {
-	case len(leaves) == 0:
-		return // the next scrub asks the next peer
-	case bare && (s.number+1)*SegmentSize > l.base:
-		return // this replica has yet to apply that compaction
+	if len(leaves) == 0 {
+		return // the tree has no entry of the segment yet
 	}
 	for _, data := range s.held[max(0, len(s.held)-max(0, int(should)-len(leaves))):] { // the entries after the peer's last
 		entries = append(entries, data)

@@ -30,12 +30,18 @@ func (l *leader) compactNext(env nodes.Env) {
 		env.Reached("settlement: a compaction took several steps")
 	}
 	l.compacting = true
-	all := addBalances(l.opening, changes)
-	if fit, _ := prefix(all, l.partBytes, SavedBalance.bytes); len(fit) == len(all) { // earlier versions can read this
-		l.propose(env, &command{Do: expire, Base: base, Balances: all})
-		return
+	if l.fitsPart(l.opening) {
+		if all := addBalances(l.opening, changes); l.fitsPart(all) { // earlier versions can read this command
+			l.propose(env, &command{Do: expire, Base: base, Balances: all})
+			return
+		}
 	}
 	l.propose(env, &command{Do: expireNext, Previous: l.base, Base: base, Balances: changes})
+}
+
+func (l *ledger) fitsPart(balances []SavedBalance) bool {
+	first, _ := prefix(balances, l.partBytes, SavedBalance.bytes)
+	return len(first) == len(balances)
 }
 
 // idleQueue is the number of items in the expiry queue that an idle shard may leave to its next command.

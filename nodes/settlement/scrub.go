@@ -261,17 +261,22 @@ func (l *ledger) look(env nodes.Env, s *segment) uint64 {
 	return min(s.count, uint64(len(entries)))
 }
 
-// A fullScrub is the progress of a client's Scrub.
+// A fullScrub is the progress of one pass for Scrub requests.
 type fullScrub struct {
 	Scrubbed
-	client  nodes.ID
+	clients []nodes.ID
 	shard   int // the position in the layout
 	segment int
 }
 
-// scrubNow starts to verify all of this node's segments and blocks, after any earlier request for that.
+// scrubNow starts to verify all of this node's segments and blocks. The requests that arrive during a pass share the
+// next one.
 func (n *node) scrubNow(env nodes.Env, client nodes.ID) {
-	n.fullScrubs = append(n.fullScrubs, &fullScrub{Scrubbed: Scrubbed{Node: env.ID()}, client: client})
+	if len(n.fullScrubs) > 1 {
+		n.fullScrubs[1].clients = append(n.fullScrubs[1].clients, client)
+		return
+	}
+	n.fullScrubs = append(n.fullScrubs, &fullScrub{Scrubbed: Scrubbed{Node: env.ID()}, clients: []nodes.ID{client}})
 	if len(n.fullScrubs) == 1 {
 		n.continueScrub(env)
 	}
@@ -280,7 +285,9 @@ func (n *node) scrubNow(env nodes.Env, client nodes.ID) {
 // continueScrub takes one step of the oldest Scrub, and replies after the last step.
 func (n *node) continueScrub(env nodes.Env) {
 	if s := n.fullScrubs[0]; n.scrubStep(env, s) {
-		env.Send(s.client, s.Scrubbed)
+		for _, client := range s.clients {
+			env.Send(client, s.Scrubbed)
+		}
 		n.fullScrubs = n.fullScrubs[1:]
 	}
 	if len(n.fullScrubs) > 0 {

@@ -139,10 +139,10 @@ func TestOnlyHashesAndWindowsOutliveRetention(t *testing.T) {
 		if n := len(m.keys) + len(m.payments) + len(m.open) + m.retiring.Len(); n > 0 {
 			t.Errorf("%d records of payments remain", n)
 		}
-		levels = append(levels, m.dataBytes+m.entryBytes)
+		levels = append(levels, m.Bytes())
 	}
 	if levels[2] > levels[0]*11/10 {
-		t.Errorf("the accounts and entries take %v bytes after each round", levels)
+		t.Errorf("the quota counts %v bytes after each round", levels)
 	}
 }
 
@@ -167,4 +167,14 @@ func TestQuotaRefusesOnlyNewData(t *testing.T) {
 	expect[replicated.NotNow](w, "l1", next)
 	w.run(w.layout.tuning.KeyWindow + time.Second)
 	expect[Paid](w, "l1", next)
+}
+
+func TestFewPaymentsWithLongMemosAreALargeState(t *testing.T) {
+	m, disk, memo := ledgerOf(), newDesk(), strings.Repeat("x", maxMemo)
+	for i := range 1100 {
+		m.Do(disk, &command{Do: accept, Client: "EU1/c", Key: fmt.Sprint(i), Memo: memo})
+	}
+	if m.checkDue(0) {
+		t.Errorf("a state of %d bytes is read on the event loop", m.dataBytes)
+	}
 }

@@ -85,7 +85,7 @@ func (m *machine) Save([]replicated.Session) []byte {
 }
 
 // Freeze returns a function that writes the current result of Save, while the machine goes on changing. The function
-// also checks the invariants that Holds skips in a large state.
+// also checks the accounts and the expiry queue, because Holds skips a large state.
 func (m *machine) Freeze([]replicated.Session) func(io.Writer) {
 	frozen, tree, checksSaved := m.clone(), m.tree.save(), m.checksSaved()
 	return func(w io.Writer) {

@@ -137,3 +137,18 @@ func TestReconciliationFindsBreaksOnFirstAndLastPage(t *testing.T) {
 		t.Errorf("%d items are not confirmed", len(open))
 	}
 }
+
+func TestSlowRepairIgnoresLaggingPeerAndDoesNotHalt(t *testing.T) {
+	disk := newDesk()
+	l := filled(disk, SegmentSize)
+	entries, _ := l.entries(disk, 0, SegmentSize)
+	l.lose(disk, l.segments[0], "missing", 0, SegmentSize)
+	for i := range uint64(SegmentSize) {
+		l.mend(disk, []nodes.ID{"l2", "l3"})
+		l.fetched(disk, Fetched{Entries: entries[:1], Count: 1}, "l2")
+		l.fetched(disk, Fetched{Entries: entries[i : i+1], Offset: i, Count: SegmentSize}, "l3")
+	}
+	if halted := slices.Contains(disk.events, any(Halted{"EU1", 0})); halted || l.missing() > 0 {
+		t.Errorf("%d entries are missing; halted: %v", l.missing(), halted)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,6 +21,9 @@ const (
 	maxReply = 1 << 30          // bytes
 )
 
+// A badRequest is the error for the HTTP status 400.
+type badRequest struct{ error }
+
 // call posts a request to the node, and decodes a successful reply.
 func (j Job) call(ctx context.Context, request, reply any) error {
 	body, _ := wire.Must(request).Encode(request) // Must has checked the type
@@ -35,9 +39,12 @@ func (j Job) call(ctx context.Context, request, reply any) error {
 	defer response.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxReply))
 	if err != nil || response.StatusCode != http.StatusOK || json.Unmarshal(text, reply) != nil {
-		return fmt.Errorf("%s answered %s with %s: %s", j.Address, body, response.Status, wire.Short(bytes.TrimSpace(text)))
+		err = fmt.Errorf("%s answered %s with %s: %s", j.Address, body, response.Status, wire.Short(bytes.TrimSpace(text)))
 	}
-	return nil
+	if response.StatusCode == http.StatusBadRequest {
+		return badRequest{err}
+	}
+	return err
 }
 
 // currentLog returns the head and the base of the node's replica, once the replica has all committed entries.
@@ -82,7 +89,8 @@ func (j Job) fetch(ctx context.Context, first uint64) (entries []settlement.Entr
 func (j Job) page(ctx context.Context, request settlement.GetEntries) (page settlement.Entries, err error) {
 	paged := request
 	paged.Paged = true
-	if j.call(ctx, paged, &page) != nil {
+	err = j.call(ctx, paged, &page)
+	if errors.As(err, new(badRequest)) {
 		err = j.call(ctx, request, &page)
 	}
 	return page, err
