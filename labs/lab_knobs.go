@@ -11,6 +11,7 @@ import (
 	"faultlab/internal/policy"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/replicated"
 )
 
 // The values of [Options.Knobs]. They decide how knobs (tunable parameters of the system) are set if Options.Settings
@@ -54,8 +55,10 @@ func (o Options) Tuned(lab Lab) Options {
 			if ofRequests && usualRequests {
 				continue
 			}
+			// The data of a run is so small that only a tiny part size divides a transfer.
+			tiny := small && !ofRequests || k == replicated.TransferBytes
 			// Each knob has its own generator, so a new knob does not change the values of the others.
-			if v := pickValue(generator(o.Seed, "knob "+k.Name), k, small && !ofRequests); v != k.Default {
+			if v := pickValue(generator(o.Seed, "knob "+k.Name), k, tiny); v != k.Default {
 				values[k.Name] = k.Format(v)
 			}
 		}

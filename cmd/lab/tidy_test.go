@@ -30,6 +30,7 @@ var arrows = []struct {
 }{
 	{"cmd/lab", []string{"cmd", "labs", "labs/*"}},
 	{"cmd/internal/audit", []string{"checker/ledger", "checker/merkle", "nodes/settlement", "nodes/wire"}},
+	{"cmd/internal/nodeprocess", []string{"labs", "checker/history", "nodes", "nodes/host", "nodes/replicated"}},
 	{"cmd/node", []string{"labs", "labs/*", "nodes/host"}},
 	{"labs/internal/compact", []string{"checker/history", "nodes/pack"}},
 	{"labs/internal/requestfuzz", []string{"labs", "labs/report", "checker/history", "nemesis", "nodes", "nodes/wire", "nodes/replicated", "nodes/cluster/sim"}},
@@ -74,6 +75,7 @@ var arrows = []struct {
 	{"nodes/server", []string{"nodes", "nodes/wire", "nodes/host"}},
 	{"nodes/cluster/gosim", []string{"nodes", "nodes/wire", "nodes/host", "nodes/coverage", "nodes/cluster/sim"}},
 	{"nodes/coverage", nil},
+	{"nodes/internal/limits", []string{"nodes"}},
 	{"nodes/internal/intake", []string{"nodes/wire"}},
 	{"nodes/internal/describe", []string{"nodes", "nodes/wire"}},
 	{"nodes/internal/talk", []string{"nodes", "nodes/wire", "nodes/host"}},

@@ -19,6 +19,8 @@ var (
 		"interval between a leader's heartbeats")
 	// SnapshotEntries is the number of log entries between snapshots.
 	SnapshotEntries = nodes.IntKnob("raft-snapshot-entries", 200, 20, 5000, "log entries between snapshots")
+	// TransferBytes is the size of one part of a bulk transfer, such as a snapshot.
+	TransferBytes = limits.Transfer
 	// GatewayRetry is the time without a reply after which a gateway tries another member of a group within its region. It
 	// is rounded down to 50 ms. It has no effect on requests for which [Design.Patience] gives a time.
 	GatewayRetry = nodes.DurationKnob("gateway-retry", 200*time.Millisecond, 150*time.Millisecond, 300*time.Millisecond,
@@ -61,7 +63,7 @@ func withDefault(k nodes.Knob, value int64) nodes.Knob {
 // knobs returns the shared knobs, followed by the design's own.
 func (d Design) knobs() []nodes.Knob {
 	all := []nodes.Knob{ElectionTimeout, d.HeartbeatKnob(), d.SnapshotKnob(), appendBytes, appendsInFlight, catchUpEntries}
-	all = append(all, limits.Transfer)
+	all = append(all, TransferBytes)
 	if d.Batch != 1 {
 		all = append(all, entriesInFlight, d.batchKnob())
 	}

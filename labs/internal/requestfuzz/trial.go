@@ -96,10 +96,11 @@ func (t *trial) inContext(err error) error {
 }
 
 // startCluster starts the nodes. Half of the seeds take snapshots as often as possible, and the others replay long logs.
+// Independently, half of the seeds transfer data in the smallest parts.
 func (t *trial) startCluster() {
 	knobs := map[string]string{}
 	for _, k := range t.Lab.System.Knobs {
-		if k.Name == replicated.SnapshotEntries.Name && t.requests.oneIn(2) {
+		if (k.Name == replicated.SnapshotEntries.Name || k == replicated.TransferBytes) && t.requests.oneIn(2) {
 			knobs[k.Name] = k.Format(k.Min)
 		}
 	}
