@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 
@@ -47,7 +48,7 @@ const fewParts = 4
 func (l *leader) nextPart(h *handover) any {
 	if l.sending[h] == nil {
 		c := l.m.adoption(h.birth, l.m.shards[h.From])
-		entry := encode(c)
+		entry := c.encode()
 		if len(entry) <= l.m.tuning.transferBytes {
 			return Adopt{h.Child.Shard, entry}
 		}
@@ -57,9 +58,23 @@ func (l *leader) nextPart(h *handover) any {
 		}
 	}
 	part := *l.sending[h]
-	bytes := max(l.m.tuning.transferBytes, min(len(part.Data)/fewParts+1, int(limits.Transfer.Default)))
-	part.Data = part.Data[part.Offset:min(part.Offset+uint64(bytes), part.Size)]
+	size := max(l.m.tuning.transferBytes, min(len(part.Data)/fewParts+1, int(limits.Transfer.Default)))
+	part.Data = part.Data[part.Offset:min(part.Offset+uint64(size), part.Size)]
 	return part
+}
+
+// encode is like the function encode, but allocates a large buffer once. Growing it takes longer than filling it.
+func (c *adopt) encode() []byte {
+	size := c.Archive.bytes
+	for _, p := range c.Producers {
+		size += p.share.bytes
+	}
+	if size <= 2*maxBatchBytes {
+		return encode(c)
+	}
+	entry := bytes.NewBuffer(make([]byte, 0, size+size/4))
+	pack.Stream(entry, func(p *pack.Pack) { packCommand(c, p) })
+	return entry.Bytes()
 }
 
 // adopt proposes the shard that another group hands over.

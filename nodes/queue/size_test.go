@@ -165,6 +165,16 @@ func TestHandoverResumesFromSnapshotAndRestartsAfterChange(t *testing.T) {
 	}
 }
 
+func TestLargeHandoverHasTheUsualEncoding(t *testing.T) {
+	m := groupOf()
+	for i := range 3 * maxBatchBytes / 4000 {
+		m.put(silent{}, &Send{"A", "cat", fmt.Sprintf("%4000d", i), 1, values(1, 1)})
+	}
+	if c := m.adoption(birth{}, m.list[0]); !bytes.Equal(c.encode(), encode(c)) {
+		t.Error("the encodings differ")
+	}
+}
+
 func TestLargeTailIsReportedAndResentInPages(t *testing.T) {
 	const sends = 18
 	w := tunedWorld(t, map[string]int64{})
@@ -222,7 +232,7 @@ func BenchmarkLargeState(b *testing.B) {
 			measure("truncate-ms", time.Millisecond, func() { s.cut(s.end() - 1000) })
 			measure("handover-ms", time.Millisecond, func() {
 				child := birth{Location{Shard{s.Range, 2}, 1}, []Location{{s.Shard, 1}}}
-				decode(encode(m.adoption(child, s))).apply(silent{}, m)
+				commands{}.Decode(m.adoption(child, s).encode())[0].(command).apply(silent{}, m)
 			})
 			measure("forget-ms", time.Millisecond, func() { s.forget(math.MaxInt64) })
 		})
