@@ -20,10 +20,10 @@ import (
 
 func TestMain(m *testing.M) { sizetest.Main(m, func() int { return cmd.Main(queue.Lab()) }) }
 
-// BenchmarkRealSize builds a backlog of 250 MB in one shard, on real processes in two regions.
+// BenchmarkRealSize builds a backlog of 250 MB in one shard, on real processes in two regions with no latency.
 func BenchmarkRealSize(b *testing.B) {
-	b.Run("small", func(b *testing.B) { newBacklog(b, 100, 100).run() })
-	b.Run("large", func(b *testing.B) { newBacklog(b, 200_000, 1).run() })
+	b.Run("small", func(b *testing.B) { newBacklog(b, 100, 100).run(math.Inf(1)) })
+	b.Run("large", func(b *testing.B) { newBacklog(b, 200_000, 1).run(4) })
 }
 
 const (
@@ -55,30 +55,40 @@ func newBacklog(b *testing.B, valueBytes, batch int) *backlog {
 	}
 }
 
-func (c *backlog) run() {
+func (c *backlog) run(maxRSSPerByte float64) {
 	c.Start(c.origin...)
 	c.commit(0) // the shard retains its records for this group
 	size := sizetest.Size(backlogBytes)
 	c.fillTo(size / 100)
-	c.b.ReportMetric(c.fillTo(size/50), "CPU-µs/send-at-1%")
+	baseline := c.fillTo(size / 50)
+	c.b.ReportMetric(baseline, "CPU-µs/send-at-1%")
 	c.fillTo(size / 2)
-	c.b.ReportMetric(c.fillTo(size), "CPU-µs/send") // the data doubles, so this includes one snapshot
+	c.reportAtMost(c.fillTo(size), 2*baseline, "CPU-µs/send") // the data doubles, so this includes one snapshot
 	_, peak := c.RSS()
 	c.b.ReportMetric(float64(peak)/float64(c.end()), "RSS-B/record")
 	c.catchUpMirror()
 	changes := c.LeaderChanges()
 	_, peak = c.RSS()
-	c.b.ReportMetric(float64(peak)/float64(size), "RSS/data")
+	c.reportAtMost(float64(peak)/float64(size), maxRSSPerByte, "RSS/data")
 
 	c.catchUpFollower()
 	_, peak = c.RSS()
 	c.restartAndReadBack()
 	_, restarted := c.RSS()
-	c.b.ReportMetric(float64(max(peak, restarted))/float64(size), "recovery-RSS/data")
+	c.reportAtMost(float64(max(peak, restarted))/float64(size), maxRSSPerByte, "recovery-RSS/data")
 
 	changes -= c.LeaderChanges()
 	c.expire()
-	c.b.ReportMetric(float64(changes+c.LeaderChanges()), "leader-changes")
+	c.reportAtMost(float64(changes+c.LeaderChanges()), 0, "leader-changes")
+}
+
+// reportAtMost reports a metric. At the full size, it fails the benchmark if the metric exceeds the limit.
+func (c *backlog) reportAtMost(value, limit float64, unit string) {
+	c.b.ReportMetric(value, unit)
+	c.b.Logf("%.1f %s", value, unit) // a failed benchmark prints no metrics
+	if value > limit && !testing.Short() {
+		c.b.Errorf("%s is %.1f, want at most %.1f", unit, value, limit)
+	}
 }
 
 func (c *backlog) end() uint64 { return uint64(len(c.offsets) * c.batch) }
