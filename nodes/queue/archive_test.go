@@ -19,7 +19,7 @@ func TestArchivedProducersGetTheSameAnswers(t *testing.T) {
 		declared = append(declared, Stretch{At: Location{s, i + 1}})
 	}
 	for _, m := range both {
-		(&learnt{Keyspace{"A", 1, "A", declared}}).apply(silent{}, m)
+		(&learnt{Keyspace: Keyspace{"A", 1, "A", declared}}).apply(silent{}, m)
 	}
 	var sends []Send
 	last, restored := map[string]uint64{}, 0

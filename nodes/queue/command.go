@@ -32,7 +32,7 @@ const (
 	ageKind                            // advance the clock and drop old data
 	snapshotKind                       // every member takes a snapshot
 	formerTakeoverKind                 // takeoverKind in the encoding of earlier releases
-	learntKind                         // a promotion takes effect in this group
+	formerLearntKind                   // learntKind of earlier releases, which rebuilds all producers
 	copiedKind                         // data pulled from another region
 	freezeKind                         // pause sends, and report where shards end
 	putBackKind                        // append the records of a tail
@@ -49,6 +49,7 @@ const (
 	adoptKind                          // start a shard whose parent is in another group
 	adoptPartKind                      // a part of a large adopt command
 	expireKind                         // drop more records than one ageKind may
+	learntKind                         // a promotion takes effect in this group
 	kindLimit
 )
 
@@ -83,6 +84,7 @@ var kinds = [...]func() command{
 	expireKind:      func() command { return new(expire) },
 
 	formerTakeoverKind: func() command { return &takeover{former: true} },
+	formerLearntKind:   func() command { return &learnt{former: formerLearntKind} },
 }
 
 // commands is the codec of the log.

@@ -5,7 +5,7 @@ package queue
 // recognize adds the lines from..to-1 to the deduplication state in producers.
 func (s *shard) recognize(producers *producerTable, from, to int) {
 	if to-from > chunkLines {
-		for _, h := range s.histories(from, to) {
+		for _, h := range s.histories(from, to, nil) {
 			s.enterHistory(s.activate(producers, h.producer), h)
 		}
 		return
@@ -58,11 +58,15 @@ type history struct {
 	unordered bool   // the numbers do not always rise
 }
 
-// histories groups the lines from..to-1 by producer.
-func (s *shard) histories(from, to int) (all []*history) {
+// histories groups the lines from..to-1 by producer. If only is not nil, it omits all other producers.
+func (s *shard) histories(from, to int, only map[string]bool) (all []*history) {
 	byName := map[string]*history{}
 	for from < to {
 		first, end := s.Lines.at(from), s.seriesEnd(from, to)
+		if only != nil && !only[first.Producer] {
+			from = end
+			continue
+		}
 		h := byName[first.Producer]
 		if h == nil {
 			h = &history{producer: first.Producer}

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"slices"
 
 	"faultlab/nodes"
@@ -30,9 +31,12 @@ func (m *machine) regime(home string) *regime {
 }
 
 // A learnt applies a promotion to a group.
-type learnt struct{ Keyspace Keyspace }
+type learnt struct {
+	Keyspace Keyspace
+	former   kind // 0, or its kind if an earlier release logged it
+}
 
-func (*learnt) kind() kind { return learntKind }
+func (c *learnt) kind() kind { return cmp.Or(c.former, learntKind) }
 
 func (c *learnt) pack(p *pack.Pack) { c.Keyspace.pack(p) }
 
@@ -111,7 +115,7 @@ func (l *leader) enforce(env nodes.Env) {
 	}
 	for _, k := range l.n.known.Keyspaces {
 		if k.Generation > l.m.regime(k.Home).Generation {
-			l.offer(env, &learnt{k})
+			l.offer(env, &learnt{Keyspace: k})
 		}
 	}
 }
@@ -137,8 +141,12 @@ func (c *learnt) apply(env nodes.Env, m *machine) any {
 	})
 	m.handovers = slices.DeleteFunc(m.handovers, func(h *handover) bool { return h.From.Home() == k.Home })
 	m.arriving = slices.DeleteFunc(m.arriving, func(c *adoptPart) bool { return c.From.Home() == k.Home })
+	truncate := (*shard).truncate
+	if c.former != 0 {
+		truncate = (*shard).cut
+	}
 	for _, s := range affected { // parents before children
-		m.uphold(env, s)
+		m.uphold(env, s, truncate)
 	}
 	m.sort()
 	m.dismiss(env, k.Home)
@@ -160,7 +168,7 @@ func (k *Keyspace) continues(s *shard) bool {
 
 // uphold makes a shard conform to the declared lineage. Records beyond the lineage become a tail in the region that
 // acknowledged them, and are dropped elsewhere.
-func (m *machine) uphold(env nodes.Env, s *shard) {
+func (m *machine) uphold(env nodes.Env, s *shard, truncate func(*shard, uint64)) {
 	r := m.regime(s.home)
 	d := r.stretch(s.Shard)
 	end := uint64(0)
@@ -177,7 +185,7 @@ func (m *machine) uphold(env nodes.Env, s *shard) {
 		return
 	}
 	if s.end() > end && m.bug != keepsBeyondDeclared {
-		s.cut(end)
+		truncate(s, end)
 	}
 	s.Sealed, s.Births, s.Children, s.Merging, s.Copied = false, nil, nil, nil, 0
 	m.close(env, s)
@@ -233,11 +241,34 @@ func (m *machine) remove(s *shard) {
 	m.list = slices.DeleteFunc(m.list, func(o *shard) bool { return o == s })
 }
 
-// cut truncates a shard after the offset end. If retention has dropped that offset, it removes all remaining records.
+// truncate removes the records after the offset end, and rebuilds the state of their producers.
+func (s *shard) truncate(end uint64) {
+	base, affected := s.base.clone(), map[string]bool{}
+	for seq := max(end+1, s.First); seq <= s.end(); seq++ {
+		if name := s.line(seq).Producer; !affected[name] {
+			affected[name] = true
+			s.producers.remove(name)
+			if p := base.get(name); p != nil {
+				s.producers.add(p.clone())
+			}
+		}
+	}
+	s.removeAfter(end)
+	for _, h := range s.histories(0, s.Lines.len, affected) {
+		s.enterHistory(s.activate(&s.producers, h.producer), h)
+	}
+}
+
+// cut is like truncate, but rebuilds the state of all producers.
 func (s *shard) cut(end uint64) {
-	s.Lines = s.Lines.slice(0, s.index(max(end+1, s.First)))
+	s.removeAfter(end)
 	s.producers = s.base.clone()
 	s.recognize(&s.producers, 0, s.Lines.len)
+}
+
+// removeAfter removes the lines after the offset end. If retention has dropped that offset, it removes all lines.
+func (s *shard) removeAfter(end uint64) {
+	s.Lines = s.Lines.slice(0, s.index(max(end+1, s.First)))
 	for _, c := range s.groups {
 		c.Seq = min(c.Seq, s.end())
 	}

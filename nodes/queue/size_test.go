@@ -55,6 +55,28 @@ func TestRecognizingManyLinesEqualsRecognizingEach(t *testing.T) {
 	}
 }
 
+func TestPromotionRebuildsOnlyProducersThatLoseRecords(t *testing.T) {
+	var rebuilt [][]*producer
+	for _, former := range []kind{0, formerLearntKind} {
+		m, _ := originAndMirror()
+		s := m.list[0]
+		for i, name := range []string{"p", "p", "kept", "p", "p", "lost"} {
+			m.put(silent{}, &Send{"A", "cat", name, uint64(i + 1), values(1, i)})
+		}
+		s.drop(2)
+		before := s.producers.get("kept")
+		declared := []Stretch{{At: Location{s.Shard, 1}, End: 4}}
+		decode(encode(&learnt{Keyspace{"A", 1, "B", declared}, former})).apply(silent{}, m)
+		if untouched := s.producers.get("kept") == before; untouched != (former == 0) {
+			t.Errorf("former kind %d: the other producer is untouched: %t", former, untouched)
+		}
+		rebuilt = append(rebuilt, s.producers.list())
+	}
+	if !pack.Same(rebuilt[0], rebuilt[1]) {
+		t.Error("the producers differ from those of a complete rebuild")
+	}
+}
+
 // Under -race, this also shows that a snapshot shares nothing mutable with its machine.
 func TestFrozenStateIgnoresLaterCommands(t *testing.T) {
 	m := groupOf()
@@ -68,7 +90,8 @@ func TestFrozenStateIgnoresLaterCommands(t *testing.T) {
 		s.cursor("g").Seq = s.end() / 2
 		m.sinks["A"].deliver([]string{fmt.Sprint("p/", step)}, "")
 		(&age{Ms: 10_000}).apply(silent{}, m)
-		s.cut(s.end() - 100)
+		s.truncate(s.end() - 50)
+		s.cut(s.end() - 50)
 		if step%10 == 9 {
 			splitOrMerge(m)
 		}
@@ -229,7 +252,8 @@ func BenchmarkLargeState(b *testing.B) {
 			}
 			measure("freeze-ms", time.Millisecond, func() { m.Freeze(nil) })
 			measure("drop-ms", time.Millisecond, func() { s.drop(dropStep) })
-			measure("truncate-ms", time.Millisecond, func() { s.cut(s.end() - 1000) })
+			measure("truncate-ms", time.Millisecond, func() { s.truncate(s.end() - 1000) })
+			measure("repair-ms", time.Millisecond, func() { s.cut(s.end() - 1000) })
 			measure("handover-ms", time.Millisecond, func() {
 				child := birth{Location{Shard{s.Range, 2}, 1}, []Location{{s.Shard, 1}}}
 				commands{}.Decode(m.adoption(child, s).encode())[0].(command).apply(silent{}, m)
