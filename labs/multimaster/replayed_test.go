@@ -84,7 +84,7 @@ func TestReplayOfSavedLogsReproducesReplicaStates(t *testing.T) {
 }
 
 func TestExecutionThatDependsOnMoreThanTheLogDoesNotReplay(t *testing.T) {
-	for seed := range uint64(5) { // transactions must wait for one lock, in what is left of the log
+	for seed := range uint64(40) { // transactions must wait for one lock, in what is left of the log
 		run, dir := kept(t, labs.Options{Seed: seed + 1, Nemesis: []string{"none"}, Bug: "apply-iterates-map"})
 		switch r := audited(t, run, dir); {
 		case r.Verdict == history.Fail && strings.Contains(r.Reason, "replaying the log of "):
@@ -93,5 +93,5 @@ func TestExecutionThatDependsOnMoreThanTheLogDoesNotReplay(t *testing.T) {
 			t.Fatalf("%s: %s", r.Verdict, r.Reason)
 		}
 	}
-	t.Error("it does in five seeds")
+	t.Error("the logs of 40 seeds all replay")
 }
