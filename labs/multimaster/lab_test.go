@@ -49,6 +49,17 @@ func TestRangeMoveCompletesDespiteUnavailableReplicas(t *testing.T) {
 	}
 }
 
+const moveResumed = "multi-master: an interrupted move was resumed"
+
+func TestInterruptedMoveResumes(t *testing.T) {
+	o := labs.Options{Seed: 1, Plan: labstest.Plan(t, "move-interrupted"), Time: 15 * time.Second}
+	o.Settings = labs.NewSettings(map[string]string{"transfer-bytes": "512"})
+	run := trial.Do(t, o)
+	if failed := run.Violations(); len(failed) > 0 || run.Reached[moveResumed] == 0 {
+		t.Errorf("the move resumed %d times; violations: %v", run.Reached[moveResumed], failed)
+	}
+}
+
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	// The run has network, process, disk and client faults and membership changes, in turn.
 	faults := []string{"partition", "power-loss", "wipe", "disk", "clog", "membership", "ops", "duplicate-submit", "client-crash", "duplicate"}
@@ -60,6 +71,8 @@ func TestRunsReachEveryProbe(t *testing.T) {
 		"replicated: a duplicate was answered from the session": "ranges remember sessions themselves",
 		"replicated: a straggler was refused":                   "ranges remember sessions themselves",
 		"replicated: requests shared an entry":                  "each command has an entry of its own",
+
+		moveResumed: "needs small parts and a long outage during a move; see TestInterruptedMoveResumes",
 	})
 }
 

@@ -247,7 +247,8 @@ func (s *largeStore) readBack() {
 		for k, result := range read.Results {
 			row := scanned.Pages[0][k]
 			if result.Int != want[row.Key] || row.Int != result.Int {
-				return fmt.Errorf("%s holds %d, and %d for analytics; want %d", row.Key, result.Int, row.Int, want[row.Key])
+				return fmt.Errorf("%s holds %d, and %d for analytics; want %d",
+					row.Key, result.Int, row.Int, want[row.Key])
 			}
 			delete(want, row.Key)
 		}

@@ -19,7 +19,7 @@ const (
 	CauseConflict     Cause = "conflict"           // another transaction, a move or a split was in the way
 	CauseOverflow     Cause = "overflow"           // the destination of a transfer would exceed the largest integer
 	CauseReused       Cause = "reused_number"      // the session had used the number for other steps
-	CauseLimit        Cause = "limit"              // a list, the results or a node would be too large, or the number was 0
+	CauseLimit        Cause = "limit"              // a size limit or a quota would be exceeded, or the number was 0
 )
 
 // These texts are the form in which logs and snapshots store the cause of an abort, and in which histories of earlier
