@@ -107,7 +107,7 @@ type Group struct {
 //   - Holds() is called after each entry, and panics if an invariant is violated, so that the run reports the file and line.
 //     It is not called when a known bug is switched on, because that bug must be caught through what clients see.
 //   - Sum() uint64 returns the state's checksum. It is for states that are too large to serialize every 16 entries.
-//   - Bytes() int returns the approximate size of the state's snapshot: see [Node.OverQuota].
+//   - Bytes() int returns the approximate size of the data that counts towards the quota: see [Node.OverQuota].
 //   - At(index uint64) receives the index of each entry before the entry is applied, and the last index of a snapshot before
 //     the snapshot is loaded.
 //   - Lead(env nodes.Env, l *Lead) Leader creates the leader-only logic when the member starts to lead: see [Leader].
