@@ -2,8 +2,6 @@ package multimaster
 
 import (
 	"math"
-	"slices"
-	"sort"
 
 	"github.com/google/btree"
 
@@ -77,14 +75,29 @@ func (s *store) find(op *Op, checked bool) (rows []Row) {
 	return rows
 }
 
+// A head is the next match of one source of a merge.
+type head struct {
+	indexed
+	block *block // nil for a key of the transaction
+}
+
+// siftDown restores the order of a binary min-heap from position i down.
+func siftDown(heads []head, i int, less btree.LessFunc[indexed]) {
+	for child := 2*i + 1; child < len(heads); i, child = child, 2*child+1 {
+		if child+1 < len(heads) && less(heads[child+1].indexed, heads[child].indexed) {
+			child++
+		}
+		if !less(heads[child].indexed, heads[i].indexed) {
+			return
+		}
+		heads[i], heads[child] = heads[child], heads[i]
+	}
+}
+
 // matches passes the matches of a find step to yield, in order, until yield returns false. It merges the transaction's
 // own keys with the indexes of the blocks in the step's span.
 func (s *store) matches(op *Op, yield func(indexed) bool) {
-	type head struct {
-		indexed
-		block *block // nil for a key of the transaction
-	}
-	var heads []head // the next match of each source, in descending order
+	var heads []head
 	less, low := indexOrder(s.bug), indexed{value: op.Low}
 	above := func(r indexed) bool { return less(indexed{op.High, r.key}, r) }
 	for i := range s.touched {
@@ -93,7 +106,6 @@ func (s *store) matches(op *Op, yield func(indexed) bool) {
 			heads = append(heads, head{indexed: r})
 		}
 	}
-	sort.Slice(heads, func(i, k int) bool { return less(heads[k].indexed, heads[i].indexed) })
 	seek := func(b *block, from indexed) {
 		b.index.AscendGreaterOrEqual(from, func(r indexed) bool {
 			if above(r) {
@@ -102,8 +114,7 @@ func (s *store) matches(op *Op, yield func(indexed) bool) {
 			if !op.Covers(r.key) || s.copyOf(r.key) != nil {
 				return true
 			}
-			at := sort.Search(len(heads), func(i int) bool { return less(heads[i].indexed, r) })
-			heads = slices.Insert(heads, at, head{r, b})
+			heads = append(heads, head{r, b})
 			return false
 		})
 	}
@@ -113,15 +124,16 @@ func (s *store) matches(op *Op, yield func(indexed) bool) {
 		}
 		seek(b, low)
 	}
-	for len(heads) > 0 {
-		next := heads[len(heads)-1]
+	for i := len(heads) / 2; i >= 0; i-- {
+		siftDown(heads, i, less)
+	}
+	for len(heads) > 0 && yield(heads[0].indexed) {
+		if top := heads[0]; top.block != nil {
+			seek(top.block, indexed{top.value, top.key + "\x00"})
+		}
+		heads[0] = heads[len(heads)-1]
 		heads = heads[:len(heads)-1]
-		if !yield(next.indexed) {
-			return
-		}
-		if next.block != nil {
-			seek(next.block, indexed{next.value, next.key + "\x00"})
-		}
+		siftDown(heads, 0, less)
 	}
 }
 
