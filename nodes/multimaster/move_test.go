@@ -112,12 +112,46 @@ func TestRangeServesWhileItMovesInBoundedParts(t *testing.T) {
 	}
 }
 
+// watchMove requires that the copy of A1 at B1 never loses a part, and arrives with the checksum of the sealed range.
+func (w *world) watchMove() (arrived *bool) {
+	arrived = new(bool)
+	parts, sum := 0, uint64(0)
+	leader := func(name string) *group {
+		if n, up := w.c.Node(w.leaders[name]).(*replicated.Node); up && n.Leads(name) {
+			return n.State(name).(*group)
+		}
+		return &group{}
+	}
+	var poll func()
+	poll = func() {
+		if m := leader("A1").ranges["A1"]; m != nil && m.stage == sealed {
+			sum = m.sum()
+		}
+		if a := leader("B1").arrival("A1"); a != nil {
+			if a.stored.Parts < parts {
+				w.t.Errorf("the copy fell from %d parts to %d", parts, a.stored.Parts)
+			}
+			parts = a.stored.Parts
+		}
+		m := leader("B1").ranges["A1"]
+		*arrived = m != nil
+		if m == nil {
+			w.c.After(200*time.Microsecond, poll)
+		} else if m.sum() != sum {
+			w.t.Errorf("the range arrived with the checksum %x, want %x", m.sum(), sum)
+		}
+	}
+	poll()
+	return arrived
+}
+
 func TestMoveResumesAfterFaultOnEitherSide(t *testing.T) {
 	for _, victims := range [][]nodes.ID{{"a1"}, {"b1"}, {"a1", "a2", "a3", "b1", "b2", "b3"}} {
 		for _, afterSeal := range []bool{false, true} {
 			t.Run(fmt.Sprint(victims, afterSeal), func(t *testing.T) {
 				w := largeWorld(t)
 				w.shuffle()
+				arrived := w.watchMove()
 				w.startMove()
 				for _, id := range w.top.In("B") {
 					w.query(id, Compact{"B1"})
@@ -126,6 +160,7 @@ func TestMoveResumesAfterFaultOnEitherSide(t *testing.T) {
 				w.until(func() bool { return !afterSeal || w.store("a1").machine("A1").stage == sealed })
 				w.restart(victims...)
 				w.complete(MoveRange{"A1", "B1"})
+				w.until(func() bool { return *arrived })
 				if got := w.total("A1", "A2"); got != 100*manyKeys || len(w.strays) > 0 {
 					t.Errorf("the keys hold %d; diverged replicas: %v", got, w.strays)
 				}
@@ -174,5 +209,21 @@ func TestRangeWithLargeRepliesMoves(t *testing.T) {
 	w.expect("a1", Txn{"3", 1, ops}, TxnOK{})
 	if list := w.read("A1/k")[0].List; len(list) != 4 {
 		t.Errorf("after a retry, the list is %v", list)
+	}
+}
+
+func TestPartFromDeposedLeaderKeepsMark(t *testing.T) {
+	env := newPaper()
+	current, deposed, target := newReplica(env), newReplica(env), newReplica(env).group
+	current.raise(2)
+	p := rangePart{Range: "A1", Epoch: 1}
+	for _, m := range []*machine{current, deposed} {
+		m.write(writes(0, 100, 1), m.mark+1, true)
+		p.From = p.To
+		p.Data = marshal(m.cut(&p.To, 512))
+		target.receive(env, &command{State: marshal(p)})
+	}
+	if a := target.arrival("A1"); a.stored.Parts != 2 || a.data.mark != 2 {
+		t.Errorf("after %d parts, the mark is %d", a.stored.Parts, a.data.mark)
 	}
 }

@@ -211,7 +211,8 @@ func (m *machine) save() savedRange {
 // fill adds a saved range, or a part of one, at the given log index.
 func (m *machine) fill(s *savedRange, index uint64) {
 	m.from, m.to, m.epoch, m.stage, m.target, m.children = s.From, s.To, s.Epoch, s.Stage, s.Target, s.Children
-	m.mark, m.store.epoch = s.Mark, s.Epoch
+	m.store.epoch = s.Epoch
+	m.raise(s.Mark) // a part from a deposed leader may have a lower mark than earlier parts
 	for _, saved := range s.Cells {
 		c := &cell{list: slices.Clip(saved.List), value: saved.Value, mark: saved.Mark, n: saved.N, at: index}
 		for _, v := range saved.List {
