@@ -109,11 +109,18 @@ const (
 	readerFactor  = 256 // times feed-retention: the most changes that are kept for readers
 )
 
-// keepFor records the position of a reader, and forgets the readers that have stopped pulling.
+// keepFor records the position of a reader.
 func (f *feed) keepFor(now reader) {
-	f.readers = append(slices.DeleteFunc(f.readers, func(r reader) bool {
-		return r.id == now.id || now.seen.Sub(r.seen).Abs() > readerTimeout
-	}), now)
+	f.readers = append(slices.DeleteFunc(f.readers, func(r reader) bool { return r.id == now.id }), now)
+}
+
+// expire forgets the readers that have stopped pulling.
+func (f *feed) expire(env nodes.Env) {
+	if len(f.readers) == 0 {
+		return
+	}
+	now := env.Now()
+	f.readers = slices.DeleteFunc(f.readers, func(r reader) bool { return now.Sub(r.seen).Abs() > readerTimeout })
 }
 
 // trim drops the oldest changes, so that keep of them remain, or more for readers.
@@ -199,6 +206,7 @@ func (n *node) onPull(env nodes.Env, from nodes.ID, p Pull) {
 	default:
 		p.After = a.Index
 	}
+	m.feed.expire(env)
 	m.feed.keepFor(reader{from, p.After, env.Now()})
 	m.sendParts(env, from, p, a)
 }
@@ -217,7 +225,7 @@ func (m *machine) sendParts(env nodes.Env, to nodes.ID, p Pull, start Pulled) {
 			m.feed.fillChanges(&a, b, p.Parts == 0)
 			start.After, start.Skip = a.Index, a.NextSkip
 		}
-		a.Paused = a.More && sent >= p.Parts
+		a.Paused = a.More && sent >= min(p.Parts, m.n().windowParts)
 		env.Send(to, a)
 		if !a.More || a.Paused {
 			return
@@ -244,7 +252,8 @@ func (s *store) fillCopy(a *Pulled, b budget) {
 
 // fillChanges adds the changes that follow a.After and a.Skip, while they fit.
 func (f *feed) fillChanges(a *Pulled, b budget, wholeLists bool) {
-	first := min(f.upTo(a.After)+a.Skip, len(f.changes))
+	first := f.upTo(a.After)
+	first += min(max(a.Skip, 0), len(f.changes)-first)
 	end := first
 	for end < len(f.changes) && b.take(f.changes[end].bytes(), true) {
 		end++

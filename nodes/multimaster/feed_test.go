@@ -1,11 +1,13 @@
 package multimaster
 
 import (
+	"math"
 	"slices"
 	"testing"
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/replicated"
 )
 
 func TestReplicaNeverShowsPartOfInterruptedCopy(t *testing.T) {
@@ -100,5 +102,30 @@ func TestConcurrentLongQueriesAreAnswered(t *testing.T) {
 	w.run(time.Second)
 	if (*sum).(Aggregated).Count != 9*manyKeys || len(slices.Concat((*scan).(Scanned).Pages...)) != 9*manyKeys {
 		t.Error("a query missed or repeated keys")
+	}
+}
+
+func TestPullOutOfBoundsGetsAtMostOneWindow(t *testing.T) {
+	m := newReplica(newPaper())
+	m.n().partBytes = 512
+	for i := range uint64(2) {
+		apply(newPaper(), m, 2+i, &command{Kind: execute, ID: ID{"s", 1 + i}, Ops: writes(0, 100, 1)})
+	}
+	for _, skip := range []int{0, -1000, math.MaxInt} {
+		env := &replicated.Counted{Env: newPaper(), To: "b1"}
+		m.n().onPull(env, "b1", Pull{Range: "A1", Group: "A1", After: 2, Skip: skip, Parts: math.MaxInt})
+		if env.Sent > m.n().windowParts {
+			t.Errorf("the pull got %d parts", env.Sent)
+		}
+	}
+}
+
+func TestFeedForgetsReaderWithoutAnotherPull(t *testing.T) {
+	env := newPaper()
+	m := newReplica(env)
+	m.feed.keepFor(reader{"b1", 1, env.Now().Add(-2 * readerTimeout)})
+	apply(env, m, 2, &command{Kind: execute, ID: ID{"s", 1}, Ops: writes(0, manyKeys, 1)})
+	if kept := len(m.feed.changes); kept > 2*m.n().keptChanges {
+		t.Errorf("the feed keeps %d changes", kept)
 	}
 }

@@ -221,3 +221,13 @@ func TestAnalyticsReplicaLeavesNodeWithFormerOwnersCopy(t *testing.T) {
 	now, _ := w.call("c3", Scan{}).(Scanned)
 	w.expect("c3", Scan{After: now.Watermark + 1}, Scanned{})
 }
+
+func TestReadWithForgottenNumberCannotSkipTooManyRows(t *testing.T) {
+	w := newWorld(t, "")
+	w.expect("a1", w.txn(writes(0, manyKeys, 1)...), TxnOK{})
+	for range fingerprintsKept + 1 {
+		w.expect("a1", w.txn(writes(0, 1, 1)...), TxnOK{})
+	}
+	finds := slices.Repeat([]Op{{F: Find, Key: "A1", To: "A2", Skip: manyKeys}}, skipsMax/manyKeys+1)
+	w.expect("a1", Txn{"c1", 1, finds}, wire.Precondition)
+}
