@@ -51,13 +51,15 @@ func (g *group) receipt(p *rangePart) any {
 	return partsStored{progress{Group: p.From.Group, End: p.From.End}}
 }
 
-// askOffer accepts a move, unless it would start on a node that is over its quota.
+// askOffer accepts a move that has already started, or that fits in this node's quota.
 func (g *group) askOffer(env nodes.Env, a replicated.Asker, o Offer) {
-	if refusal, over := g.n.groups.OverQuota(); over && g.arrival(o.Range) == nil {
-		g.lead.Answer(env, a, refusal)
+	if used := g.n.total((*group).Bytes); o.Bytes > g.n.quota-used && g.arrival(o.Range) == nil {
+		why := fmt.Sprintf("%s: node %s holds %d bytes and range %s has %d, but quota-bytes is %d",
+			replicated.QuotaExceeded, env.ID(), used, o.Range, o.Bytes, g.n.quota)
+		g.lead.Answer(env, a, replicated.NotNow{Why: why})
 		return
 	}
-	g.lead.Confirm(env, a, func(nodes.Env) any { return Ready(o) })
+	g.lead.Confirm(env, a, func(nodes.Env) any { return Ready{o.Group, o.Range, o.Epoch} })
 }
 
 // askReceive proposes the parts of a range in their order, whatever the order in which they arrive.

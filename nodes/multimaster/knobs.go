@@ -43,6 +43,7 @@ type tuning struct {
 	hotFor      int // seconds
 
 	partBytes, windowParts int // see budget.go
+	quota                  int
 }
 
 func newTuning(t nodes.Topology) tuning {
@@ -54,6 +55,7 @@ func newTuning(t nodes.Topology) tuning {
 		pullEvery: pullInterval.Duration(t), keptChanges: feedRetention.Int(t),
 		hotRate: splitThreshold.Int(t), hotFor: splitHotSeconds.Int(t),
 		partBytes: part, windowParts: min(max(windowBytes/part, 1), windowPartsMax),
+		quota: limits.Quota.Int(t),
 	}
 }
 

@@ -174,6 +174,8 @@ type Offer struct {
 	Group string `json:"group"`
 	Range string `json:"range"`
 	Epoch uint64 `json:"epoch"` // the range's epoch before the move
+
+	Bytes int `json:"bytes,omitempty"` // the range's size for the quota; an earlier release sends 0
 }
 
 // Ready is the reply to Offer. It means that the group has a leader that can reach a majority.

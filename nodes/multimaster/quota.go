@@ -9,7 +9,15 @@ import (
 
 // This file estimates the size of a node's data, and decides which transactions the quota refuses.
 
-// Bytes returns the approximate size of the group's keys and sessions in a snapshot.
+// In memory, an item takes about this many bytes more than in a snapshot.
+const (
+	keyOverhead     = 160
+	sessionOverhead = 160
+	earlierOverhead = 24
+	resultOverhead  = 56
+)
+
+// Bytes returns the approximate size of the group's keys and sessions in memory.
 func (g *group) Bytes() (size int) {
 	for _, name := range g.order {
 		size += g.ranges[name].bytes()
@@ -20,21 +28,31 @@ func (g *group) Bytes() (size int) {
 	return size
 }
 
-// Bytes returns the approximate size of the node's analytics replica.
-func (n *node) Bytes() int {
-	if n.replica == nil {
-		return 0
-	}
-	return n.replica.bytes
-}
+func (m *machine) bytes() int { return m.store.bytes + keyOverhead*m.store.keys + m.sessions.bytes() }
 
-// bytes changes nothing, so it may be called while a session is being edited.
-func (m *machine) bytes() int {
-	size := m.store.bytes + m.sessions.closed.bytes
-	if s := m.sessions.open.value; s != nil {
-		size += s.bytes
+// sessionBytes returns the sessions' share of Bytes.
+func (g *group) sessionBytes() (size int) {
+	for _, m := range g.ranges {
+		size += m.sessions.bytes()
 	}
 	return size
+}
+
+// total adds up a size over the node's groups.
+func (n *node) total(size func(*group) int) (sum int) {
+	for _, name := range n.own {
+		if g := n.group(name); g != nil {
+			sum += size(g)
+		}
+	}
+	return sum
+}
+
+func replyOverhead(r *Reply) int {
+	if r == nil {
+		return 0
+	}
+	return resultOverhead * (1 + len(r.Results))
 }
 
 func replyBytes(r *Reply) int {
@@ -53,10 +71,11 @@ func programBytes(id ID, ops []Op) int {
 }
 
 // overQuota reports whether the node is over its quota and a write would add a session, a key or a list's value to
-// this range.
+// this range. A read across ranges stores its reply in its session. It may add a session until the sessions alone
+// take a quarter of the quota.
 func (m *machine) overQuota(id ID, ops []Op) (refusal replicated.NotNow, over bool) {
 	refusal, over = m.n().groups.OverQuota()
-	if !over || readOnly(ops) {
+	if !over || readOnly(ops) && m.n().total((*group).sessionBytes) <= m.n().quota/4 {
 		return refusal, false
 	}
 	absent := func(key string) bool { return m.holds(key) && m.store.get(key).value == nil }

@@ -15,7 +15,6 @@ import (
 type replica struct {
 	mark    uint64 // the watermark; 0 until all ranges have been copied
 	has     table[row]
-	bytes   int `inspect:"-"` // of the latest versions
 	copies  map[string]*held
 	order   []string // names of the ranges in copies, sorted
 	waiting []query  // queries that need a higher watermark
@@ -256,7 +255,6 @@ func (r *replica) put(c Change) {
 	if at == nil && c.Base == 0 {
 		at = &row{}
 		r.has.set(c.Key, at)
-		r.bytes += cellBytes(c.Key, nil)
 	}
 	// The previous version is missing if the key was split off during a copy. The new range's copy then has the key.
 	if at == nil || c.N <= at.latest.n || c.Base > 0 && c.Base != len(at.latest.list) {
@@ -266,7 +264,6 @@ func (r *replica) put(c Change) {
 	if c.Base > 0 {
 		v.list = append(last.list, c.List...)
 	}
-	r.bytes += resultSize(v.list, nil) - resultSize(last.list, nil)
 	at.latest = v
 	if last.n == 0 || last.mark == v.mark {
 		return

@@ -33,8 +33,9 @@ func (w *way) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.Nex
 		}
 		return e, replicated.End
 	}
-	if forgotten, is := answer.(replicated.NotNow); is && w.txn != nil && !exceedsQuota(answer) { // see machine.verdict
-		return wire.Error{Code: wire.Timeout, Text: forgotten.Why}, replicated.End
+	// An earlier attempt may have committed: its outcome is forgotten (see machine.verdict), or another leader got it.
+	if refusal, is := answer.(replicated.NotNow); is && w.txn != nil && (unsure || !exceedsQuota(answer)) {
+		return wire.Error{Code: wire.Timeout, Text: refusal.Why}, replicated.End
 	}
 	b, moved := answer.(Moved)
 	if !moved {

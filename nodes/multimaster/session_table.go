@@ -13,6 +13,7 @@ type session struct {
 	at         uint64 `inspect:"-"` // like cell.at
 	generation uint64 `inspect:"-"` // of the table that may change the session in place
 	bytes      int    `inspect:"-"` // its share of the table's size
+	overhead   int    `inspect:"-"` // and of the table's overhead
 }
 
 // A sessionTable holds the sessions of a range, with their checksum and size. A clone shares each session until either
@@ -22,6 +23,7 @@ type sessionTable struct {
 	generation uint64         `inspect:"-"` // rises with each clone
 	open       entry[session] `inspect:"-"` // the last result of edit
 	closed     totals         `inspect:"-"` // of all other sessions
+	overhead   int            `inspect:"-"` // bytes that the sessions take in memory, beyond those in a snapshot
 }
 
 // find returns a session that the caller must not change, or nil.
@@ -71,9 +73,13 @@ func (t *sessionTable) close() {
 	const perSession, perEarlier = 32, 14 // bytes in a snapshot
 	earlier := s.Answer.Earlier
 	s.bytes = perSession + len(name) + replyBytes(s.Answer.reply) + perEarlier*len(earlier)
+	overhead := sessionOverhead + replyOverhead(s.Answer.reply) + earlierOverhead*len(earlier)
 	for _, a := range earlier[max(0, len(earlier)-repliesKept):] {
 		s.bytes += replyBytes(a.Reply)
+		overhead += replyOverhead(a.Reply)
 	}
+	t.overhead += overhead - s.overhead
+	s.overhead = overhead
 	t.closed.add(totals{sum: s.sum(name), keys: 1, bytes: s.bytes})
 	t.open = entry[session]{}
 }
@@ -83,11 +89,29 @@ func (t *sessionTable) totals() totals {
 	return t.closed
 }
 
+// recount computes the totals from the sessions.
+func (t *sessionTable) recount() (found totals) {
+	t.close()
+	for name, s := range t.from("") {
+		found.add(totals{s.sum(name), 1, s.bytes})
+	}
+	return found
+}
+
+// bytes returns the approximate size in memory. It may be called while a session is being edited.
+func (t *sessionTable) bytes() int {
+	size := t.closed.bytes + t.overhead
+	if s := t.open.value; s != nil {
+		size += s.bytes
+	}
+	return size
+}
+
 // clone returns a copy in constant time.
 func (t *sessionTable) clone() sessionTable {
 	t.close()
 	t.generation++
-	return sessionTable{table: t.table.clone(), generation: t.generation, closed: t.closed}
+	return sessionTable{table: t.table.clone(), generation: t.generation, closed: t.closed, overhead: t.overhead}
 }
 
 // session returns a session that the current log entry may change; see sessionTable.edit.
