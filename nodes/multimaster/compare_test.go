@@ -105,3 +105,16 @@ func TestDivergentReplicaIsDetectedAndStoppedUntilRepaired(t *testing.T) {
 		})
 	}
 }
+
+func TestFlipInIdleSessionIsDetected(t *testing.T) {
+	w := newWorld(t, "")
+	w.expect("a1", Txn{"idle", 1, writes(0, 1, 1)}, TxnOK{})
+	w.run(time.Second)
+	w.expect("a2", Flip{Key: numbered(0), Session: "idle"}, Done{})
+	for range 2 * replicated.CompareEvery * digestEvery {
+		w.expect("a1", w.txn(writes(1, 1, 1)...), TxnOK{})
+	}
+	if len(w.strays) != 1 || w.strays[0] != "a2" {
+		t.Errorf("diverged replicas: %v", w.strays)
+	}
+}

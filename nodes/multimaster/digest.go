@@ -1,6 +1,9 @@
 package multimaster
 
-import "faultlab/nodes/pack"
+import (
+	"faultlab/nodes/internal/spacing"
+	"faultlab/nodes/pack"
+)
 
 // Sum returns a checksum of the group's whole state. It does not depend on iteration order.
 func (g *group) Sum() uint64 {
@@ -14,9 +17,9 @@ func (g *group) Sum() uint64 {
 	return sum
 }
 
-// sum returns the checksum of one range. It visits only the transactions in progress.
+// sum returns the checksum of one range. It visits only the transactions in progress and a small session table.
 func (m *machine) sum() uint64 {
-	sum := m.store.sum + m.sessions.totals().sum + pack.Mix(m.mark)
+	sum := m.store.sum + m.sessions.sum() + pack.Mix(m.mark)
 	add := func(id ID, parts ...uint64) {
 		h := id.sum()
 		for _, p := range parts {
@@ -34,6 +37,15 @@ func (m *machine) sum() uint64 {
 		add(w.command.ID, 3, uint64(i), w.command.Attempt)
 	}
 	return sum
+}
+
+// sum returns the checksum of the sessions. A small table is hashed again, which reveals a corrupt idle session.
+func (t *sessionTable) sum() uint64 {
+	stored := t.totals()
+	if spacing.Due(1, stored.keys+stored.bytes>>12) {
+		return t.recount().sum
+	}
+	return stored.sum
 }
 
 func (id ID) sum() uint64 { return pack.Mix(pack.Hash(id.Session) ^ pack.Mix(id.Number)) }

@@ -188,10 +188,7 @@ func checkData(r savedRange, s *store, sessions *sessionTable) {
 	if all != s.totals {
 		panic(fmt.Sprintf("the blocks of range %s add up to %+v, but %+v is stored", r.Name, all, s.totals))
 	}
-	stored, found := sessions.totals(), totals{}
-	for name, v := range sessions.from("") {
-		found.add(totals{v.sum(name), 1, v.bytes})
-	}
+	stored, found := sessions.totals(), sessions.recount()
 	if found != stored {
 		panic(fmt.Sprintf("the sessions of range %s add up to %+v, but %+v is stored", r.Name, found, stored))
 	}
@@ -216,7 +213,12 @@ func (b *block) check(r savedRange) {
 				key, r.Name, r.From, r.To, r.Mark, c.mark, c.chain, chain))
 		}
 	}
+	var last indexed // no row has the integer 0
 	b.index.Ascend(func(row indexed) bool {
+		if last.value != 0 && (row.value < last.value || row.value == last.value && row.key <= last.key) {
+			panic(fmt.Sprintf("the index of range %s is not sorted: %v follows %v", r.Name, row, last))
+		}
+		last = row
 		gotIndex += row.sum()
 		return true
 	})

@@ -13,7 +13,7 @@ import (
 const repeatEvery = 29 // one in this many of the frequent commands is reapplied
 
 // checkRepeats reapplies commands after c was applied. If c changes an epoch or an owner, it reapplies the last command of each
-// such kind. Occasionally it also reapplies a step of a transaction.
+// such kind. Occasionally it also reapplies a step of a transaction or a part of a move.
 func (g *group) checkRepeats(env nodes.Env, c *command) {
 	if g.lead == nil || g.n.bug != "" || g.flipped {
 		return
@@ -31,7 +31,7 @@ func (g *group) checkRepeats(env nodes.Env, c *command) {
 		again = append(again, &other)
 	case c.Kind == forget:
 		again = append(again, g.last[decide], g.last[adopt])
-	case c.Kind == execute, c.Kind == begin, c.Kind == resolve:
+	case c.Kind == execute, c.Kind == begin, c.Kind == resolve, c.Kind == receive:
 		again = append(again, c)
 	}
 	for _, old := range again {
@@ -43,7 +43,7 @@ func (g *group) checkRepeats(env nodes.Env, c *command) {
 
 // checkRepeat reapplies c as a follower would, without sending messages, and panics if the state changes.
 func (g *group) checkRepeat(env nodes.Env, c *command) {
-	m := g.ranges[c.Range]
+	m := g.subject(c)
 	if m == nil || c.Kind == split && c.Epoch > m.epoch { // the range was busy then, and may be split now
 		return
 	}
@@ -51,7 +51,15 @@ func (g *group) checkRepeat(env nodes.Env, c *command) {
 	g.lead, m.lead = nil, nil
 	g.do(replicated.Mute{Env: env}, c)
 	g.lead, m.lead = lead, own
-	if now := g.ranges[c.Range]; now != m || m.sum()+m.epoch<<2+uint64(m.stage) != before {
+	if now := g.subject(c); now != m || m.sum()+m.epoch<<2+uint64(m.stage) != before {
 		panic(fmt.Sprintf("a repeated or obsolete command of kind %d changed the state of range %s", c.Kind, c.Range))
 	}
+}
+
+// subject returns the range or arrival that a command applies to, or nil.
+func (g *group) subject(c *command) *machine {
+	if a := g.arrival(c.Range); a != nil && c.Kind == receive {
+		return a.data
+	}
+	return g.ranges[c.Range]
 }
