@@ -23,7 +23,8 @@ import (
 
 const (
 	sizeClients = 64
-	loadSeconds = 10
+	turns       = 4
+	turnSeconds = 4
 	batchKeys   = 100 // etcd accepts at most 128 steps in a transaction
 )
 
@@ -43,13 +44,12 @@ func BenchmarkRealSize(b *testing.B) {
 	s.grow(keys / 100)
 	var small, large, theirs cost
 	s.withoutElections("writes", func() {
-		for range loadSeconds {
-			s.writes.load(b, sizeClients, &small)
-		}
+		takeTurn(b, s.writes, &small)
+		takeTurn(b, s.writes, &small)
 		s.grow(keys)
-		for range loadSeconds {
-			s.writes.load(b, sizeClients, &large)
-			etcd.load(b, sizeClients, &theirs)
+		for range turns {
+			takeTurn(b, s.writes, &large)
+			takeTurn(b, etcd, &theirs)
 		}
 		s.awaitAnalytics()
 	})
@@ -76,6 +76,16 @@ func BenchmarkRealSize(b *testing.B) {
 	s.awaitAnalytics()
 	s.report(time.Since(began).Seconds(), "analytics-restart-s")
 	s.readBack()
+}
+
+// takeTurn loads a system, and then pauses, so that its background work counts as its own and does not slow the other.
+func takeTurn(b *testing.B, s *servers, total *cost) {
+	for range turnSeconds {
+		s.load(b, sizeClients, total)
+	}
+	cpu := s.cpuSeconds()
+	time.Sleep(time.Second)
+	total.cpuSeconds += s.cpuSeconds() - cpu
 }
 
 // sizeKey returns distinct keys of 12 bytes, in scattered order.
