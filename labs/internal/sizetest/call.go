@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"runtime"
 	"sync"
 	"time"
 
@@ -71,12 +72,31 @@ func expect[R any](reply any, err error) (R, error) {
 // A conn carries concurrent requests to one node, and that node's reports.
 type conn struct {
 	net.Conn
-	waiting sync.Map // by msg_id: chan []byte
+	waiting sync.Map    // by msg_id: chan []byte
+	lines   chan []byte // to be written
 	closed  chan struct{}
 }
 
+// writeLines sends requests that are ready at the same time in one write, as gRPC does for etcd's clients.
+func (c *conn) writeLines() {
+	for w := bufio.NewWriterSize(c, 1<<16); ; {
+		select {
+		case line := <-c.lines:
+			_, _ = w.Write(line) // the reader notices a lost connection
+		case <-c.closed:
+			return
+		}
+		if len(c.lines) == 0 {
+			runtime.Gosched()
+		}
+		if len(c.lines) == 0 {
+			_ = w.Flush()
+		}
+	}
+}
+
 func (c *Cluster) dial(id nodes.ID) *conn {
-	link := &conn{closed: make(chan struct{})}
+	link := &conn{lines: make(chan []byte, 1024), closed: make(chan struct{})}
 	Retry(c.tb, func() (err error) {
 		link.Conn, err = net.Dial("tcp", c.addresses[id])
 		return err
@@ -85,6 +105,7 @@ func (c *Cluster) dial(id nodes.ID) *conn {
 		link.Close()
 		<-link.closed
 	})
+	go link.writeLines()
 	go func() {
 		defer close(link.closed)
 		for lines := bufio.NewReaderSize(link, 1<<16); ; {
@@ -117,8 +138,10 @@ func (c *Cluster) exchange(ctx context.Context, from, to nodes.ID, codec *wire.C
 	reply := make(chan []byte, 1)
 	link.waiting.Store(id, reply)
 	defer link.waiting.Delete(id)
-	if _, err := link.Write(line); err != nil {
-		return nil, err
+	select {
+	case link.lines <- line:
+	case <-link.closed:
+	case <-ctx.Done():
 	}
 	select {
 	case <-ctx.Done():
