@@ -490,9 +490,11 @@ type ShardClosed struct {
 // AskItems asks a shard for the items on its accounts with other shards. The read is linearizable. Earlier versions
 // set no field, and get all items.
 type AskItems struct {
-	After string   `json:"after,omitempty"` // requests the unmatched and unconfirmed items after this name
-	Bytes int      `json:"bytes,omitempty"` // limits those items
-	Names []string `json:"names,omitempty"` // requests the items and payments with these sorted names instead
+	After string `json:"after,omitempty"` // requests the unmatched and unconfirmed items after this name
+	Bytes int    `json:"bytes,omitempty"` // limits those items
+
+	// Names requests the items and payments with these sorted names instead. The pointer keeps the type comparable.
+	Names *[]string `json:"names,omitempty"`
 }
 
 // Items is the reply to AskItems. Live lists the payments that the shard coordinates and that have not ended in all shards.

@@ -130,8 +130,8 @@ func (m *machine) match(c *command) {
 // listItems answers AskItems.
 func (m *machine) listItems(b AskItems) Items {
 	switch {
-	case len(b.Names) > 0:
-		return m.namedItems(b.Names)
+	case b.Names != nil:
+		return m.namedItems(*b.Names)
 	case b.Bytes > 0:
 		return m.openItems(b.After, b.Bytes)
 	}
@@ -270,7 +270,7 @@ func (n *node) look(env nodes.Env, r *reconciler) {
 	look := map[string]Items{}
 	r.looks = append(r.looks, look)
 	for _, s := range n.layout.Shards {
-		n.ask(env, r, s.Name, AskItems{Names: r.names}, func(env nodes.Env, answer any) {
+		n.ask(env, r, s.Name, AskItems{Names: new(r.names)}, func(env nodes.Env, answer any) {
 			if look[s.Name] = answer.(Items); len(look) < len(n.layout.Shards) {
 				return
 			}
