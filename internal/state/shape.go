@@ -29,9 +29,10 @@ type shape struct {
 }
 
 type field struct {
-	name  string
-	index int
-	shape *shape
+	name   string
+	index  int
+	shape  *shape
+	inline bool
 }
 
 type shapes map[reflect.Type]*shape
@@ -91,12 +92,16 @@ func (all shapes) classifyStruct(t reflect.Type, s *shape) {
 		f := t.Field(i)
 		inner := all.of(f.Type)
 		if f.Tag.Get("inspect") == "-" {
-			result.optional = append(result.optional, field{f.Name, i, inner})
+			result.optional = append(result.optional, field{f.Name, i, inner, false})
 			continue
 		} else if inner.hidden {
 			continue
 		}
-		result.fields = append(result.fields, field{f.Name, i, inner})
+		inline := f.Tag.Get("inspect") == "inline" || f.Name == "BTreeG"
+		if inline {
+			result.isValue, result.isRecord = false, false
+		}
+		result.fields = append(result.fields, field{f.Name, i, inner, inline})
 		result.isValue, result.isRecord = result.isValue && inner.isValue, result.isRecord && inner.isRecord
 		result.hasText, scalars = result.hasText || inner.hasText, scalars && isScalar(f.Type)
 	}

@@ -1,6 +1,9 @@
 // Package state presents the memory of a node as lines of paths and values. It uses reflection, so a design needs no
 // code for it. It leaves out functions, locks, random generators and the node's Env. A field with the tag inspect:"-",
 // such as a cache, appears only if [Filter.Path] names it.
+//
+// A field with the tag inspect:"inline", like an embedded B-tree, adds nothing to the path. If it is a list of
+// containers, such as chunks, then neither does its only element.
 package state
 
 import (
@@ -188,8 +191,12 @@ func (r *Reader) walkField(v reflect.Value, f field, selected, optional bool) {
 		return
 	}
 	parent := len(r.path)
-	if f.name == "BTreeG" && !optional { // an embedded tree adds nothing to the path
-		r.walk(v.Field(f.index), selected)
+	if f.inline {
+		v = v.Field(f.index)
+		if v.Kind() == reflect.Slice && v.Len() == 1 && !f.shape.isRecord {
+			v = v.Index(0)
+		}
+		r.walk(v, selected)
 		return
 	}
 	if parent > 0 {

@@ -230,3 +230,21 @@ func TestBTreeIsShownAsItsItems(t *testing.T) {
 		t.Errorf("got\n%s", text(got))
 	}
 }
+
+func TestInlineChunksAddNothingToPaths(t *testing.T) {
+	type line struct{ seq int }
+	type chunk struct {
+		lines []line `inspect:"inline"`
+	}
+	var root struct {
+		one, two struct {
+			chunks []chunk `inspect:"inline"`
+		}
+	}
+	root.one.chunks = []chunk{{[]line{{1}}}}
+	root.two.chunks = []chunk{{[]line{{2}}}, {[]line{{3}}}}
+	want := []Entry{{"one[#0]", "{seq:1}"}, {"two[#0][#0]", "{seq:2}"}, {"two[#1][#0]", "{seq:3}"}}
+	if got := NewReader(Filter{}).Read(&root); !slices.Equal(got, want) {
+		t.Errorf("got\n%s", text(got))
+	}
+}

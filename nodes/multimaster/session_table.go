@@ -19,11 +19,11 @@ type session struct {
 // A sessionTable holds the sessions of a range, with their checksum and size. A clone shares each session until either
 // table changes it.
 type sessionTable struct {
-	table[session]
-	generation uint64         `inspect:"-"` // rises with each clone
-	open       entry[session] `inspect:"-"` // the last result of edit
-	closed     totals         `inspect:"-"` // of all other sessions
-	overhead   int            `inspect:"-"` // bytes that the sessions take in memory, beyond those in a snapshot
+	table[session] `inspect:"inline"`
+	generation     uint64         `inspect:"-"` // rises with each clone
+	open           entry[session] `inspect:"-"` // the last result of edit
+	closed         totals         `inspect:"-"` // of all other sessions
+	overhead       int            `inspect:"-"` // bytes that the sessions take in memory, beyond those in a snapshot
 }
 
 // find returns a session that the caller must not change, or nil.

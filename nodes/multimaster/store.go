@@ -43,7 +43,7 @@ func cellBytes(key string, list []int64) int { return 16 + len(key) + resultSize
 // may differ in them.
 type store struct {
 	bug    string
-	blocks []*block              // in key order; never empty
+	blocks []*block              `inspect:"inline"` // in key order; never empty
 	holds  func(key string) bool // reports whether a key belongs to this range
 	epoch  uint64                // of the range
 	mark   uint64                // the mark of the next write

@@ -21,13 +21,13 @@ const chunkLines = 1024
 
 // A lineLog is a list of lines. It stores them in chunks, so that it grows and shrinks without copying the list.
 type lineLog struct {
-	chunks     []chunk
-	len, bytes int
+	chunks     []chunk `inspect:"inline"`
+	len, bytes int     `inspect:"-"`
 }
 
 type chunk struct {
-	lines []line
-	bytes int
+	lines []line `inspect:"inline"`
+	bytes int    `inspect:"-"`
 }
 
 func (g *lineLog) add(l line) {

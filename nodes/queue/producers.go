@@ -9,7 +9,7 @@ import (
 // A producerTable holds the deduplication state of producers, in the order of their names. Its checksum, its size and a
 // clone take a time that does not depend on the number of producers. The zero value is an empty table.
 type producerTable struct {
-	tree *btree.BTreeG[namedProducer]
+	tree *btree.BTreeG[namedProducer] `inspect:"inline"`
 
 	// The table modifies only the producers that have its version. It copies any other first, because a clone has it too.
 	version uint64 `inspect:"-"`
