@@ -48,7 +48,7 @@ func BenchmarkRealSize(b *testing.B) {
 	r.timed("reconcile", r.reconcile)
 	r.report(float64(r.LeaderChanges()), "leader-changes")
 	if r.LeaderChanges() > 0 {
-		b.Errorf("%d leaders changed without a fault", r.LeaderChanges())
+		defer b.Errorf("%d leaders changed without a fault", r.LeaderChanges()) // a failure now would end the other steps
 	}
 	r.catchUp()
 	r.timed("restart", func() {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"faultlab/nodes"
@@ -47,6 +48,9 @@ func (c *Cluster) observe(id nodes.ID, body []byte) {
 		last, elected := c.leaders[r.Group]
 		if elected {
 			c.changes++
+			if testing.Verbose() {
+				c.tb.Logf("%s: %s leads %s in term %d", time.Now().Format(time.TimeOnly), r.Node, r.Group, r.Term)
+			}
 		}
 		if r.Term > last.term {
 			c.leaders[r.Group] = leader{r.Node, r.Term}
