@@ -37,6 +37,9 @@ func (t *producerTable) get(name string) *producer {
 	if t.tree == nil {
 		return nil
 	}
+	if n := len(t.edited); n > 0 && t.edited[n-1].Name == name {
+		return t.edited[n-1]
+	}
 	found, _ := t.tree.Get(namedProducer{key: name})
 	return found.value
 }

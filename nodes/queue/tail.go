@@ -354,6 +354,9 @@ type numbers []interval
 type interval struct{ from, to uint64 }
 
 func (a numbers) find(n uint64) (at int, has bool) {
+	if len(a) == 0 || a[len(a)-1].to < n { // numbers usually arrive in order
+		return len(a), false
+	}
 	return slices.BinarySearchFunc(a, n, func(i interval, n uint64) int {
 		switch {
 		case i.to < n:
