@@ -142,6 +142,9 @@ func (g *lineLog) pack(p *pack.Pack, each func(*line, *pack.Pack)) {
 	}
 	var l line
 	for range n {
+		if !p.Left() { // a trace also decodes damaged snapshots
+			panic("queue: the number of records exceeds the remaining bytes")
+		}
 		last := l.Record
 		each(&l, p)
 		if l.Producer == last.Producer && l.Key == last.Key {
