@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	q "faultlab/nodes/queue"
 )
 
@@ -123,7 +124,9 @@ func (j *judge) mute(h *history.History) string {
 			if _, told := h.Ops[i].Out.(q.Effected); told {
 				vain[in.Home] = math.MinInt
 			}
-			vain[in.Home]++
+			if !soften.Delayed(h, &h.Ops[i]) {
+				vain[in.Home]++
+			}
 		}
 	}
 	for _, home := range j.regions {
