@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -96,4 +97,20 @@ func TestLongSyncMarksAreSyncedBeforeOtherSlotIsWritten(t *testing.T) {
 	if err, ok := errors.AsType[*os.PathError](b.d.err); !ok || err.Op != "sync" {
 		t.Errorf("the disk reports %v", b.d.err)
 	}
+}
+
+func TestSyncMarksSurviveLossOfFileGrowth(t *testing.T) {
+	b := newBench(t, "a")
+	name := filepath.Join(b.dir, markName)
+	durable, err := os.Stat(name)
+	b.must(err)
+	for range 2 { // the second write overwrites the first slot with longer marks
+		b.append("a", "x")
+		b.sync()
+	}
+	b.kill()
+	b.must(os.Truncate(name, durable.Size()))
+	b.open()
+	b.check()
+	b.kill()
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // This file defines the format of the file "synced". For each log, it records the generation and the length that completed
-// fsyncs are known to cover. It is written after an fsync and is not synced itself, so after a crash it may understate the
+// fsyncs are known to cover. It is written after an fsync and is not synced at once, so after a crash it may understate the
 // durable data, but never overstate it.
 //
 //	file = slot, slot at markSlot    slot = number uint64  length uint32  checksum uint32 of all else  content
@@ -149,7 +149,9 @@ func openMarker(dir string, m marks, number uint64) (*marker, error) {
 	w.rebase()
 	sealSlot(w.base, w.number)
 	name := filepath.Join(dir, markName)
-	err := writeWhole(name, bytes.Join(slices.Collect(slices.Chunk(w.base, markSlot)), make([]byte, markSlot)))
+	content := bytes.Join(slices.Collect(slices.Chunk(w.base, markSlot)), make([]byte, markSlot))
+	// A power loss may reset the file to this size, which must not cut off a later, longer version of the first slot.
+	err := writeWhole(name, append(content, make([]byte, max(0, markAtomic-len(content)))...))
 	if err == nil {
 		w.file, err = os.OpenFile(name, os.O_RDWR, 0)
 	}
@@ -173,6 +175,11 @@ func (w *marker) write(changed marks) error {
 	slot := w.recent.append(w.base)
 	w.base = slot[:len(w.base)]
 	sealSlot(slot, w.number)
+	if len(slot) > markAtomic && !w.tearable { // the last fsync did not include the other slot
+		if err := w.file.Sync(); err != nil {
+			return err
+		}
+	}
 	w.tearable = len(slot) > markAtomic
 	if w.stale > 0 || len(w.base) < os.Getpagesize() {
 		w.stale = max(w.stale-1, 0)
