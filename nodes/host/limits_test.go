@@ -21,7 +21,7 @@ func TestOversizedMessageIsLoggedAndNotSent(t *testing.T) {
 
 func TestFullQueueReportsDroppedMessages(t *testing.T) {
 	var reports []uint64
-	p := peer{overflowed: func(n uint64) { reports = append(reports, n) }}
+	p := peer{reportLoss: func(n uint64) { reports = append(reports, n) }}
 	for range queueMax + 5 {
 		p.send([]byte("x"))
 	}

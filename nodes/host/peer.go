@@ -29,7 +29,7 @@ type peer struct {
 	done    chan struct{} // closed when the goroutine has ended
 	reached func(bool)    // called with whether there is a connection
 
-	overflowed func(dropped uint64) // called whenever the number of unsent packets doubles
+	reportLoss func(dropped uint64) // called whenever the number of unsent packets doubles
 
 	mu      sync.Mutex
 	address string
@@ -73,8 +73,8 @@ func (p *peer) send(data []byte) {
 func (p *peer) lose() {
 	p.drop()
 	p.dropped++
-	if bits.OnesCount64(p.dropped) == 1 && p.overflowed != nil {
-		p.overflowed(p.dropped)
+	if bits.OnesCount64(p.dropped) == 1 && p.reportLoss != nil {
+		p.reportLoss(p.dropped)
 	}
 }
 

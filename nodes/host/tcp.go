@@ -233,7 +233,7 @@ func (t *tcp) Join(g Group) error {
 				reached = func(ok bool) { t.gossip.reached(id, ok) }
 			}
 			t.peers[id] = newPeer(t.stop, hello{g.Self, id, g.System}, g.Addresses[id], reached)
-			t.peers[id].overflowed = func(n uint64) { // in a goroutine, because the event loop cannot wait for its own inbox
+			t.peers[id].reportLoss = func(n uint64) { // in a goroutine, because the event loop cannot wait for its own inbox
 				go t.in.Logf("dropped %d messages to %s so far, because it was slow or unreachable", n, id)
 			}
 		}

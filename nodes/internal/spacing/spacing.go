@@ -2,7 +2,7 @@
 package spacing
 
 // A state of up to small items is checked at every occasion. Checking more than large items would stall the node, so
-// such a state is checked only while its snapshot is written in the background.
+// such a state can be checked only while its snapshot is written in the background.
 const (
 	small = 2048
 	large = 16 * small
