@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -246,5 +247,19 @@ func TestInlineChunksAddNothingToPaths(t *testing.T) {
 	want := []Entry{{"one[#0]", "{seq:1}"}, {"two[#0][#0]", "{seq:2}"}, {"two[#1][#0]", "{seq:3}"}}
 	if got := NewReader(Filter{}).Read(&root); !slices.Equal(got, want) {
 		t.Errorf("got\n%s", text(got))
+	}
+}
+
+func TestLookupFindsOnlyKeysOfBTree(t *testing.T) {
+	type pair struct{ key, value string }
+	tree := btree.NewG(2, func(a, b pair) bool { return a.key < b.key })
+	for i := 0; i < 40; i += 2 {
+		tree.ReplaceOrInsert(pair{fmt.Sprint(i), fmt.Sprint("v", i)})
+	}
+	for i := range 40 {
+		got := Lookup(reflect.ValueOf(tree), fmt.Sprint(i))
+		if got.IsValid() != (i%2 == 0) || got.IsValid() && got.String() != fmt.Sprint("v", i) {
+			t.Errorf("key %d has %v", i, got)
+		}
 	}
 }

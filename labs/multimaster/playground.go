@@ -21,7 +21,11 @@ func (*workload) ShowKey(group reflect.Value, key string) (lines []string, rank 
 			return []string{"handed over to group " + state.Field(r, "target").String()}, rank
 		}
 		lines = []string{"empty"}
-		if cell := state.Field(r, "store", "cells").MapIndex(reflect.ValueOf(key)); cell.IsValid() {
+		for _, block := range state.Field(r, "store", "blocks").Seq2() {
+			cell := state.Lookup(state.Field(block, "cells"), key)
+			if !cell.IsValid() {
+				continue
+			}
 			lines[0] = fmt.Sprint(state.Field(cell, "value"))
 			if list := state.Field(cell, "list"); list.Len() > elementsShown {
 				lines[0] = fmt.Sprintf("%d values, ending in %v", list.Len(), list.Slice(list.Len()-elementsShown, list.Len()))

@@ -27,13 +27,19 @@ func (*workload) ShowKey(group reflect.Value, key string) (lines []string, rank 
 			kind = "shard"
 			rank++
 		}
-		records, first := state.Field(s, "Lines"), int(state.Field(s, "First").Uint())
+		var records []reflect.Value
+		for _, chunk := range state.Field(s, "Lines", "chunks").Seq2() {
+			for _, r := range state.Field(chunk, "lines").Seq2() {
+				records = append(records, r)
+			}
+		}
+		first := int(state.Field(s, "First").Uint())
 		lines = []string{kind + " " + shard.String()}
-		for i := max(0, records.Len()-recordsShown); i < records.Len(); i++ {
-			r := records.Index(i)
+		for i := max(0, len(records)-recordsShown); i < len(records); i++ {
+			r := records[i]
 			lines = append(lines, fmt.Sprintf("offset %d: %v/%v", first+i, state.Field(r, "Producer"), state.Field(r, "Number")))
 		}
-		if records.Len() == 0 {
+		if len(records) == 0 {
 			lines = append(lines, "no records")
 		}
 	}
