@@ -67,10 +67,29 @@ const (
 	leftClient = "training: a store left a client to the others"
 )
 
+const halfSnapshot = "raft: half of a snapshot received"
+
+// This design logs few entries, so random runs seldom make a follower need a snapshot.
+func TestFollowerReceivesSnapshotInParts(t *testing.T) {
+	o := labs.Options{Nemesis: []string{"wipe:one"}}
+	o.Settings = labs.NewSettings(map[string]string{"transfer-bytes": "512", "raft-snapshot-entries": "20"})
+	for o.Seed = 1; o.Seed <= 10; o.Seed++ {
+		run := trial.Do(t, o)
+		if run.Verdict == history.Fail {
+			t.Fatalf("seed %d: %s", o.Seed, run.Reason)
+		}
+		if run.Reached[halfSnapshot] > 0 {
+			return
+		}
+	}
+	t.Error("no run transferred a snapshot in parts")
+}
+
 func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/training", map[string]string{
-		lostChunks: "TestStoresRecoverFromDamagedAndLostDisks reaches it",
-		leftClient: "TestStoresRecoverFromDamagedAndLostDisks reaches it",
+		halfSnapshot: "TestFollowerReceivesSnapshotInParts reaches it",
+		lostChunks:   "TestStoresRecoverFromDamagedAndLostDisks reaches it",
+		leftClient:   "TestStoresRecoverFromDamagedAndLostDisks reaches it",
 		"replicated: a duplicate was answered from the session":   "jobs have ids, and no sessions",
 		"replicated: a straggler was refused":                     "jobs have ids, and no sessions",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",
