@@ -175,7 +175,7 @@ func (w *marker) write(changed marks) error {
 	slot := w.recent.append(w.base)
 	w.base = slot[:len(w.base)]
 	sealSlot(slot, w.number)
-	if len(slot) > markAtomic && !w.tearable { // the last fsync did not include the other slot
+	if len(slot) > markAtomic && !w.tearable { // this write can tear, so the other slot must be durable first
 		if err := w.file.Sync(); err != nil {
 			return err
 		}

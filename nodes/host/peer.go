@@ -29,7 +29,7 @@ type peer struct {
 	done    chan struct{} // closed when the goroutine has ended
 	reached func(bool)    // called with whether there is a connection
 
-	reportLoss func(dropped uint64) // called whenever the number of unsent packets doubles
+	reportLoss func(dropped uint64) // called whenever the number of dropped packets doubles
 
 	mu      sync.Mutex
 	address string

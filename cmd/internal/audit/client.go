@@ -85,7 +85,7 @@ func (j Job) fetch(ctx context.Context, first uint64) (entries []settlement.Entr
 	return entries, nil
 }
 
-// page returns the first page of the reply to a request. An earlier version has no pages, and sends the whole reply.
+// page returns the first page of the reply to a request. An older node rejects paging, so page then requests it whole.
 func (j Job) page(ctx context.Context, request settlement.GetEntries) (page settlement.Entries, err error) {
 	paged := request
 	paged.Paged = true
