@@ -1,7 +1,9 @@
 package nemesis
 
 import (
+	"bufio"
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -40,7 +42,7 @@ var faultFields = []field[Fault]{
 	{"nodes", func(f *Fault, n *yaml.Node) error {
 		return each(n, func(n *yaml.Node) error {
 			f.Nodes = append(f.Nodes, nodes.ID(n.Value))
-			return scalar(n, "", "expected the name of a node")
+			return scalar(n, "expected the name of a node")
 		})
 	}, func(f *Fault) any { return orNil(f.Nodes) }},
 	text("role", func(f *Fault) *string { return &f.Role }),
@@ -50,6 +52,7 @@ var faultFields = []field[Fault]{
 	{"links", func(f *Fault, n *yaml.Node) error {
 		return each(n, func(n *yaml.Node) error {
 			from, to, ok := strings.Cut(n.Value, ">")
+			from, to = strings.TrimSpace(from), strings.TrimSpace(to)
 			if !ok || from == "" || to == "" {
 				return errorAt(n, "expected a link, such as a1>b1")
 			}
@@ -150,8 +153,10 @@ var starvationFields = []field[nodes.Starvation]{
 
 func text[T any](name string, part func(*T) *string) field[T] {
 	return field[T]{name, func(to *T, n *yaml.Node) error {
-		*part(to) = n.Value
-		return scalar(n, "", name+" must be a string")
+		if n.Tag != "!!null" {
+			*part(to) = n.Value
+		}
+		return scalar(n, name+" must be a string")
 	}, func(of *T) any {
 		if *part(of) == "" {
 			return nil
@@ -192,8 +197,10 @@ func integer[T any](name string, part func(*T) *int) field[T] {
 
 func flag[T any](name string, part func(*T) *bool) field[T] {
 	return field[T]{name, func(to *T, n *yaml.Node) error {
-		*part(to) = n.Value == "true"
-		return scalar(n, "!!bool", name+" must be true or false")
+		if n.Tag != "!!bool" || n.Decode(part(to)) != nil {
+			return errorAt(n, name+" must be true or false")
+		}
+		return nil
 	}, func(of *T) any {
 		if !*part(of) {
 			return nil
@@ -235,8 +242,8 @@ func errorAt(n *yaml.Node, text string) error {
 	return &positionError{n.Line, n.Column, text}
 }
 
-func scalar(n *yaml.Node, tag, what string) error {
-	if n.Kind != yaml.ScalarNode || tag != "" && n.Tag != tag {
+func scalar(n *yaml.Node, what string) error {
+	if n.Kind != yaml.ScalarNode {
 		return errorAt(n, what)
 	}
 	return nil
@@ -258,7 +265,7 @@ func each(n *yaml.Node, do func(*yaml.Node) error) error {
 func eachText(list *[]string, n *yaml.Node, expected string) error {
 	add := func(n *yaml.Node) error {
 		*list = append(*list, n.Value)
-		return scalar(n, "", expected)
+		return scalar(n, expected)
 	}
 	if n.Kind == yaml.SequenceNode {
 		return each(n, add)
@@ -315,11 +322,8 @@ func writeFields[T any](of *T, fields []field[T]) any {
 		if value == nil {
 			continue
 		}
-		item := &yaml.Node{}
-		if err := item.Encode(value); err != nil {
-			panic(fmt.Sprintf("nemesis: encode a plan as YAML: %v", err)) // these are numbers, texts and lists
-		}
-		if item.Kind == yaml.SequenceNode || slices.Contains([]string{"quality", "damage", "starvation", "step"}, f.name) {
+		item := toNode(value)
+		if item.Kind != yaml.ScalarNode {
 			item.Style = yaml.FlowStyle
 		}
 		n.Content = append(n.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: f.name}, item)
@@ -327,7 +331,19 @@ func writeFields[T any](of *T, fields []field[T]) any {
 	return n
 }
 
-// planFields are the top-level fields of a plan.
+// toNode converts the value of a field to YAML.
+func toNode(value any) *yaml.Node {
+	if n, ok := value.(*yaml.Node); ok {
+		return n
+	}
+	n := &yaml.Node{}
+	if err := n.Encode(value); err != nil {
+		panic(fmt.Sprintf("nemesis: encode a plan as YAML: %v", err)) // these are numbers, texts and lists
+	}
+	return n
+}
+
+// planFields are the top-level fields of a plan. They are only read; [Plan.WriteYAML] writes them.
 var planFields = []field[plan]{
 	integer("format", func(p *plan) *int { return &p.Format }),
 	{"faults", func(p *plan, n *yaml.Node) error {
@@ -339,17 +355,11 @@ var planFields = []field[plan]{
 			p.Faults = append(p.Faults, f)
 			return nil
 		})
-	}, func(p *plan) any {
-		list := []any{}
-		for i := range p.Faults {
-			list = append(list, writeFields(&p.Faults[i], faultFields))
-		}
-		return list
-	}},
+	}, nil},
 	{"actions", func(p *plan, n *yaml.Node) error {
 		p.Actions = []string{}
 		return eachText(&p.Actions, n, "expected a kind of admin action, such as transfer")
-	}, func(p *plan) any { return orNil(p.Actions) }},
+	}, nil},
 }
 
 // WriteYAML writes s as a plan in YAML, which ReadPlan reads.
@@ -357,18 +367,40 @@ func WriteYAML(w io.Writer, s Schedule) error { return Plan{Faults: s}.WriteYAML
 
 // WriteYAML writes the plan in YAML, which [ReadWholePlan] reads.
 func (p Plan) WriteYAML(w io.Writer) error {
-	n := writeFields(&plan{1, p.Faults, p.Actions}, planFields).(*yaml.Node)
-	for _, item := range n.Content {
-		if len(item.Content) > 0 {
-			item.Style = 0
-		}
+	out := bufio.NewWriter(w) // Flush returns the first error
+	out.WriteString("format: 1\nfaults:")
+	if len(p.Faults) == 0 {
+		out.WriteString(" []")
 	}
-	e := yaml.NewEncoder(w)
-	e.SetIndent(2)
-	if err := e.Encode(n); err != nil {
+	out.WriteString("\n")
+	var err error
+	for i := range p.Faults {
+		err = cmp.Or(err, writeItem(out, writeFields(&p.Faults[i], faultFields)))
+	}
+	if len(p.Actions) > 0 {
+		out.WriteString("actions:\n")
+	}
+	for _, action := range p.Actions {
+		err = cmp.Or(err, writeItem(out, action))
+	}
+	if err := cmp.Or(err, out.Flush()); err != nil {
 		return fmt.Errorf("write the plan as YAML: %w", err)
 	}
-	return e.Close()
+	return nil
+}
+
+// writeItem writes one item of a top-level list. Each item has its own encoder, because an encoder retains hundreds
+// of bytes for every value that it has written.
+func writeItem(out *bufio.Writer, item any) error {
+	var text bytes.Buffer
+	e := yaml.NewEncoder(&text)
+	e.SetIndent(2)
+	err := cmp.Or(e.Encode([]any{item}), e.Close())
+	for line := range bytes.Lines(text.Bytes()) {
+		out.WriteString("  ")
+		out.Write(line)
+	}
+	return err
 }
 
 func readYAML(name string, data []byte) (*plan, error) {

@@ -219,7 +219,7 @@ func quoted(text string) string {
 }
 
 // literal matches the numbers and booleans that YAML decodes into a string unchanged, so that quotes add nothing to them.
-var literal = regexp.MustCompile(`^(true|false|-?(0|[1-9][0-9]*)(\.[0-9]+)?)$`)
+var literal = regexp.MustCompile(`^(true|True|TRUE|false|False|FALSE|-?(0|[1-9][0-9]*)(\.[0-9]+)?)$`)
 
 // unquote replaces the quotes around numbers and booleans with spaces. If text cannot be parsed and has a tab in the
 // indentation of line tabLine, it returns an error about the tab.
