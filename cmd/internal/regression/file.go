@@ -142,26 +142,53 @@ func decode(name string, from io.Reader) (*File, error) {
 		return nil,
 			usage.Errorf("%s: line %d: run must be a mapping of flags, such as {seed: 7, time: 10s}", name, r.Run.Line)
 	}
+	if err := r.checkFlags(); err != nil {
+		return nil, usage.Errorf("%s: %w", name, err)
+	}
+	if slices.Contains([]string{"false", "no", "off"}, strings.ToLower(r.Open)) { // any other text is a reason
+		r.Open = ""
+	}
 	return r, nil
 }
 
-// Flags yields the names and values of the flags in r.Run, in the order of the file. A list is joined with commas.
+// Flags yields the names and values of the flags in r.Run, in the order of the file.
 func (r *File) Flags() iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
 		for i := 0; i+1 < len(r.Run.Content); i += 2 {
-			name, value := r.Run.Content[i].Value, r.Run.Content[i+1]
-			words := []string{value.Value}
-			if value.Kind == yaml.SequenceNode {
-				words = nil
-				for _, n := range value.Content {
-					words = append(words, n.Value)
-				}
-			}
-			if !yield(name, strings.Join(words, ",")) {
+			if !yield(r.Run.Content[i].Value, flagText(r.Run.Content[i+1])) {
 				return
 			}
 		}
 	}
+}
+
+// flagText returns a value as it is written on the command line: [a, b] is a,b, and {a: 1, b: 2} is a=1,b=2.
+func flagText(n *yaml.Node) string {
+	if n.Tag == "!!null" {
+		return ""
+	}
+	var text strings.Builder
+	text.WriteString(n.Value)
+	for i, item := range n.Content {
+		if n.Kind == yaml.MappingNode && i%2 == 1 {
+			text.WriteString("=")
+		} else if i > 0 {
+			text.WriteString(",")
+		}
+		text.WriteString(item.Value)
+	}
+	return text.String()
+}
+
+// checkFlags returns an error for a value that [flagText] cannot convert.
+func (r *File) checkFlags() error {
+	for _, value := range r.Run.Content {
+		nested := slices.ContainsFunc(value.Content, func(item *yaml.Node) bool { return item.Kind != yaml.ScalarNode })
+		if nested || value.Kind == yaml.AliasNode {
+			return fmt.Errorf("line %d: a flag cannot have YAML aliases or nested values", value.Line)
+		}
+	}
+	return nil
 }
 
 // AddFlag appends a flag to r.Run.
@@ -183,7 +210,7 @@ func (r *File) AddFlags(flags iter.Seq2[string, string]) {
 func (r *File) SetFlag(flag, value string) {
 	for i := 0; i+1 < len(r.Run.Content); i += 2 {
 		if r.Run.Content[i].Value == flag {
-			r.Run.Content[i+1].Value = value
+			r.Run.Content[i+1] = scalar(value)
 			return
 		}
 	}

@@ -44,3 +44,29 @@ func TestAResultKeepsItsJSONKeys(t *testing.T) {
 		t.Errorf("got %s: %v", got, err)
 	}
 }
+
+func TestOpenFalseExcusesNoFailure(t *testing.T) {
+	for value, open := range map[string]bool{"false": false, "False": false, "no": false, "~": false, "true": true, "no fix": true} {
+		r, err := Parse("r.yaml", []byte("format: 1\nlab: queue\nopen: "+value))
+		if err != nil || (r.Known("") != nil) != open {
+			t.Errorf("open: %s gives %+v, %v", value, r, err)
+		}
+	}
+}
+
+func TestFlagValuesAreConvertedOrRefused(t *testing.T) {
+	const start = "format: 1\nlab: &lab queue\nrun: "
+	r, err := Parse("r.yaml", []byte(start+"{set: {a: 1, b: 2}, check: [Q1, Q2], bug: null}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := map[string]string{"set": "a=1,b=2", "check": "Q1,Q2", "bug": ""}
+	if got := maps.Collect(r.Flags()); !maps.Equal(got, want) {
+		t.Errorf("got the flags %v, want %v", got, want)
+	}
+	for _, run := range []string{"{set: [a: 1]}", "{bug: *lab}", "{check: [*lab]}"} {
+		if _, err := Parse("r.yaml", []byte(start+run)); err == nil {
+			t.Errorf("%s was accepted", run)
+		}
+	}
+}
