@@ -1,13 +1,11 @@
 package labs
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"faultlab/checker/history"
-	"faultlab/internal/errorcount"
 	"faultlab/internal/soften"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -22,149 +20,113 @@ func (run *Run) Judge(lab Lab) {
 		run.unjudgedAs(lab, "the run ended with an error: "+why, "aborted")
 		return
 	}
-	var reasons, unfit, waived []string
-	say := func(v history.Verdict, format string, args ...any) {
-		run.Verdict, run.Whole = max(run.Verdict, v), max(run.Whole, v)
-		reasons = append(reasons, fmt.Sprintf(format, args...))
-	}
-	excess, failed := run.beyond(lab), run.failedFault()
-	judgesRecovery := excess == "" && failed != "" && undoStuck(run.History)
-	judgesSafety := excess == "" && failed != ""
-	if failed != "" {
-		excess = "a user-defined fault failed, so the system may not be in the state that the test intended"
-	}
-	h := run.confirming(run.checked())
-	late := run.lateViolations(lab, h)
+	j := &judgment{run: run, lab: lab, excess: run.beyond(lab), failedFault: run.failedFault()}
+	j.history = run.confirming(run.checked())
+	j.late = run.lateViolations(lab, j.history)
 	for _, g := range run.guarantees(lab) {
 		if run.Options.focus.skips(g) {
 			continue
 		}
-		why := excess
-		afterFailedFault := judgesSafety && g.Safety()
-		if judgesRecovery && g.Recovery || afterFailedFault {
-			why = ""
-		}
-		if why == "" && run.Edition < g.Since {
-			why = "an earlier version made this run, and its clients did not send the requests that this check needs"
-		}
-		if why == "" {
-			why = run.Options.whyUnjudgeable(g)
-		}
-		if why == "" {
-			why = g.Unexercised(run.Schedule)
-		}
-		if why == "" && !g.Safety() && slices.ContainsFunc(run.Schedule, waivesLiveness) {
-			why = onlySafety
-			if g.Tier != TierAdvisory {
-				waived = append(waived, g.ID)
-			}
-		}
-		if why == "" && (run.unfinished && !g.holdsOnPrefixes() || run.Stopped && g.WholeRun) {
-			why = "this check needs a run that has ended normally"
-		}
-		if why != "" {
+		if why := j.whySkipped(g); why != "" {
 			run.record(g, history.Skipped("%s", why))
-			continue
-		}
-		result, panicked := run.check(g, h)
-		if violation, found := late[g.ID]; found && result.Verdict != history.Fail {
-			result = violation
-		}
-		if result.Verdict == history.Fail && run.unfinished && (panicked != "" || citesUnsettled(h, result)) {
-			result, panicked = history.Doubted("%s, but the rest of the history is missing", result.Reason), ""
-		}
-		result = run.withDoubt(g, result)
-		if afterFailedFault && result.Verdict != history.Fail && !result.Doubt {
-			result = history.Skipped("%s", excess)
-		}
-		run.record(g, result)
-		if panicked != "" {
-			unfit = append(unfit, g.ID)
-		}
-		if panicked != "" && !result.Doubt && g.Tier != TierAdvisory {
-			say(result.Verdict, "the checker of %s %s cannot read the nodes' replies: %s", g.ID, g.Name, panicked)
+		} else {
+			run.record(g, j.check(g))
 		}
 	}
-	run.Unfit, run.Impact = unfit, nil
-	measured := len(unfit) == 0 && run.Options.focus == nil && !run.Options.load.partial()
-	if lab.Impact != nil && measured {
-		run.Impact = new(lab.Impact(soften.With(h, run.stalls())))
-	}
-	if run.Statistics = nil; lab.Statistics != nil && measured {
-		run.Statistics = new(lab.Statistics(h))
-	}
-	if len(run.Broken) > 0 {
-		verdict, text := run.breakage()
-		say(verdict, "%s", text)
-	}
-	switch {
-	case run.tooManyCrashes(): // the run ended before all faults were injected
-	case failed != "":
-		say(history.Undetermined, "%s", failed)
-	case run.unfinished && run.EndedEarly != "":
-		say(history.Undetermined, "%s", run.EndedEarly)
-	case run.unfinished:
-		say(history.Undetermined, "the run was killed or is still in progress; only its first %.1f s were judged", h.End.Seconds())
-	case run.Stopped:
-		say(history.Undetermined, "%s", cmp.Or(run.EndedEarly, "the run was interrupted before recovery and the final reads"))
-	default:
-		plan := slices.Equal(run.Options.Nemesis, []string{planned})
-		windows := run.History.Windows
-		if run.Traits().policy().OwnFaults {
-			windows = excused(lab.ground(run.Topology, run.Options), windows, plan)
-		}
-		required := run.Schedule
-		if !plan && !slices.ContainsFunc(run.Options.Nemesis, namesClientFault) { // they only accompany other faults
-			required, windows = systemFaults(required), slices.DeleteFunc(slices.Clone(windows), isClientFault)
-		}
-		why := run.withMissedSteps(ineffectiveFaults(required, windows, plan, run.drawsSteps()))
-		if run.missedFaults() {
-			why = append(why, noFaults)
-		} else if missed := run.missedCues(); missed != "" {
-			why = append(why, missed)
-		}
-		for _, f := range run.Schedule {
-			if f.Anytime && lab.warmUp()+f.At > h.End {
-				why = append(why, faultName(f.Kind, f.Form)+" was planned for a time after the end of the run")
-			}
-		}
-		for _, w := range why {
-			say(history.Undetermined, "%s", w)
-		}
-		run.Chance = len(why) > 0 && len(why) == len(reasons) && !plan
-		if why := run.incomplete(); why != "" {
-			run.Chance = false
-			say(history.Undetermined, "%s", why)
-		}
-		if lab.Untested != nil {
-			if why := lab.Untested(run); why != "" {
-				run.Chance = false
-				say(history.Undetermined, "%s", why)
-			}
-		}
-	}
-	if run.EndedEarly != "" && !run.Stopped && !run.unfinished && run.Verdict != history.Fail {
-		run.Chance = false
-		say(history.Undetermined, "%s", run.EndedEarly)
-	}
-	succeeded := func(op history.Op) bool { return op.Outcome == history.OK }
-	hasClients := lab.Workload != nil || len(run.History.Ops) > 0
-	shrunkFailure := run.Options.load.partial() && run.Verdict == history.Fail // it may need no request at all
-	if hasClients && !shrunkFailure && !slices.ContainsFunc(run.History.Ops, succeeded) {
-		run.Chance = false
-		say(history.Undetermined, "no operation succeeded (%d sent)%s", len(run.History.Ops), errorcount.Clause(run.unsuccessful()))
-	}
-	if len(waived) > 0 && run.Verdict != history.Fail {
-		run.Chance = false
-		say(history.Undetermined, "%s not judged: %s", strings.Join(waived, ", "), onlySafety)
-	}
-	if run.Verdict == history.NotJudged {
-		run.Chance = false
-		say(history.Undetermined, "the faults of this run exercise none of the selected guarantees")
-	}
-	run.Reason = strings.Join(reasons, "; ")
+	run.Unfit = j.unfit
+	j.measure()
+	j.judgeWhole()
 	run.RuleOutPass(run.noPass)
 	run.voidIfDisputed()
+}
+
+// A judgment is the state of one call of [Run.Judge].
+type judgment struct {
+	run     *Run
+	lab     Lab
+	history *history.History          // as the checkers see it
+	late    map[string]history.Result // by id: the violations that only late replies show
+
+	excess      string // see [Run.beyond]
+	failedFault string // see [Run.failedFault]
+
+	unfit      []string // see Run.Unfit
+	waived     []string // the ids of the checks that count, but that a fault waived; see [waivesLiveness]
+	objections []objection
+}
+
+const afterFailedFault = "a user-defined fault failed, so the system may not be in the state that the test intended"
+
+// whySkipped returns why the checker of g must not run, or "". It adds a waived check to j.waived.
+func (j *judgment) whySkipped(g Guarantee) string {
+	run := j.run
+	if j.failedFault != "" {
+		stillJudged := g.Safety() || g.Recovery && undoStuck(run.History)
+		if j.excess != "" || !stillJudged {
+			return afterFailedFault
+		}
+	}
+	if j.excess != "" {
+		return j.excess
+	}
+	if run.Edition < g.Since {
+		return "an earlier version made this run, and its clients did not send the requests that this check needs"
+	}
+	if why := run.Options.whyUnjudgeable(g); why != "" {
+		return why
+	}
+	if why := g.Unexercised(run.Schedule); why != "" {
+		return why
+	}
+	if !g.Safety() && slices.ContainsFunc(run.Schedule, waivesLiveness) {
+		if g.Tier != TierAdvisory {
+			j.waived = append(j.waived, g.ID)
+		}
+		return onlySafety
+	}
+	if run.unfinished && !g.holdsOnPrefixes() || run.Stopped && g.WholeRun {
+		return "this check needs a run that has ended normally"
+	}
+	return ""
+}
+
+// check returns the result of a guarantee that is not skipped.
+func (j *judgment) check(g Guarantee) history.Result {
+	run := j.run
+	result, panicked := run.check(g, j.history)
+	if violation, found := j.late[g.ID]; found && result.Verdict != history.Fail {
+		result = violation
+	}
+	if result.Verdict == history.Fail && run.unfinished && (panicked != "" || citesUnsettled(j.history, result)) {
+		result, panicked = history.Doubted("%s, but the rest of the history is missing", result.Reason), ""
+	}
+	result = run.withDoubt(g, result)
+	if j.failedFault != "" && g.Safety() && result.Verdict != history.Fail && !result.Doubt {
+		result = history.Skipped(afterFailedFault)
+	}
+	if panicked != "" {
+		j.unfit = append(j.unfit, g.ID)
+	}
+	if panicked != "" && !result.Doubt && g.Tier != TierAdvisory {
+		text := fmt.Sprintf("the checker of %s %s cannot read the nodes' replies: %s", g.ID, g.Name, panicked)
+		j.object(objection{verdict: result.Verdict, text: text})
+	}
+	return result
+}
+
+// measure sets Run.Impact and Run.Statistics.
+func (j *judgment) measure() {
+	run := j.run
+	run.Impact, run.Statistics = nil, nil
+	if len(j.unfit) > 0 || run.Options.focus != nil || run.Options.load.partial() {
+		return
+	}
+	if j.lab.Impact != nil {
+		run.Impact = new(j.lab.Impact(soften.With(j.history, run.stalls())))
+	}
+	if j.lab.Statistics != nil {
+		run.Statistics = new(j.lab.Statistics(j.history))
+	}
 }
 
 const onlySafety = "only safety is judged after a request in JSON or an action outside the fault phase"
@@ -308,75 +270,4 @@ func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 func (run *Run) tooManyCrashes() bool {
 	limited := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return b.RuntimeLimit })
 	return limited || len(run.Broken) >= brokenMax || len(run.Broken) > 0 && run.Traits().Stdio
-}
-
-// planned is the value of Options.Nemesis in a run whose faults come from a plan. Each such fault must take effect.
-const planned = "plan"
-
-// ineffectiveFaults describes the scheduled faults that never took effect, so that the run did not test what it was meant to. For a
-// plan, that is each fault without effect. For generated faults, it is each kind and form that never had an effect. A generated
-// fault that found no node in its role does not count if another fault of its kind took effect. If drills is true,
-// step-triggered faults were generated at random, and it suffices that any fault took effect.
-func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drills bool) (why []string) {
-	there := func(w history.Window) bool { return w.Took || shadowed(w, windows) }
-	if plan {
-		for _, w := range windows {
-			if !there(w) {
-				why = append(why, fmt.Sprintf("%s at %.1f s was planned and never took effect (%s)",
-					faultName(w.Kind, w.Form), w.Start.Seconds(), w.Why))
-			}
-		}
-	}
-	if !plan && drills && stepTriggered(s) {
-		// A step may never occur, and an admin operation that runs into a fault may never complete.
-		if !slices.ContainsFunc(windows, there) {
-			why = append(why, "none of the step-triggered faults took effect")
-		}
-		return why
-	}
-	var seen []string
-	for _, f := range s {
-		spec := faultName(f.Kind, f.Form)
-		event := "" // the name of the event that f waits for, if any
-		if !drills && f.Step != nil {
-			if spec += " at " + f.Step.Name; !f.Step.Explores() {
-				event = f.Step.Name
-			}
-		}
-		if slices.Contains(seen, spec) {
-			continue
-		}
-		seen = append(seen, spec)
-		took, kindTook, nobody, because := false, false, true, ""
-		for _, w := range windows {
-			switch {
-			case w.Kind != f.Kind:
-			case there(w):
-				kindTook, took = true, took || w.Form == f.Form && (event == "" || nemesis.TakenName(w.Step) == event)
-			case w.Form == f.Form:
-				nobody = nobody && w.Role != "" && len(w.Nodes) == 0
-				because = w.Why
-			}
-		}
-		switch {
-		case took || kindTook && nobody && because != "" || plan && because != "":
-		case because == "":
-			why = append(why, fmt.Sprintf("%s was scheduled and never took effect (it was never injected)", spec))
-		default:
-			why = append(why, fmt.Sprintf("%s was scheduled and never took effect (%s)", spec, because))
-		}
-	}
-	return why
-}
-
-// shadowed reports whether all targets of a fault were already down because of other faults. Such a fault counts as effective.
-func shadowed(w history.Window, windows []history.Window) bool {
-	for _, id := range w.Nodes {
-		if !slices.ContainsFunc(windows, func(v history.Window) bool {
-			return v.Start <= w.Start && w.Start < v.End && slices.Contains(v.Down, id) && (v.Took || v.Start < w.Start && shadowed(v, windows))
-		}) {
-			return false
-		}
-	}
-	return len(w.Nodes) > 0
 }

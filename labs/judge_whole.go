@@ -1,0 +1,186 @@
+package labs
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
+	"faultlab/nemesis"
+)
+
+// This file finds the reasons against a run as a whole, which belong to no guarantee.
+
+// An objection is one reason against a run as a whole.
+type objection struct {
+	verdict history.Verdict
+	text    string
+	chance  bool // another seed may not have it; see Run.Chance
+}
+
+// object adds an objection, which counts towards the run's verdict.
+func (j *judgment) object(o objection) {
+	j.objections = append(j.objections, o)
+	j.run.Verdict, j.run.Whole = max(j.run.Verdict, o.verdict), max(j.run.Whole, o.verdict)
+}
+
+// inconclusive makes the run at best unknown, and not by chance. It does nothing if why is empty.
+func (j *judgment) inconclusive(why string) {
+	if why != "" {
+		j.object(objection{verdict: history.Undetermined, text: why})
+	}
+}
+
+// judgeWhole collects the objections after all guarantees were judged, and sets Run.Reason and Run.Chance.
+func (j *judgment) judgeWhole() {
+	run := j.run
+	if len(run.Broken) > 0 {
+		verdict, text := run.breakage()
+		j.object(objection{verdict: verdict, text: text})
+	}
+	j.judgeCompletion()
+	succeeded := func(op history.Op) bool { return op.Outcome == history.OK }
+	hasClients := j.lab.Workload != nil || len(run.History.Ops) > 0
+	shrunkFailure := run.Options.load.partial() && run.Verdict == history.Fail // it may need no request at all
+	if hasClients && !shrunkFailure && !slices.ContainsFunc(run.History.Ops, succeeded) {
+		j.inconclusive(fmt.Sprintf("no operation succeeded (%d sent)%s", len(run.History.Ops), errorcount.Clause(run.unsuccessful())))
+	}
+	if len(j.waived) > 0 && run.Verdict != history.Fail {
+		j.inconclusive(strings.Join(j.waived, ", ") + " not judged: " + onlySafety)
+	}
+	if run.Verdict == history.NotJudged {
+		j.inconclusive("the faults of this run exercise none of the selected guarantees")
+	}
+	var texts []string
+	run.Chance = len(j.objections) > 0
+	for _, o := range j.objections {
+		texts = append(texts, o.text)
+		run.Chance = run.Chance && o.chance
+	}
+	run.Reason = strings.Join(texts, "; ")
+}
+
+// judgeCompletion objects if the run ended early, or did not test its schedule.
+func (j *judgment) judgeCompletion() {
+	run := j.run
+	switch {
+	case run.tooManyCrashes(): // the run ended before all faults were injected
+	case j.failedFault != "":
+		j.inconclusive(j.failedFault)
+	case run.unfinished:
+		const killed = "the run was killed or is still in progress; only its first %.1f s were judged"
+		j.inconclusive(cmp.Or(run.EndedEarly, fmt.Sprintf(killed, j.history.End.Seconds())))
+	case run.Stopped:
+		j.inconclusive(cmp.Or(run.EndedEarly, "the run was interrupted before recovery and the final reads"))
+	default:
+		j.judgeFaults()
+		j.inconclusive(run.incomplete())
+		if j.lab.Untested != nil {
+			j.inconclusive(j.lab.Untested(run))
+		}
+	}
+	if !run.Stopped && !run.unfinished && run.Verdict != history.Fail {
+		j.inconclusive(run.EndedEarly)
+	}
+}
+
+// judgeFaults objects to the faults that had no effect.
+func (j *judgment) judgeFaults() {
+	run := j.run
+	plan := slices.Equal(run.Options.Nemesis, []string{planned})
+	windows := run.History.Windows
+	if run.Traits().policy().OwnFaults {
+		windows = excused(j.lab.ground(run.Topology, run.Options), windows, plan)
+	}
+	required := run.Schedule
+	if !plan && !slices.ContainsFunc(run.Options.Nemesis, namesClientFault) { // they only accompany other faults
+		required, windows = systemFaults(required), slices.DeleteFunc(slices.Clone(windows), isClientFault)
+	}
+	why := run.withMissedSteps(ineffectiveFaults(required, windows, plan, run.drawsSteps()))
+	if run.missedFaults() {
+		why = append(why, noFaults)
+	} else if missed := run.missedCues(); missed != "" {
+		why = append(why, missed)
+	}
+	for _, f := range run.Schedule {
+		if f.Anytime && j.lab.warmUp()+f.At > j.history.End {
+			why = append(why, faultName(f.Kind, f.Form)+" was planned for a time after the end of the run")
+		}
+	}
+	for _, text := range why {
+		j.object(objection{verdict: history.Undetermined, text: text, chance: !plan})
+	}
+}
+
+// planned is the value of Options.Nemesis in a run whose faults come from a plan. Each such fault must take effect.
+const planned = "plan"
+
+// ineffectiveFaults describes the scheduled faults that never took effect, so that the run did not test what it was meant to. For a
+// plan, that is each fault without effect. For generated faults, it is each kind and form that never had an effect. A generated
+// fault that found no node in its role does not count if another fault of its kind took effect. If drills is true,
+// step-triggered faults were generated at random, and it suffices that any fault took effect.
+func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drills bool) (why []string) {
+	there := func(w history.Window) bool { return w.Took || shadowed(w, windows) }
+	if plan {
+		for _, w := range windows {
+			if !there(w) {
+				why = append(why, fmt.Sprintf("%s at %.1f s was planned and never took effect (%s)",
+					faultName(w.Kind, w.Form), w.Start.Seconds(), w.Why))
+			}
+		}
+	}
+	if !plan && drills && stepTriggered(s) {
+		// A step may never occur, and an admin operation that runs into a fault may never complete.
+		if !slices.ContainsFunc(windows, there) {
+			why = append(why, "none of the step-triggered faults took effect")
+		}
+		return why
+	}
+	var seen []string
+	for _, f := range s {
+		spec := faultName(f.Kind, f.Form)
+		event := "" // the name of the event that f waits for, if any
+		if !drills && f.Step != nil {
+			if spec += " at " + f.Step.Name; !f.Step.Explores() {
+				event = f.Step.Name
+			}
+		}
+		if slices.Contains(seen, spec) {
+			continue
+		}
+		seen = append(seen, spec)
+		took, kindTook, nobody, because := false, false, true, ""
+		for _, w := range windows {
+			switch {
+			case w.Kind != f.Kind:
+			case there(w):
+				kindTook, took = true, took || w.Form == f.Form && (event == "" || nemesis.TakenName(w.Step) == event)
+			case w.Form == f.Form:
+				nobody = nobody && w.Role != "" && len(w.Nodes) == 0
+				because = w.Why
+			}
+		}
+		switch {
+		case took || kindTook && nobody && because != "" || plan && because != "":
+		case because == "":
+			why = append(why, fmt.Sprintf("%s was scheduled and never took effect (it was never injected)", spec))
+		default:
+			why = append(why, fmt.Sprintf("%s was scheduled and never took effect (%s)", spec, because))
+		}
+	}
+	return why
+}
+
+// shadowed reports whether all targets of a fault were already down because of other faults. Such a fault counts as effective.
+func shadowed(w history.Window, windows []history.Window) bool {
+	for _, id := range w.Nodes {
+		if !slices.ContainsFunc(windows, func(v history.Window) bool {
+			return v.Start <= w.Start && w.Start < v.End && slices.Contains(v.Down, id) && (v.Took || v.Start < w.Start && shadowed(v, windows))
+		}) {
+			return false
+		}
+	}
+	return len(w.Nodes) > 0
+}
