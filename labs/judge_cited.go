@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -116,7 +117,7 @@ func (run *Run) CitedFaults(n int) (lines []string) {
 		if w.Step != "" {
 			line += " at " + w.Step
 		}
-		lines = append(lines, line+links("cuts", w.Cuts)+links("degrades", w.Hurts))
+		lines = append(lines, line+links("cuts", w.Cuts)+links("degrades", w.Hurts)+spelling.OnlyTypes(w.Types))
 	}
 	return lines
 }

@@ -70,6 +70,8 @@ type Lab struct {
 	// ChecksLateReplies makes the engine check the safety guarantees a second time, with each [history.LateReply] as the
 	// result of its operation.
 	ChecksLateReplies bool
+	// ExposesServices lets cues, steps and nemesis.Fault.Types see the messages of System.Services.
+	ExposesServices bool
 	// ClientForms lists the forms of the fault nemesis.Client under which the workload and the checkers are sound. Checks
 	// of latency and availability must then skip the operations that have a history.Op.ClientFault.
 	ClientForms []string

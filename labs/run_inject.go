@@ -38,6 +38,7 @@ func (e *engine) startFaults(ctx context.Context, began time.Duration) *injector
 	target.Operate, target.Clients, target.Ground = e.operate, clientFaults{e}, e.ground
 	target.Omits, target.Call = e.omits, e.administer
 	target.Phase = e.o.Time
+	target.TypeOf = e.messageTyper()
 	if e.work != nil {
 		target.Request, target.Idle = e.requestByHand, e.startIdling
 	}
@@ -53,6 +54,12 @@ func (e *engine) startFaults(ctx context.Context, began time.Duration) *injector
 			return
 		}
 		e.run.Struck[i] = w.Strike.Nodes
+		if len(w.Strike.Types) > 0 {
+			if e.run.hitTypes == nil {
+				e.run.hitTypes = map[int][]string{}
+			}
+			e.run.hitTypes[i] = w.Strike.Types
+		}
 		e.helm.lasted(i, w)
 		if len(w.Strike.Calls) > 0 {
 			s.calling = append(s.calling, w)
@@ -83,7 +90,7 @@ func (e *engine) window(w nemesis.Window) history.Window {
 		Failed: w.Strike.Failed, Permanent: names(w.Strike.Permanent),
 		ClockOffset: w.Fault.Offset, ClockDriftPPM: w.Fault.DriftPPM, Every: w.Fault.Every, Thin: w.Fault.Thin,
 		Backoff:   e.backoff(w),
-		LinkDelay: q.Delay + q.Jitter, LossPerMille: q.LossPerMille + q.CorruptPerMille,
+		LinkDelay: q.Delay + q.Jitter, LossPerMille: q.LossPerMille + q.CorruptPerMille, Types: w.Strike.Types,
 	}
 }
 

@@ -195,6 +195,8 @@ type Run struct {
 	undrawn map[string]string // by guarantee id: why the picture of its failure could not be rendered
 	unused  time.Duration     // part of Options.Time that the safety phase did not get
 	cut     time.Duration     // part of unused that a slow start-up took
+
+	hitTypes map[int][]string // nemesis.Strike.Types, by the index of the fault in Schedule
 }
 
 // A Judged pairs a guarantee with its result in one run.

@@ -206,6 +206,10 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 		g = o.withLeader(g)
 	}
 	g.Steps = lab.stepNames()
+	if !traits.Foreign {
+		g.MessageTypes = lab.messageTypes(g.Steps)
+	}
+	g.Helpers = lab.helpers()
 	g.ClientForms = lab.ClientForms
 	for _, o := range lab.Operations {
 		g.Operations = append(g.Operations, nemesis.Operation{Kind: o.Kind, Name: o.Name, Aims: o.Aims(t), Takes: o.Takes})

@@ -48,6 +48,8 @@ func (lab Lab) supports(family string, o Options, g nemesis.Ground, cluster any)
 		return watched || g.Simulated() || g.Stdio
 	case situations.Long:
 		return watched && g.Scale.Outage > 0
+	case situations.MessageTypes:
+		return watched && lab.takesCues(o) && !g.Simulated()
 	case situations.Sweep:
 		return hasSites(cluster) && lab.takesCues(o)
 	}
@@ -127,12 +129,13 @@ func withImpliedFaults(specs []string) []string {
 
 // presetNeeds says, by preset, what a subject may lack for it.
 var presetNeeds = map[string]string{
-	"scenarios": "scenarios: their short faults need the simulator, or nodes from --bin",
-	"adversary": "adversary: it needs the simulator and a workload",
-	"noise":     "noise: it needs the simulator and a workload",
-	longOutages: "outages: they need the simulator and a workload, and exclude --availability",
-	swept:       "sweep: it needs a workload, and a compose file or a Linux program in the simulator",
-	stepped:     "steps: this runtime cannot observe protocol steps",
+	"scenarios":     "scenarios: their short faults need the simulator, or nodes from --bin",
+	"adversary":     "adversary: it needs the simulator and a workload",
+	"noise":         "noise: it needs the simulator and a workload",
+	"message-types": "message-types: it needs a workload, and a design or --bin in the simulator",
+	longOutages:     "outages: they need the simulator and a workload, and exclude --availability",
+	swept:           "sweep: it needs a workload, and a compose file or a Linux program in the simulator",
+	stepped:         "steps: this runtime cannot observe protocol steps",
 }
 
 // presetSchedule generates the faults of a preset, from the row that Options.Vary or else the seed selects.

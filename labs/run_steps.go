@@ -90,6 +90,13 @@ func (e *engine) watch(t *nemesis.Target) {
 	s := &steps{codec: e.lab.codec(), marks: map[string]*mark{}}
 	e.steps = s
 	c.Watch(func(from, to nodes.ID, what any) {
+		link := nodes.Link{From: from, To: to}
+		if service, node := e.serviceOn(link); service != "" { // a step of the node alone, because no fault targets a service
+			if e.lab.ExposesServices {
+				s.take(e.cluster.Now(), s.named("message="+e.programType(link, what)), node, node)
+			}
+			return
+		}
 		name := ""
 		if line, ok := what.(programLine); ok {
 			name = line.Type()

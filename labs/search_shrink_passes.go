@@ -63,7 +63,8 @@ func (s *shrinker) reducePlan() {
 		s.isolate(s.Seeds)
 	}
 	passes := []func() bool{
-		s.dropFaults, s.compact, s.cutRecovery, s.cutEnd, s.resetKnobs, s.dropActions, s.halveClients, s.halveTime,
+		s.dropFaults, s.compact, s.cutRecovery, s.cutEnd, s.dropTypes, s.resetKnobs, s.dropActions, s.halveClients,
+		s.halveTime,
 	}
 	for more := true; more; {
 		more = false
@@ -207,6 +208,46 @@ func (s *shrinker) dropFaults() (done bool) {
 		}
 	}
 	return done
+}
+
+// dropTypes replaces the message types of each fault, which may be a sample, with those that it hit. It then leaves out
+// halves of them, then quarters, and so on.
+func (s *shrinker) dropTypes() (done bool) {
+	for i := 0; i < len(s.least.Schedule); i++ {
+		keep := func(types []string) bool {
+			o := s.current()
+			if i >= len(o.Plan) || len(types) == 0 { // a run with cues may reach fewer faults than before
+				return false
+			}
+			o.Plan = slices.Clone(o.Plan)
+			o.Plan[i].Types = types
+			return s.try(s.Seeds, o)
+		}
+		types := s.least.typesHit(i)
+		if !slices.Equal(types, s.least.Schedule[i].Types) && !keep(types) {
+			continue
+		}
+		for size := len(types); size > 1; {
+			size = (min(size, len(types)) + 1) / 2
+			for from := 0; from < len(types); {
+				if rest := slices.Concat(types[:from], types[min(from+size, len(types)):]); keep(rest) {
+					types = rest
+					done = true
+				} else {
+					from += size
+				}
+			}
+		}
+	}
+	return done
+}
+
+// typesHit returns the types of message that fault i of the schedule hit, or its own types if the run does not say.
+func (run *Run) typesHit(i int) []string {
+	if types, known := run.hitTypes[i]; known {
+		return types
+	}
+	return run.Schedule[i].Types
 }
 
 // dropActions leaves out the workload's admin actions: all at once, and if the failure needs some, kind by kind.

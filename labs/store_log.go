@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/labs/internal/logs"
 	"faultlab/nodes"
 )
@@ -75,7 +76,7 @@ func faultLines(windows []history.Window) (lines []mergedLine) {
 		if w.Step != "" {
 			start += " at " + w.Step
 		}
-		start += linkList("cuts", w.Cuts) + linkList("degrades", w.Hurts)
+		start += linkList("cuts", w.Cuts) + linkList("degrades", w.Hurts) + spelling.OnlyTypes(w.Types)
 		lines = append(lines,
 			mergedLine{w.Start.Truncate(time.Microsecond), "FAULT", start},
 			mergedLine{w.End.Truncate(time.Microsecond), "FAULT", name + ", has ended"})

@@ -28,6 +28,9 @@ const (
 
 // check returns an error if f names a node, role, trigger or user-defined fault that cannot be used.
 func (g Ground) check(f Fault) error {
+	if err := g.checkTypes(f); err != nil {
+		return err
+	}
 	ids := slices.Clone(f.Nodes)
 	for _, l := range f.Links {
 		for _, id := range []nodes.ID{l.From, l.To} {

@@ -19,7 +19,7 @@ const (
 	cueAck       = "ack"        // a node that is not cut off acknowledges a write that was sent during the wait
 	cueRead      = "read"       // a client sends a read to a node that is cut off, or to any node if none is
 	cueCaughtUp  = "caught-up"  // no node is behind the highest position that was known when the wait began
-	cueMessage   = "message"    // a node sends a message that can arrive
+	cueMessage   = "message"    // a node sends a message that can arrive, or a helper replies to a node
 	cueCandidate = "candidate"  // one more node other than the leader broadcasts
 	cueNewLeader = "new-leader" // see [traffic]
 	cueFsync     = "fsync"      // an fsync is about to start

@@ -196,6 +196,9 @@ func degrade(ctx context.Context, t Target, f Fault) (func(context.Context) erro
 	if f.Role != "" {
 		links = only(links, func(l nodes.Link) bool { return slices.Contains(ids, l.From) != slices.Contains(ids, l.To) })
 	}
+	if len(f.Types) > 0 {
+		return degradeTypes(ctx, t, f, ids, links)
+	}
 	w := Strike{Nodes: ids, Took: len(links) > 0}
 	switch {
 	case !w.Took:
@@ -206,19 +209,25 @@ func degrade(ctx context.Context, t Target, f Fault) (func(context.Context) erro
 	default:
 		w.Hurts = links
 	}
+	heal, err := toggleLinks(ctx, t, f.Every, func(ctx context.Context) (func(context.Context) error, error) {
+		return t.Cluster.(Links).Degrade(ctx, links, quality)
+	})
+	return heal, w, err
+}
 
+// toggleLinks is like [toggle] for a function that degrades links, and returns the function that heals them.
+func toggleLinks(ctx context.Context, t Target, every time.Duration,
+	inject func(context.Context) (func(context.Context) error, error)) (func(context.Context) error, error) {
 	undo := noHeal
-	on := func(ctx context.Context) (err error) {
-		var heal func(context.Context) error
-		heal, err = t.Cluster.(Links).Degrade(ctx, links, quality)
+	on := func(ctx context.Context) error {
+		heal, err := inject(ctx)
 		if err == nil {
 			undo = heal
 		}
 		return err
 	}
 	off := func(ctx context.Context) error { return undo(ctx) }
-	heal, err := toggle(ctx, t, f.Every, on, off)
-	return heal, w, err
+	return toggle(ctx, t, every, on, off)
 }
 
 // toggle calls the functions on and off alternately, at intervals of every/2. If the parameter every is zero, it only

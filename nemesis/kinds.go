@@ -65,6 +65,8 @@ func (f Fault) Refused(cluster any, g Ground) string {
 		return "there is no such fault"
 	case k.refuses(cluster, f) != "":
 		return k.refuses(cluster, f)
+	case len(f.Types) > 0 && !g.showsTypes(cluster):
+		return noMessageTypes
 	case f.Kind == Custom && g.customRefused(cluster, f) != "":
 		return g.customRefused(cluster, f)
 	case g.awaitsEvent(f) && g.eventRefused(cluster, f) != "":

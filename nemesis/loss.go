@@ -12,7 +12,8 @@ var loss = Kind{
 	About:   "messages between nodes and requests from clients are dropped at random",
 	Works:   has[Links],
 	Check:   needQuality(`drops nothing: set "loss_per_mille"`, func(q nodes.Quality) bool { return q.LossPerMille != 0 }),
-	Options: []Option{perMille("per-mille", func(q *nodes.Quality) *int { return &q.LossPerMille })},
+	Options: []Option{perMille("per-mille", func(q *nodes.Quality) *int { return &q.LossPerMille }), optionTypes},
+	implies: allIfTypes,
 	Links: func(g Ground, f Fault) []nodes.Link {
 		switch f.Form {
 		case "requests":

@@ -36,6 +36,10 @@ type Fault struct {
 	Bin      string         `json:"bin,omitempty"`       // upgrade: the path of the other build; "" for the same again
 	Image    string         `json:"image,omitempty"`     // upgrade of Services: the other image; "" for Services.Upgrades
 
+	// Types limits a loss or a delay to these types of message. "relay" includes its subtypes, such as "relay.adopt".
+	// "25%/7" is the seventh random sample of 25% of the types.
+	Types []string `json:"types,omitempty"`
+
 	Starvation *nodes.Starvation `json:"starvation,omitempty"` // starve: its intensity
 	Graceful   bool              `json:"graceful,omitempty"`   // kill: the service gets its stop signal first
 	DropAll    bool              `json:"drop_all,omitempty"`   // power-loss: no unsynced data survives
@@ -95,6 +99,9 @@ type Ground struct {
 	Stdio      bool        // the nodes are programs that exchange messages through standard input and output
 	Beyond     bool        // faults may take more from a group than it tolerates
 	Scale      Scale       // zero unless the run may have long outages
+
+	MessageTypes []string   // the names for Fault.Types; empty if any name may occur
+	Helpers      []nodes.ID // services such as lin-kv, whose messages Fault.Types can select
 
 	Services *Services // nil unless the members are the services of a compose file
 
@@ -177,6 +184,9 @@ type Target struct {
 	Steps  func(f func(Taken) (enough bool))
 	Ground Ground
 
+	// TypeOf returns the type of a message that the cluster carries. It is nil if the types are unknown.
+	TypeOf func(l nodes.Link, body any) MessageType
+
 	// Omits reports whether to skip the fault at the given index of the schedule, which is about to start. Omits may be
 	// nil.
 	Omits func(place int) bool
@@ -245,6 +255,7 @@ type Strike struct {
 	Down  []nodes.ID   // the nodes that are dead or paused
 	Cuts  []nodes.Link // the links that are cut
 	Hurts []nodes.Link // the links that are slow or lossy
+	Types []string     // the types of message that it hit, or Fault.Types if it has hit none
 	Took  bool         // it had an effect, even if it only kept a node down for longer
 	Why   string       // why it had no effect, or a note about it
 

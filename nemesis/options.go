@@ -180,7 +180,7 @@ func (s settings) apply(f Fault) Fault {
 
 // settings parses the options of a spec, each of the form "name=value". The result does not depend on their order.
 // "hard" comes first, so that it scales random values only. "jitter" comes last, because "delay" and "spread" remove
-// the random jitter.
+// the random jitter. "types" precedes "per-mille", whose default it changes.
 func (k Kind) settings(words []string) (settings, error) {
 	if len(words) == 0 {
 		return nil, nil
@@ -211,7 +211,7 @@ func (k Kind) settings(words []string) (settings, error) {
 		}
 		set = append(set, setting{all[i], text})
 	}
-	rank := map[string]int{nameHard: -1, optionJitter.Name: 1}
+	rank := map[string]int{nameHard: -2, nameTypes: -1, optionJitter.Name: 1}
 	slices.SortStableFunc(set, func(a, b setting) int { return rank[a.Name] - rank[b.Name] })
 	return set, nil
 }

@@ -12,7 +12,7 @@ import (
 
 // Presets returns the words of --nemesis that select a generator of schedules instead of a fault.
 func Presets() []string {
-	return []string{"all", "swarm", "steps", "scenarios", "adversary", "sweep", "outages", "noise", "timed", "none"}
+	return []string{"all", "swarm", "steps", "scenarios", "adversary", "sweep", "outages", "noise", "message-types", "timed", "none"}
 }
 
 // SplitPreset splits the entries of --nemesis into a preset, which may be "", and the specs of faults. The presets
@@ -50,7 +50,8 @@ func (g Ground) Parse(spec string) (Kind, string, error) {
 	if k.Name == Manual {
 		return Kind{}, "", fmt.Errorf("%s is only for plans, and for the playground of lab up", spec)
 	}
-	if err != nil || !g.policy().OwnFaults && !k.targeted && !k.waits() { // Draw skips the faults without a target
+	hasNames := k.targeted || k.waits() || k.set.has(nameTypes)
+	if err != nil || !g.policy().OwnFaults && !hasNames { // Draw skips the faults without a target
 		return k, form, err
 	}
 	f := k.Draw(seed{}.stream(spec), g, form)

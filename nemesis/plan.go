@@ -91,6 +91,9 @@ func (f Fault) Onset() string {
 			words = append(words, by)
 		}
 	}
+	if len(f.Types) > 0 {
+		words = append(words, "(types "+strings.Join(f.Types, ", ")+")")
+	}
 	switch {
 	case f.Offset > 0:
 		words = append(words, "by +"+rounded(f.Offset))
@@ -234,6 +237,9 @@ func (s Schedule) Linked(g Ground) Schedule {
 		f = g.expanded(f)
 		if f.Is(ManualRequest) || f.Is(ManualDrop) { // they have no duration, so a plan may omit it
 			f.For = cmp.Or(f.For, time.Millisecond)
+		}
+		if untargeted := len(f.Nodes)+len(f.Links) == 0 && f.Role == "" && f.Step == nil; untargeted && len(f.Types) > 0 {
+			f.Nodes = g.Topology.IDs()
 		}
 		s[i] = f
 		if !g.awaitsEvent(f) {

@@ -23,6 +23,7 @@ var faultAbout = map[string]string{
 	"group":      "for ops and membership: the consensus group or range that the operation applies to",
 	"links":      "the target links, one entry per direction, such as [a1>b1, b1>a1]",
 	"quality":    "how the links are degraded: " + strings.Join(namesOf(qualityFields), ", "),
+	"types":      "for loss and slow: hit only these types of message, such as [vote, relay.adopt]",
 	"every":      "the period of a flapping partition or a strobing clock",
 	"offset":     "how far a clock jumps",
 	"drift_ppm":  "how fast a clock drifts, in parts per million",

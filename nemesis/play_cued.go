@@ -295,6 +295,8 @@ func (c *cuePlayer) observe(t Taken) (enough bool) {
 			c.traffic.heard[t.To] = now + delay
 			c.count(w, cueMessage, t.From)
 		}
+	case strings.HasPrefix(t.Name, "message="): // between the node and a helper
+		c.count(w, cueMessage, t.From)
 	case t.Name == string(nodes.Syncing):
 		c.count(w, cueFsync, t.From)
 	case t.Rare && strings.HasPrefix(t.Name, "call="):

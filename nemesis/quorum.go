@@ -240,6 +240,5 @@ func (f Fault) cuts() bool {
 	if f.targetFromStep() {
 		return f.Kind == partition.Name && f.side() != Between
 	}
-	return (f.Quality == nil || f.Quality.Cut || f.Quality.Hold) &&
-		slices.ContainsFunc(f.Links, func(l nodes.Link) bool { return l.From != nodes.Clients && l.To != nodes.Clients })
+	return (f.Quality == nil || f.Quality.Cut || f.Quality.Hold) && slices.ContainsFunc(f.Links, betweenNodes)
 }

@@ -211,7 +211,8 @@ func needNodes(f Fault) error {
 
 // needLinks validates a fault that degrades links. It is used as Kind.Check.
 func needLinks(f Fault) error {
-	if len(f.Links) == 0 {
+	hitsHelpers := len(f.Types) > 0 && len(f.Nodes) > 0
+	if len(f.Links) == 0 && !hitsHelpers {
 		return errors.New(`the fault affects no link: set "links", such as [a1>b1], or "nodes" and a "form" that selects links`)
 	}
 	return nil

@@ -120,6 +120,9 @@ func table() map[string][]situation {
 			{name: "crash amid noise", round: amidNoise(a.crash), kinds: crashes},
 			{name: "split group amid noise", round: amidNoise(a.splitOff), kinds: cuts, nodes: 3},
 		},
+		situations.MessageTypes: {
+			{name: "lost or late message types", schedule: a.typeRounds, kinds: of("loss", "slow"), when: a.canSelectTypes, nodes: 2},
+		},
 		situations.RareSteps: {{name: "rare steps", schedule: a.rareSteps}},
 		situations.Scenarios: {{name: "scenarios", schedule: a.scenarios}},
 		uncued: {

@@ -45,7 +45,8 @@ func TestEveryRowWritesValidPlansForAnyNumberOfNodes(t *testing.T) {
 		g.Services.Faults = map[string][]Action{"compact": {{Call: "compact", On: []string{Any}}}}
 		g.Scale = Scale{Outage: time.Hour, Offset: time.Hour}
 		seen := map[string]bool{}
-		for _, f := range only(situations.Families(), func(f situations.Family) bool { return f.Name != situations.Steps }) {
+		ofDesigns := []string{situations.Steps, situations.MessageTypes}
+		for _, f := range only(situations.Families(), func(f situations.Family) bool { return !slices.Contains(ofDesigns, f.Name) }) {
 			rows := Situations(f.Name, g, specs, over, withSites{composed: newComposed()})
 			if len(rows) == 0 && len(g.Topology.Members) >= 3 {
 				t.Errorf("the family %s has no row for %s", f.Name, names)

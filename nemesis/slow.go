@@ -13,7 +13,8 @@ var slow = Kind{
 	About:   "links get tens to hundreds of milliseconds of extra latency",
 	Works:   has[Links],
 	Check:   needQuality(`slows nothing: set "delay"`, func(q nodes.Quality) bool { return q.Delay > 0 || q.Jitter > 0 }),
-	Options: []Option{optionDelay, optionJitter, optionSpread},
+	Options: []Option{optionDelay, optionJitter, optionSpread, optionTypes},
+	implies: allIfTypes,
 	Links:   defaultLinks,
 	Inject:  degrade,
 }.with(

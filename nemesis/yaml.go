@@ -70,6 +70,9 @@ var faultFields = []field[Fault]{
 		f.Quality = &nodes.Quality{}
 		return readFields(f.Quality, n, "a quality", qualityFields)
 	}, func(f *Fault) any { return writeFields(f.Quality, qualityFields) }},
+	{"types", func(f *Fault, n *yaml.Node) error {
+		return eachText(&f.Types, n, "expected a message type, such as vote")
+	}, func(f *Fault) any { return orNil(f.Types) }},
 	duration("every", func(f *Fault) *time.Duration { return &f.Every }),
 	duration("offset", func(f *Fault) *time.Duration { return &f.Offset }),
 	integer("drift_ppm", func(f *Fault) *int { return &f.DriftPPM }),

@@ -113,6 +113,9 @@ type Window struct {
 	LossPerMille  int           `json:"loss_per_mille,omitempty"`  // the share of their messages that is lost or corrupted
 	Every         time.Duration `json:"every_ns,omitempty"`        // the period with which the fault is switched on and off
 
+	// Types, unless it is empty, lists the only types of message that the fault hit on the links in Hurts.
+	Types []string `json:"types,omitempty"`
+
 	// Thin means that the load was reduced during the fault, except around the start and the end of any fault.
 	Thin bool `json:"thin,omitempty"`
 	// Backoff is how long after End a user's system may still wait to retry, because the outage was long.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -284,6 +285,7 @@ func (s *slice) faultSteps(w history.Window) []Step {
 	} else if links := linkText(w.Hurts); links != "" {
 		start.Text += "; it affects " + links
 	}
+	start.Text += spelling.OnlyTypes(w.Types)
 	if w.End >= s.Event(s.horizon).At || w.End == w.Start || len(w.Down) > 0 { // restarts have their own steps
 		return []Step{start}
 	}

@@ -69,7 +69,7 @@ func (p plan) lab() labs.Lab {
 	return labs.Lab{
 		Name: p.name, About: p.about, Guide: guide,
 		System:   nodes.System{Name: p.name, Bodies: bodies(), Services: services(), Greet: p.greet},
-		Protocol: p.protocol, Messages: labs.Exchanges(p.protocol), JudgesReplies: true,
+		Protocol: p.protocol, Messages: labs.Exchanges(p.protocol), JudgesReplies: true, ExposesServices: true,
 		Topology: topology,
 		Ground: func(t nodes.Topology) nemesis.Ground {
 			return nemesis.Ground{Topology: t, Groups: [][]nodes.ID{t.IDs()}, First: first}

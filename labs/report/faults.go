@@ -61,6 +61,9 @@ func faults(schedule nemesis.Schedule, h *history.History) []fault {
 		if len(w.Hurts) > 0 {
 			f.Effects = append(f.Effects, "slow or lossy: "+places.links(w.Hurts))
 		}
+		if len(w.Types) > 0 {
+			f.Effects = append(f.Effects, "only messages of type "+strings.Join(w.Types, ", "))
+		}
 		rows = append(rows, f)
 	}
 	for j, planned := range schedule {

@@ -55,6 +55,17 @@ func (r Relay) Sorts() (all []string) {
 // String formats the request in a relay, as scripts print it.
 func (r Relay) String() string { return "to " + r.Group + ": " + r.Body.String() }
 
+// Sort returns the type of the result, or "held" or "redirect" if there is none.
+func (r Relayed) Sort() string {
+	switch {
+	case !r.Body.empty():
+		return r.Body.sort()
+	case r.Held:
+		return "held"
+	}
+	return "redirect"
+}
+
 // String formats the reply, or the redirection.
 func (r Relayed) String() string {
 	if r.Body.empty() {

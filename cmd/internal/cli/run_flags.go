@@ -212,7 +212,8 @@ func (f *runFlags) options(lab labs.Lab) (labs.Options, error) {
 
 // mayBeLong reports whether --long has an effect with these flags.
 func (f runFlags) mayBeLong() bool {
-	return f.On == onSim && f.Plan == "" && f.test == nil && slices.Contains(f.Nemesis, "all")
+	hasLongRows := slices.Contains(f.Nemesis, "all") || slices.Contains(f.Nemesis, "message-types")
+	return f.On == onSim && f.Plan == "" && f.test == nil && hasLongRows
 }
 
 // longByDefault reports whether --long applies without --time.
@@ -223,7 +224,7 @@ func (f runFlags) longByDefault(lab labs.Lab) bool {
 // allowLong lifts the bound on the fault phase if --time is not given.
 func (a *app) allowLong(lab labs.Lab, f *runFlags, o *labs.Options) error {
 	if f.Long && !f.mayBeLong() {
-		return usage.Errorf("--long needs the simulator and --nemesis all")
+		return usage.Errorf("--long needs the simulator and --nemesis all or message-types")
 	}
 	if f.Given("time") {
 		f.thinned = o.Plan.Thinned()

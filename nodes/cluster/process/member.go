@@ -333,7 +333,7 @@ func (k *child) parseLine(text []byte) (func(), error) {
 			}
 			traced := k.traceSend(e.Dest, wire.RawBody(e.Body))
 			link, arrive := nodes.Link{From: m.id, To: e.Dest}, func(delay string) { to.take(line, traced, delay) }
-			c.network.carry(m.at, to.at, len(line), traced, arrive, link)
+			c.network.carry(m.at, to.at, len(line), traced, arrive, c.network.faults(wire.RawBody(e.Body), link))
 			c.network.copyLate(link, len(line), arrive)
 		}, nil
 	}
@@ -444,7 +444,7 @@ func (m *member) replied(k *child, a answer) {
 		c.answer(id, a.reply, true)
 	}
 	c.network.carry(m.at, call.from, a.size, traced, arrive,
-		nodes.Link{From: m.id, To: nodes.Clients}, nodes.Link{From: m.id, To: call.from.ID})
+		c.network.faults(nil, nodes.Link{From: m.id, To: nodes.Clients}, nodes.Link{From: m.id, To: call.from.ID}))
 }
 
 // failProtocol kills a node for a protocol violation.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/wire"
 )
 
 // Default latencies, used where the topology specifies none. They equal the simulator's.
@@ -36,17 +37,30 @@ type network struct {
 
 type harm struct {
 	nodes.Quality
-	held []func() // the deliveries that a clog holds, in the order of sending
+	selects func(nodes.Link, any) bool // nil if the fault hits all messages
+	held    []func()                   // the deliveries that a clog holds, in the order of sending
 }
 
 func (n *network) init(c *Cluster) {
 	n.c, n.draw, n.harms = c, nodes.Generator(c.spec.Seed, "network"), map[nodes.Link][]*harm{}
 }
 
-// carry sends a message of the given size, subject to the faults on all the given links. The message is lost, or
+// faults returns the faults on the links that apply to a message.
+func (n *network) faults(body wire.RawBody, links ...nodes.Link) (harms []*harm) {
+	for _, l := range links {
+		for _, h := range n.harms[l] {
+			if h.selects == nil || h.selects(l, body) {
+				harms = append(harms, h)
+			}
+		}
+	}
+	return harms
+}
+
+// carry sends a message of the given size, subject to the given faults. The message is lost, or
 // arrives once or several times. The callback arrive receives the cause of a delay, or "" if no fault delayed the
 // message.
-func (n *network) carry(from, to nodes.Member, size int, traced *tracedMessage, arrive func(delay string), names ...nodes.Link) {
+func (n *network) carry(from, to nodes.Member, size int, traced *tracedMessage, arrive func(delay string), harms []*harm) {
 	least := int64(n.c.spec.Topology.RoundTrip(from, to)) / 2
 	if from.ID == to.ID {
 		least = int64(selfLatency)
@@ -54,12 +68,6 @@ func (n *network) carry(from, to nodes.Member, size int, traced *tracedMessage, 
 	var latency time.Duration
 	if n.c.index[from.ID] != nil && n.c.index[to.ID] != nil {
 		latency = n.latency()
-	}
-	var harms []*harm
-	if len(n.harms) > 0 {
-		for _, l := range names {
-			harms = append(harms, n.harms[l]...)
-		}
 	}
 	copies := 1
 	for _, h := range harms {
@@ -156,7 +164,14 @@ func below(g *rand.PCG, n int64) int64 {
 // Degrade injects a fault into links until heal is called. heal may be called twice. Faults on one link combine. A link
 // endpoint that is neither a node nor nodes.Clients names a single client, which need not exist yet. If neither
 // endpoint of a link is a node, or q is out of range, Degrade returns an error and has no effect.
-func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
+func (c *Cluster) Degrade(ctx context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
+	return c.DegradeSelected(ctx, links, q, nil)
+}
+
+// DegradeSelected is like Degrade, but loses or delays only the messages for which selects returns true, unless that is
+// nil. Each link must connect a node to another node or to a service.
+func (c *Cluster) DegradeSelected(_ context.Context, links []nodes.Link, q nodes.Quality,
+	selects func(l nodes.Link, body any) bool) (heal func(context.Context) error, err error) {
 	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {
 		if perMille < 0 || perMille > 1000 {
 			return nil, fmt.Errorf("process: degrade: the probability %d per mille is not between 0 and 1000", perMille)
@@ -173,7 +188,7 @@ func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality
 			return nil, fmt.Errorf("process: degrade: neither end of the link from %s to %s is a node", l.From, l.To)
 		}
 	}
-	n, h := &c.network, &harm{Quality: q}
+	n, h := &c.network, &harm{Quality: q, selects: selects}
 	for _, l := range links {
 		n.harms[l] = append(n.harms[l], h)
 	}

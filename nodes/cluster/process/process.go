@@ -258,7 +258,7 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 	if m := c.index[to]; m != nil {
 		traced := c.traceSend(tracedRequest(name, n), to, body, "")
 		c.network.carry(from, m.at, len(line), traced, func(delay string) { m.take(line, traced, delay) },
-			nodes.Link{From: nodes.Clients, To: to}, nodes.Link{From: from.ID, To: to})
+			c.network.faults(nil, nodes.Link{From: nodes.Clients, To: to}, nodes.Link{From: from.ID, To: to}))
 	}
 }
 

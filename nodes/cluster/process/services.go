@@ -16,8 +16,8 @@ import (
 // serviceLatency is the one-way latency to a service.
 const serviceLatency = 500 * time.Microsecond
 
-// A service is a helper node that runs inside the lab's event loop, for the other nodes to call. It is not subject to
-// faults. The type also implements [nodes.Env] for the helper node.
+// A service is a helper node that runs inside the lab's event loop, for the other nodes to call. Faults hit only its
+// messages. The type also implements [nodes.Env] for the helper node.
 type service struct {
 	c    *Cluster
 	id   nodes.ID
@@ -42,6 +42,23 @@ func (c *Cluster) serviceNames() (names []string) {
 	return names
 }
 
+// carry is like [network.carry] for a message to or from the service.
+func (s *service) carry(l nodes.Link, body wire.RawBody, traced *tracedMessage, arrive func(delay string)) {
+	n, delay := &s.c.network, ""
+	late := serviceLatency + n.latency()
+	for _, h := range n.faults(body, l) {
+		if n.chance(h.LossPerMille) {
+			traced.drop("packet loss")
+			return
+		}
+		if extra := h.Late(n.draw); extra > 0 {
+			late += extra
+			delay = "delayed"
+		}
+	}
+	s.c.Post(s.c.Now()+late, func() { arrive(delay) })
+}
+
 // parseLine parses a line from a node to the service. An unknown request is rejected with the protocol's error.
 // As in the simulator, the sender is the node that wrote the line, even if src names another node.
 func (s *service) parseLine(k *child, e wire.Envelope) (func(), error) {
@@ -53,8 +70,8 @@ func (s *service) parseLine(k *child, e wire.Envelope) (func(), error) {
 	return func() {
 		id, life := nodes.Request(k.m.id, msg.ID), k.m.life
 		traced := k.traceSend(s.id, wire.RawBody(e.Body))
-		s.c.Post(s.c.Now()+serviceLatency+s.c.network.latency(), func() {
-			traced.receive("")
+		s.carry(nodes.Link{From: k.m.id, To: s.id}, wire.RawBody(e.Body), traced, func(delay string) {
+			traced.receive(delay)
 			s.asks[id] = life
 			switch {
 			case errors.Is(err, wire.ErrUnknown):
@@ -89,12 +106,12 @@ func (s *service) Send(to nodes.ID, body any) {
 		panic(err)
 	}
 	traced := s.c.traceSend(s.id, client, wire.RawBody(text), "")
-	s.c.Post(s.c.Now()+serviceLatency+s.c.network.latency(), func() {
+	s.carry(nodes.Link{From: s.id, To: client}, text, traced, func(delay string) {
 		if m.life != life || m.child == nil {
 			traced.drop("the process that asked had crashed")
 			return
 		}
-		m.give(line, traced, "") // even before the node has replied to init, which may need this reply
+		m.give(line, traced, delay) // even before the node has replied to init, which may need this reply
 	})
 }
 

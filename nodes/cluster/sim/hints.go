@@ -60,7 +60,7 @@ func (c *Cluster) InvertHints(ids []nodes.ID) (heal func(), watched bool) {
 // linked reports whether messages pass in both directions between two nodes.
 func (c *Cluster) linked(a, b *member) bool {
 	n := &c.network
-	blocks := func(h *harm) bool { return h.Cut || h.Hold || h.LossPerMille == 1000 }
+	blocks := func(h *harm) bool { return h.selects == nil && (h.Cut || h.Hold || h.LossPerMille == 1000) }
 	return !slices.ContainsFunc(n.links[a.index*n.ends+b.index], blocks) &&
 		!slices.ContainsFunc(n.links[b.index*n.ends+a.index], blocks)
 }

@@ -36,7 +36,8 @@ type way struct{ least, jitter int64 }
 
 type harm struct {
 	nodes.Quality
-	held []heldMessage // the messages that a clog holds, in the order of sending
+	selects func(nodes.Link, any) bool // nil if the fault hits all messages
+	held    []heldMessage              // the messages that a clog holds, in the order of sending
 }
 
 // heldMessage is a message that waits for a link to be healed.
@@ -49,7 +50,7 @@ type heldMessage struct {
 // with a full buffer.
 const heldMax = 1 << 17
 
-// A named value is a fault on a link to or from one specific client. Such faults are rare.
+// A named value is a fault on a link to or from one specific client or service. Such faults are rare.
 type named struct {
 	link nodes.Link
 	harm *harm
@@ -117,14 +118,18 @@ func (c *Cluster) send(from *member, to nodes.ID, body any, sent nodes.ActionID)
 		link := from.index*n.ends + i
 		w := n.ways[from.place][c.members[i].place]
 		w.least += int64(c.latency())
-		c.carry(w, n.links[link], e)
+		c.carry(w, selecting(n.links[link], nodes.Link{From: from.id, To: to}, body), e)
 		if len(n.links[link]) > 0 {
 			c.copyLate(link, e)
 		}
 		return
 	}
 	if s := c.served[to]; s != nil {
-		c.After(serviceLatency+c.latency(), func() {
+		delay, arrives := c.serviceDelay(nodes.Link{From: from.id, To: to}, body, sent)
+		if !arrives {
+			return
+		}
+		c.After(delay, func() {
 			if sent != 0 {
 				c.traceReceive(sent)
 			}
@@ -158,6 +163,18 @@ func (c *Cluster) send(from *member, to nodes.ID, body any, sent nodes.ActionID)
 	}
 	e := event{kind: replyEvent, index: i, gen: k.gen, from: from.id, body: body, sent: sent}
 	c.carry(n.ways[from.place][k.client.place], harms, e)
+}
+
+// selecting returns those of a link's faults that apply to a message.
+func selecting(harms []*harm, l nodes.Link, body any) []*harm {
+	spares := func(h *harm) bool { return h.selects != nil && !h.selects(l, body) }
+	switch {
+	case !slices.ContainsFunc(harms, spares):
+		return harms
+	case len(harms) == 1:
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(harms), spares)
 }
 
 // latency returns the delay that Spec.Latency adds to one message.
@@ -255,7 +272,14 @@ func (n *network) and(harms []*harm, link nodes.Link) []*harm {
 // Degrade injects a fault into links until heal is called. heal may be called twice. Faults on one link combine. A link
 // endpoint that is neither a node nor nodes.Clients names a single client, which need not exist yet. If neither
 // endpoint of a link is a node, or q is out of range, Degrade returns an error and has no effect.
-func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
+func (c *Cluster) Degrade(ctx context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
+	return c.DegradeSelected(ctx, links, q, nil)
+}
+
+// DegradeSelected is like Degrade, but loses or delays only the messages for which selects returns true, unless that is
+// nil. Each link must connect a node to another node or to a service.
+func (c *Cluster) DegradeSelected(_ context.Context, links []nodes.Link, q nodes.Quality,
+	selects func(l nodes.Link, body any) bool) (heal func(context.Context) error, err error) {
 	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {
 		if perMille < 0 || perMille > 1000 {
 			return nil, fmt.Errorf("sim: degrade: the probability %d per mille is not between 0 and 1000", perMille)
@@ -273,7 +297,7 @@ func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality
 			return nil, fmt.Errorf("sim: degrade: neither end of the link from %s to %s is a node", l.From, l.To)
 		}
 	}
-	h := &harm{Quality: q}
+	h := &harm{Quality: q, selects: selects}
 	// On heal, the held messages arrive together, in the order of sending.
 	flood := func() {
 		for _, x := range h.held {

@@ -11,8 +11,8 @@ import (
 // serviceLatency is the one-way latency to a service.
 const serviceLatency = 500 * time.Microsecond
 
-// A service is a helper node that is not part of the topology. Other nodes address it by name, and it is not subject to
-// faults. The type also implements [nodes.Env] for the helper node.
+// A service is a helper node that is not part of the topology. Other nodes address it by name, and faults hit only
+// its messages. The type also implements [nodes.Env] for the helper node.
 type service struct {
 	c    *Cluster
 	id   nodes.ID
@@ -32,6 +32,27 @@ func (c *Cluster) serve(id nodes.ID, node nodes.Node) {
 	node.Start(s)
 }
 
+// serviceDelay reports a message to or from a service to the watcher, and returns how long the message takes.
+func (c *Cluster) serviceDelay(l nodes.Link, body any, sent nodes.ActionID) (delay time.Duration, arrives bool) {
+	if c.watch != nil {
+		c.watch(l.From, l.To, body)
+	}
+	n := &c.network
+	delay = serviceLatency + c.latency()
+	harms := selecting(n.and(nil, l), l, body)
+	if len(harms) > 0 && sent != 0 {
+		c.traceDue(sent, way{least: int64(delay)})
+	}
+	for _, h := range harms {
+		if n.chance(h.LossPerMille) {
+			c.traceDrop(sent, "packet loss")
+			return 0, false
+		}
+		delay += h.Late(n.draw)
+	}
+	return delay, true
+}
+
 // Send sends a message to a member.
 func (s *service) Send(to nodes.ID, body any) {
 	if i, ok := s.c.index[to]; ok {
@@ -39,7 +60,9 @@ func (s *service) Send(to nodes.ID, body any) {
 		if s.c.tracer != nil {
 			e.sent = s.c.traceSend(s.id, to, body)
 		}
-		s.c.push(s.c.now+int64(serviceLatency+s.c.latency()), e)
+		if delay, arrives := s.c.serviceDelay(nodes.Link{From: s.id, To: to}, body, e.sent); arrives {
+			s.c.push(s.c.now+int64(delay), e)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/labs/internal/logs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -87,7 +88,8 @@ func faultText(w history.Window) string {
 	if w.Step != "" {
 		parts = append(parts, "at the step "+w.Step)
 	}
-	return strings.Join(slices.Concat(parts, linkTexts("cuts", w.Cuts), linkTexts("degrades", w.Hurts)), "; ")
+	return strings.Join(slices.Concat(parts, linkTexts("cuts", w.Cuts), linkTexts("degrades", w.Hurts)), "; ") +
+		spelling.OnlyTypes(w.Types)
 }
 
 // linkTexts returns one text for each set of senders with the same receivers: "cuts a1, a2 → b1, b2".
