@@ -122,7 +122,7 @@ const planned = "plan"
 // fault that found no node in its role does not count if another fault of its kind took effect. If drills is true,
 // step-triggered faults were generated at random, and it suffices that any fault took effect.
 func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drills bool) (why []string) {
-	there := func(w history.Window) bool { return w.Took || shadowed(w, windows) }
+	there := func(w history.Window) bool { return w.Took || shadowed(w, windows) || blockedByTypes(w, windows) }
 	if plan {
 		for _, w := range windows {
 			if !there(w) {

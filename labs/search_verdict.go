@@ -149,7 +149,7 @@ func (run *Run) faultEffects() map[string]bool {
 		took[faultName(f.Kind, f.Form)] = false
 	}
 	for _, w := range run.History.Windows {
-		if w.Took || shadowed(w, run.History.Windows) {
+		if w.Took || shadowed(w, run.History.Windows) || blockedByTypes(w, run.History.Windows) {
 			took[faultName(w.Kind, w.Form)] = true
 		}
 	}
