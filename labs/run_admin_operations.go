@@ -58,6 +58,8 @@ func (e *engine) amendAdminWindows(windows []history.Window) {
 			}
 			if undone := cmp.Or(s.undone, e.cluster.Now()); w.Kind == "membership" && undone > w.End {
 				w.Undone = undone
+			} else if undone > w.End+adminGrace {
+				w.UndoUntil = undone
 			}
 			break
 		}

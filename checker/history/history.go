@@ -103,6 +103,9 @@ type Window struct {
 	// change may have an effect until then, even if it was never acknowledged and Took is false.
 	Undone time.Duration `json:"undone_ns,omitempty"`
 
+	// UndoUntil is when lab stopped requesting the undo of this admin operation, if that was over a second after End.
+	UndoUntil time.Duration `json:"undo_until_ns,omitempty"`
+
 	// FsyncDelay is the time that a slow disk added to every fsync. It is 0 for other faults, and in runs that did not record it.
 	FsyncDelay time.Duration `json:"fsync_delay_ns,omitempty"`
 

@@ -81,7 +81,7 @@ func atRate(perSecond int, d time.Duration) int {
 // requested reports whether an administrator may have caused a split or merge in a keyspace between two times.
 func (j *judge) requested(h *history.History, home string, from, to time.Duration) bool {
 	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-		return reshards(w) && w.Start <= to && from <= w.End+j.doneWithin()
+		return reshards(w) && w.Start <= to && from <= max(w.End, w.UndoUntil)+j.doneWithin()
 	}) || slices.ContainsFunc(j.facts(h).requests, func(op *history.Op) bool {
 		var target string
 		switch in := op.In.(type) {
