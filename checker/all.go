@@ -44,6 +44,12 @@ func (all All) Check(h *history.History) history.Result {
 			r.Offender = cmp.Or(r.Offender, one.Offender)
 			r.Keys, r.Times = append(r.Keys, one.Keys...), append(r.Times, one.Times...)
 		}
+		for name, n := range one.Exempt {
+			if r.Exempt == nil {
+				r.Exempt = map[string]int{}
+			}
+			r.Exempt[name] += n
+		}
 		for name, v := range one.Evidence {
 			if _, taken := r.Evidence[name]; taken {
 				name += "_" + string(rune('1'+i))

@@ -91,7 +91,7 @@ func (run *Run) doubtOfActions(g Guarantee) string {
 	before := *run
 	before.History, before.unfinished = &h, true
 	h.Ops, h.Events, h.Windows = slices.Clone(h.Ops), slices.Clone(h.Events), slices.Clone(h.Windows)
-	h.Carried, h.Disks = nil, nil
+	h.Carried, h.Disks, h.Logs = nil, nil, nil
 	cutHistory(&h, at-1)
 	if r, _ := before.check(g, before.checked()); r.Verdict == history.Fail && g.holdsOnPrefixes() {
 		return ""

@@ -227,9 +227,13 @@ type Defaults struct {
 type Guarantee struct {
 	ID        string // "O5"; the letters A, D and R are for availability and recovery
 	Name      string // "durable-ack"
-	Statement string // one claim; at most 30 words in TierGuarantee
+	Statement string // the claim, with its bounds and deadlines
 	Tier      Tier
 	Class     Class
+
+	// Assumptions lists the conditions under which the statement holds. The checker counts the cases that each one
+	// exempts in [history.Result.Exempt].
+	Assumptions []history.Assumption
 
 	// Under lists the faults under which the guarantee applies: kinds, or kinds with a form. It is not judged if the schedule
 	// has any other fault.

@@ -73,6 +73,11 @@ type diskMeasurer interface {
 	DiskSize(id nodes.ID) (bytes int64, ok bool)
 }
 
+// A logReader is a cluster whose simulated disks can be read while the nodes run.
+type logReader interface {
+	Stored(id nodes.ID) []nodes.StoredLog
+}
+
 // A linkRefuser is a cluster that cannot inject every network fault, for example for lack of a kernel feature.
 type linkRefuser interface {
 	// Refuses returns why q cannot be applied to the links, or "" if it can.

@@ -10,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/sites"
 	"faultlab/labs/internal/diagnose"
+	"faultlab/labs/internal/judging"
 	"faultlab/labs/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -54,8 +55,9 @@ type engine struct {
 	evaluated         func() bool   // nil unless the lab has an [evaluator]
 	loadEnd, readsEnd time.Duration // the start and the end of the final reads; 0 before them
 
-	watcher watcher
-	journal *journalWriter // nil unless Options.Journal is set
+	raftLogs judging.LogMeter
+	watcher  watcher
+	journal  *journalWriter // nil unless Options.Journal is set
 
 	sweep     *sites.Sweep  // nil before the fault phase
 	cued      bool          // a schedule with cues is being played
@@ -369,6 +371,9 @@ func (e *engine) drain(ctx context.Context, atMost, end time.Duration) error {
 // step runs the cluster until its clock reaches the parameter to. It records each node failure (nodes.Broken), and
 // keeps the other nodes running.
 func (e *engine) step(to, end time.Duration) error {
+	if c, ok := e.cluster.(logReader); ok {
+		e.raftLogs.Measure(e.h, e.cluster.Now(), c.Stored)
+	}
 	if err := e.stepWithPauses(to, end); err != nil || !e.overtime.active {
 		return err
 	}

@@ -35,7 +35,7 @@ func (e *engine) snapshot() snapshot {
 		}
 	}
 	h.Ops, h.Events, h.Carried = slices.Clip(h.Ops[:settled]), slices.Clip(h.Events), slices.Clip(h.Carried)
-	h.Disks = slices.Clip(h.Disks)
+	h.Disks, h.Logs = slices.Clip(h.Disks), slices.Clip(h.Logs)
 	h.End, h.Stalls, h.Windows = now, e.stalls(), slices.Clone(h.Windows)
 	if e.phase == history.WarmUp || e.phase == history.Safety || e.overtime.active {
 		h.Healed, h.Windows = now, e.windowsSoFar()
@@ -109,6 +109,7 @@ func cutHistory(h *history.History, at time.Duration) {
 		w.End, w.Struck, w.Healing, w.Undone = min(w.End, at), min(w.Struck, at), min(w.Healing, at), min(w.Undone, at)
 	}
 	h.Carried = slices.DeleteFunc(h.Carried, func(c history.Carried) bool { return c.At > at })
+	h.Logs = slices.DeleteFunc(h.Logs, func(l history.LongLog) bool { return l.At > at })
 	h.Disks = slices.DeleteFunc(h.Disks, func(d history.DiskSize) bool { return d.At > at })
 	h.Healed, h.End = min(h.Healed, at), at
 }

@@ -84,6 +84,7 @@ type runJSON struct {
 	Stalls    []history.Stall    `json:"stalls,omitempty"`
 	Carried   []history.Carried  `json:"carried,omitempty"`
 	Disks     []history.DiskSize `json:"disks,omitempty"`
+	LongLogs  []history.LongLog  `json:"long_logs,omitempty"`
 	Phase     *time.Duration     `json:"fault_phase_ns,omitempty"` // real length, if it differs from arguments.time_ns
 	Healed    time.Duration      `json:"healed_ns"`
 	End       time.Duration      `json:"end_ns"`

@@ -131,7 +131,8 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		EndedEarly: j.EndedEarly, unfinished: j.Unfinished, UnsupportedCalls: j.UnsupportedCalls, noPass: j.NoPass,
 		Logs: map[nodes.ID][]string{},
 		History: &history.History{
-			Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Disks: j.Disks, Healed: j.Healed, End: j.End,
+			Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Disks: j.Disks, Logs: j.LongLogs,
+			Healed: j.Healed, End: j.End,
 		},
 	}
 	if err := run.validate(); err != nil {

@@ -171,6 +171,17 @@ type DiskSize struct {
 	Bytes int64         `json:"bytes"`
 }
 
+// A LongLog is a measurement of a Raft log on a node's simulated disk, at a time when it held unusually many entries.
+type LongLog struct {
+	At            time.Duration `json:"at_ns"` // since the start of the cluster
+	Node          string        `json:"node"`
+	Group         string        `json:"group"`
+	First         uint64        `json:"first"`       // the number of its first record, which each compaction raises
+	Entries       int           `json:"entries"`     // the committed entries
+	NewerBytes    int           `json:"newer_bytes"` // the size of the newer half of those entries
+	SnapshotBytes int           `json:"snapshot_bytes"`
+}
+
 // A Member is a node and its location.
 type Member struct {
 	ID     string `json:"id"`
@@ -187,6 +198,7 @@ type History struct {
 	Stalls  []Stall       // in time order, without overlaps
 	Carried []Carried     // once per second in the recovery phase, if the cluster counts messages
 	Disks   []DiskSize    // once per second in the recovery phase and at the end, if the lab measures disks
+	Logs    []LongLog     // once per second, in the simulator
 	Healed  time.Duration // when the last fault was healed and the recovery phase started
 	End     time.Duration // when the run ended
 

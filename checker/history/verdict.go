@@ -55,6 +55,8 @@ type Result struct {
 
 	// Samples counts the cases that the checker examined; see [Result.Sampled].
 	Samples []Samples `json:"samples,omitempty"`
+	// Exempt counts the cases that the checker left out, by the name of the [Assumption] that did not hold for them.
+	Exempt map[string]int `json:"exempt,omitempty"`
 	// Inapplicable means that a result is NotJudged because the run's faults or options cannot exercise the guarantee. A
 	// multi-seed run does not expect a verdict from such runs.
 	Inapplicable bool `json:"inapplicable,omitempty"`
@@ -73,6 +75,13 @@ type Result struct {
 	Picture func(io.Writer) error `json:"-"` // writes a view of the failure as a page of its own; nil if there is none
 
 	Brief bool `json:"-"` // some Evidence was left out, as History.Brief allows
+}
+
+// An Assumption is a condition of a guarantee. A case for which it does not hold is exempt from the guarantee.
+type Assumption struct {
+	Name string `json:"name"`           // "quorum"
+	Text string `json:"text"`           // the condition, in full sentences
+	Unit string `json:"unit,omitempty"` // the kind of case, as a singular noun; "" for a request
 }
 
 // A Delay says that losing AtLeast of the time between From and To could have caused a violation.

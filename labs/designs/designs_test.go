@@ -1,7 +1,6 @@
 package designs_test
 
 import (
-	"strings"
 	"testing"
 
 	"faultlab/labs"
@@ -17,18 +16,14 @@ func guarantees(t *testing.T, lab labs.Lab) []labs.Guarantee {
 	return lab.Guarantees(topology)
 }
 
-func TestGuaranteesAreFewAndShort(t *testing.T) {
-	const mostGuarantees, mostWords = 21, 30 // a run prints one line for each guarantee
+func TestGuaranteesAreFew(t *testing.T) {
+	const mostGuarantees = 21 // a run prints one line for each guarantee
 	for _, lab := range designs.Labs() {
 		t.Run(lab.Name, func(t *testing.T) {
 			n := 0
 			for _, g := range guarantees(t, lab) {
-				if g.Tier != labs.TierGuarantee {
-					continue
-				}
-				n++
-				if words := len(strings.Fields(g.Statement)); words > mostWords {
-					t.Errorf("%s has %d words, and the limit is %d", g.ID, words, mostWords)
+				if g.Tier == labs.TierGuarantee {
+					n++
 				}
 			}
 			if n > mostGuarantees {

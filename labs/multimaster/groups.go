@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
@@ -54,7 +55,12 @@ func (j *judge) behind(group string) time.Duration {
 }
 
 // keepUp judges O21. It compares the times at which members report their digests of the same entry.
-func (j *judge) keepUp(h *history.History) history.Result {
+func (j *judge) keepUp(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
+	if r := judging.UncompactedLog(h, j.snapshotEntries, &tally); r.Verdict == history.Fail {
+		return r
+	}
 	type place struct {
 		group string
 		index uint64

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
@@ -201,9 +202,10 @@ func (j *judge) checks() []labs.Guarantee {
 			ID: "O21", Name: "members-keep-up", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: fmt.Sprintf("%severy replica applies a log entry within %s of the first replica, or %s across "+
 				"regions. Leaders change only on request. A replica compacts its log within 1 s once the log holds "+
-				"over %d entries and about two thirds of all entries ever written.",
+				"over %d entries.",
 				recovered, limit(nearBehind+j.heartbeat), limit(farBehind+j.heartbeat), judging.LogLimit(j.snapshotEntries, 0)),
-			Checker: checker.Func(j.keepUp),
+			Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot),
+			Checker:     checker.Func(j.keepUp),
 		}, {
 			ID: "O22", Name: "locks-are-brief", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: fmt.Sprintf("%s75%% of multi-range transactions hold each lock for at most %s, or %s across regions.",

@@ -1,14 +1,13 @@
 package multimaster
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/derived"
-	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
@@ -17,34 +16,43 @@ import (
 
 // progress returns A7.
 func (j *judge) progress() labs.Guarantee {
+	var needs []groupSet // of the history that is being checked, like reach
+	var reach standard.Reachability
 	p := standard.Progress{
-		ID: "A7", Name: "makes-progress", Requests: "requests",
-		Statement: fmt.Sprintf("Under any faults, most transactions of each kind commit, and most queries return data, "+
-			"once their clients have reached all required Raft groups for %s.", judging.Limit(j.failover)),
-		Kind: j.requestKind, Settle: j.failover,
+		ID: "A7", Name: "makes-progress", Requests: "requests", Work: "a transaction commits and a query returns data",
+		Kind: j.requestKind, Settle: j.failover, Conflict: conflicted,
+		Needs: func(_ *history.History, op *history.Op) []standard.Group {
+			if byOperator(op) {
+				return nil
+			}
+			return j.groupsIn(needs[op.Index])
+		},
+		Exempt: exempt.Rules{
+			{Assumption: fencesSupported, Broken: func(_ *history.History, op *history.Op) bool { return unsupportedFence(op) }},
+			j.withoutWork(),
+			{Assumption: uncongested, Broken: func(h *history.History, op *history.Op) bool {
+				return j.congested(h)[op.Index] && j.homes(h).spanned(op) == 1
+			}},
+			{Assumption: standard.TimelyArrival, Broken: func(h *history.History, op *history.Op) bool {
+				return op.Out == nil && j.leavesRegion(h, op) &&
+					reach.ArrivedLate(op, j.topology.In(op.Region), j.groupsIn(needs[op.Index]))
+			}},
+		},
 	}
 	g := p.Guarantee()
 	g.Since = 6
 	g.Checker = derived.Checker{From: p, Func: func(h *history.History) history.Result {
-		needs := j.dependencies(h)
-		reach := p.Reachability(h)
+		needs, reach = j.dependencies(h), p.Reachability(h)
 		p.Done = j.progressed(h)
-		p.Needs = func(_ *history.History, op *history.Op) []standard.Group {
-			if byOperator(op) || unsupportedFence(op) {
-				return nil
-			}
-			if j.explained(h)[op.Index] || j.congested(h)[op.Index] && j.homes(h).spanned(op) == 1 {
-				return nil
-			}
-			groups := j.groupsIn(needs[op.Index])
-			if op.Out == nil && j.leavesRegion(h, op) && reach.ArrivedLate(op, j.topology.In(op.Region), groups) {
-				return nil
-			}
-			return groups
-		}
 		return j.withLoadNote(h, p.Check(h))
 	}}
 	return g
+}
+
+// conflicted reports whether a transaction was aborted. O16 judges whether the abort had a cause.
+func conflicted(op *history.Op) bool {
+	_, aborted := op.Out.(mm.TxnAborted)
+	return aborted
 }
 
 // unsupportedFence reports whether a third-party node has replied that it does not implement fences.

@@ -7,8 +7,10 @@ import (
 
 	"faultlab/checker"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
+	"faultlab/nodes/replicated"
 )
 
 // checks returns the implementation checks whose ids start with Q.
@@ -251,8 +253,9 @@ func (j *judge) raftChecks() []labs.Guarantee {
 		Checker:   checker.Func(labs.OneLeader),
 	}, labs.Guarantee{
 		ID: "Q43", Name: "logs-are-compacted", Class: labs.ClassBudget, Since: 3, Timed: true, Inside: true,
-		Statement: "A replica compacts its Raft log. Except briefly, the log holds at most two snapshot intervals' " +
-			"worth of entries. A log that is smaller than the replica's state is exempt.",
-		Checker: checker.Func(j.compacted),
+		Statement: statement("A replica compacts its Raft log within 1 s once the log holds over %d entries.",
+			judging.LogLimit(j.own(replicated.SnapshotEntries).Int(j.topology), 0)),
+		Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot),
+		Checker:     checker.Func(j.compacted),
 	})
 }

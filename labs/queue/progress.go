@@ -1,20 +1,36 @@
 package queue
 
 import (
+	"cmp"
 	"slices"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/standard"
 	q "faultlab/nodes/queue"
 )
 
-// progress returns A7, which applies under any mix of faults.
+// progress returns A7.
 func (j *judge) progress() labs.Guarantee {
 	g := standard.Progress{
 		ID: "A7", Name: "makes-progress", Requests: "requests", Settle: j.failover,
-		Statement: statement("Under any faults, records are appended, mirrored, polled and committed once a client has "+
-			"reached the necessary Raft groups for %s, unless the keyspace is changing region.", j.failover),
+		Work: "a request appends, reads, polls or commits its records",
+		Exempt: exempt.Rules{
+			j.rule(noPromotion, func(f *facts, op *history.Op) bool {
+				serving, _ := f.served(subjectOf(op.In), op.Call)
+				return serving == "" || f.changesHands(op)
+			}),
+			j.rule(noPromotionRequest, func(f *facts, op *history.Op) bool { return isSend(op) && f.frozen(op) }),
+			j.rule(hasWork, func(f *facts, op *history.Op) bool {
+				in, reads := op.In.(q.Read)
+				return !f.owed(op) && !f.mustCatchUp(op) || reads && !f.canonical(in.Shard, 1)
+			}),
+			j.rule(standard.TimelyArrival, func(f *facts, op *history.Op) bool {
+				return op.Out == nil && f.answering(op) != op.Region &&
+					f.reach().ArrivedLate(op, j.topology.In(op.Region), j.needs(f.h, op))
+			}),
+		},
 		Needs: j.needs, Kind: kindOf,
 		Done: func(_ *history.History, op *history.Op) bool { return worked(op) },
 	}.Guarantee()
@@ -27,30 +43,37 @@ func kindOf(_ *history.History, op *history.Op) string {
 	return typeName(op.In) + " requests for keyspace " + subjectOf(op.In)
 }
 
-// needs returns the Raft groups that an operation needs, or nil if no work is owed. Shards move between the groups of a
-// region, so a request needs all of them.
+// answering returns the region that answers a request. Any region answers reads and descriptions from its mirrors.
+func (f *facts) answering(op *history.Op) string {
+	switch op.In.(type) {
+	case q.Read, q.Describe:
+		return op.Region
+	}
+	serving, _ := f.served(subjectOf(op.In), op.Call)
+	return serving
+}
+
+// mustCatchUp reports whether an empty read shows a mirror that lags too far, provided that it can reach its origin.
+func (f *facts) mustCatchUp(op *history.Op) bool {
+	in, reads := op.In.(q.Read)
+	if !reads || f.owed(op) {
+		return false
+	}
+	out, answered := records(op)
+	return answered && before(f.acks()[in.Shard], op.Call-f.lagBound) > out.End && !f.corrupted(op, in.Shard)
+}
+
+// needs returns the Raft groups that an ordinary request needs, and nil for other operations. Shards move between the groups
+// of a region, so a request needs all of them.
 func (j *judge) needs(h *history.History, op *history.Op) []standard.Group {
+	if !daily(op) {
+		return nil
+	}
 	f, home := j.facts(h), subjectOf(op.In)
 	serving, _ := f.served(home, op.Call)
-	if !daily(op) || serving == "" || f.changesHands(op) {
-		return nil
-	}
-	regions, owed := []string{serving}, f.owed(op)
-	switch in := op.In.(type) {
-	case q.Send:
-		owed = owed && !f.frozen(op)
-	case q.Describe:
-		regions = []string{op.Region}
-	case q.Read:
-		regions = []string{op.Region}
-		out, answered := records(op)
-		if !owed && answered && before(f.acks()[in.Shard], op.Call-j.lagBound) > out.End { // the mirror must catch up
-			regions, owed = append(regions, serving), !f.corrupted(op, in.Shard)
-		}
-		owed = owed && f.canonical(in.Shard, 1)
-	}
-	if !owed {
-		return nil
+	regions := []string{cmp.Or(f.answering(op), op.Region)}
+	if f.mustCatchUp(op) {
+		regions = append(regions, serving)
 	}
 	if !f.knows(op.Region, home, op.Call) || !f.knows(serving, home, op.Call) {
 		regions = append(regions, q.Directory)
@@ -60,9 +83,6 @@ func (j *judge) needs(h *history.History, op *history.Op) []standard.Group {
 		if slices.Contains(regions, g.Name[:1]) {
 			groups = append(groups, standard.Group{Name: "Raft group " + g.Name, Members: g.Voters})
 		}
-	}
-	if regions[0] != op.Region && f.reach().ArrivedLate(op, j.topology.In(op.Region), groups) {
-		return nil
 	}
 	// One stuck shard must not hide among the others, so each range also forms a category.
 	if keys := rangeOf(op.In); keys != "" && len(groups) > 0 {

@@ -7,6 +7,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/replicated"
@@ -55,9 +56,15 @@ func (j *judge) snapshots(h *history.History) history.Result {
 	return late.Or(history.Passed("replicas had taken the requested snapshots in %s", judging.Count(taken, "later state report")))
 }
 
-// compacted judges Q43.
-func (j *judge) compacted(h *history.History) history.Result {
+// compacted judges Q43 by the logs on the disks. The replicas' own reports can add a violation, because they cover the
+// entries in memory, but they excuse none.
+func (j *judge) compacted(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	every := j.own(replicated.SnapshotEntries).Int(j.topology)
+	if r := judging.UncompactedLog(h, every, &tally); r.Verdict == history.Fail {
+		return r
+	}
 	over, digests := labs.Uncut{}, 0
 	for i := range h.Events {
 		e := &h.Events[i]
@@ -77,6 +84,6 @@ func (j *judge) compacted(h *history.History) history.Result {
 				e.Node, d.Kept, d.Group, e.At, limit, since)
 		}
 	}
-	return judging.Enough(history.Passed("Raft logs were within their length limit in all %d state reports of replicas",
+	return judging.Enough(history.Passed("Raft logs were within their length limit on disk, and in all %d state reports of replicas",
 		digests), digests, 10, "state reports were emitted")
 }

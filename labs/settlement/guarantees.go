@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
@@ -165,9 +166,11 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 			Checker: check(j.stepsOnce),
 		}, {
 			ID: "L23", Name: "upkeep", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
-			Statement: fmt.Sprintf("Replicas scrub their disks and take snapshots automatically. No quote uses an "+
-				"exchange rate that is more than %s old.", judging.Limit(j.tuning.RateLifetime)),
-			Checker: check(j.upkeep),
+			Statement: fmt.Sprintf("Replicas scrub their disks automatically, and compact a Raft log within 1 s once it "+
+				"holds over %d entries. No quote uses an exchange rate that is more than %s old.",
+				judging.LogLimit(int(j.tuning.SnapshotEntries), 0), judging.Limit(j.tuning.RateLifetime)),
+			Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot),
+			Checker:     check(j.upkeep),
 		},
 		elections,
 		{

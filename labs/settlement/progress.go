@@ -1,13 +1,13 @@
 package settlement
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
@@ -22,7 +22,12 @@ type service int
 const (
 	unserved service = iota
 	served
-	exempt // the reply is right, but shows no progress, so the request counts neither way
+
+	// In the other cases the reply is right, but shows no progress, so the request counts neither way.
+	rejected // for a cause that the history shows
+	retried
+	shortLived
+	unobserved
 )
 
 // paymentTime is enough for any payment whose messages are not lost. A payment with a shorter lifetime may expire.
@@ -37,29 +42,29 @@ func (f *facts) service(op *history.Op, deadline time.Duration) service {
 	case !answered(op), refused && f.causes.judge.invalid(op.In) == "" && (balance || !f.causes.explain(op)):
 		return unserved
 	case op.Outcome != history.OK:
-		return exempt
+		return rejected
 	case !isPayment(op):
 		return served
 	}
 	p := f.book.Payments[paid.Payment]
 	switch {
 	case p != nil && f.latest(p.Accepted) < op.Call: // a retry starts no work
-		return exempt
+		return retried
 	case paid.State == s.Posted && (p == nil || p.Decided == nil): // L7 judges a missing entry
 		return served
 	case p == nil:
-		return exemptIf(f.causes.partial(ledger.Home(paid.Payment)))
+		return unobserved.onlyIf(f.causes.partial(ledger.Home(paid.Payment)))
 	case p.Decided == nil:
-		return exemptIf(f.book.Logs[p.Accepted.Shard].Open)
+		return unobserved.onlyIf(f.book.Logs[p.Accepted.Shard].Open)
 	case p.State() == "expired":
-		return exemptIf(lifetime(p) < paymentTime && f.earliest(p.Decided) <= deadline)
+		return shortLived.onlyIf(lifetime(p) < paymentTime && f.earliest(p.Decided) <= deadline)
 	case p.State() != "posted":
-		return exemptIf(f.mayFail(p))
+		return rejected.onlyIf(f.mayFail(p))
 	}
 	for _, shard := range p.Shards() {
 		switch part := p.Parts[shard]; {
 		case part == nil || part.Posted == nil:
-			return exemptIf(f.causes.partial(shard))
+			return unobserved.onlyIf(f.causes.partial(shard))
 		case max(f.earliest(p.Decided), f.earliest(part.Posted)) > deadline:
 			return unserved
 		}
@@ -67,11 +72,25 @@ func (f *facts) service(op *history.Op, deadline time.Duration) service {
 	return served
 }
 
-func exemptIf(excused bool) service {
-	if excused {
-		return exempt
+// onlyIf returns the excuse if its condition holds, and otherwise unserved.
+func (excuse service) onlyIf(holds bool) service {
+	if holds {
+		return excuse
 	}
 	return unserved
+}
+
+// withoutWork returns the rules for the payments and linearizable reads that count neither way.
+func (j *judge) withoutWork(deadline func(*history.Op) time.Duration) exempt.Rules {
+	is := func(excuse service) func(*history.History, *history.Op) bool {
+		return func(h *history.History, op *history.Op) bool {
+			return strict(op) && j.facts.In(h).service(op, deadline(op)) == excuse
+		}
+	}
+	return exempt.Rules{
+		{Assumption: acceptable, Broken: is(rejected)}, {Assumption: firstAttempt, Broken: is(retried)},
+		{Assumption: longLived, Broken: is(shortLived)}, {Assumption: logsRead, Broken: is(unobserved)},
+	}
 }
 
 // finishTime returns how long a payment may take after the reply "accepted". One of its steps may be repeated.
@@ -85,12 +104,12 @@ func (j *judge) countingWork(f *facts, r standard.Requests) standard.Requests {
 		deadline := op.Return + j.finishTime()
 		result := f.service(op, deadline)
 		if result == unserved && op.Outcome == history.OK {
-			return exemptIf(f.expiredByClock(op) || !reach.Reaches(op, j.needs(f, op), op.Call-j.failover(), deadline))
+			return rejected.onlyIf(f.expiredByClock(op) || !reach.Reaches(op, j.needs(f, op), op.Call-j.failover(), deadline))
 		}
 		return result
 	}
 	of := r.Of
-	r.Of = func(h *history.History, op *history.Op) bool { return of(h, op) && classify(op) != exempt }
+	r.Of = func(h *history.History, op *history.Op) bool { return of(h, op) && classify(op) <= served }
 	r.Served = func(op *history.Op) bool { return classify(op) == served }
 	return r
 }
@@ -108,17 +127,22 @@ func (j *judge) progress() standard.Progress {
 	deadline := clientDeadline(j.tuning)
 	return standard.Progress{
 		ID: "A8", Name: "progress", Requests: "payments and reads",
-		Statement: fmt.Sprintf("Under any faults, most valid payments and reads of each kind complete within %s, "+
-			"once their client has been able to reach the required nodes for %s.", judging.Limit(deadline), judging.Limit(j.failover())),
+		Work: "a valid payment is posted and a read is answered",
+		Exempt: append(j.withoutWork(func(op *history.Op) time.Duration { return op.Call + deadline }), exempt.Rule{
+			Assumption: hasEntries,
+			Broken: func(h *history.History, op *history.Op) bool {
+				return readsNewest(op) && j.facts.In(h).mayLackEntries(op)
+			},
+		}),
 		Settle: j.failover(), Deadline: deadline,
 		Needs: func(h *history.History, op *history.Op) []standard.Group {
 			f := j.facts.In(h)
 			switch {
 			case j.invalid(op.In) != "":
 				return nil
-			case readsNewest(op) && !f.mayLackEntries(op):
+			case readsNewest(op):
 				return []standard.Group{{Name: op.Node, Members: []nodes.ID{nodes.ID(op.Node)}}}
-			case !strict(op) || f.service(op, op.Call+deadline) == exempt:
+			case !strict(op):
 				return nil
 			}
 			return j.needs(f, op)

@@ -6,13 +6,19 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
 
 // This file judges L23: nodes scrub their disks, keep their Raft logs short, and quote no stale rate.
 
-func (j *judge) upkeep(f *facts) history.Result {
+func (j *judge) upkeep(f *facts) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
+	if r := judging.UncompactedLog(f.h, int(j.tuning.SnapshotEntries), &tally); r.Verdict == history.Fail {
+		return r
+	}
 	r, bad := f.first((*facts).staleRates, (*facts).sourceHeeded, (*facts).longTails, (*facts).noSnapshot, (*facts).unread)
 	if bad {
 		return r

@@ -2,6 +2,8 @@ package standard
 
 import (
 	"cmp"
+	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -9,6 +11,8 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -19,21 +23,33 @@ const (
 	stuckTime     = 2 * time.Second
 )
 
-// Progress is the guarantee that a system does its work under any mix of faults. A request is due if its client could
+// Within sustainedTime, a system may be stuck once. It must do the remaining share of its due requests, which is 90%.
+const (
+	sustainedTime     = 20 * time.Second
+	sustainedPerMille = int(1000 * (sustainedTime - stuckTime) / sustainedTime)
+)
+
+// Progress is the guarantee that a system does the work that the faults leave possible. A request is due if its client could
 // reach all groups that the request needs, from Settle before the call until the deadline. The recorded faults
 // decide that, never the nodes' own reports. The wait for Settle ends early once the groups have done a request of the
 // same kind through the same node.
 //
 // Single due requests may fail, for example in a conflict. A category of due requests violates the guarantee if it is
-// stuck, or if significantly more than half of its requests fail.
+// stuck, or if significantly more than half of its requests fail. So do all due requests together, if significantly
+// fewer than sustainedPerMille are done over sustainedTime.
 type Progress struct {
-	ID, Name, Statement string
-	Requests            string // a plural noun: "transactions"
+	ID, Name string
+	Work     string // says when a request is done: "a transaction commits"
+	Requests string // a plural noun: "transactions"
 
 	// Needs returns the groups that an operation needs, or nil if the guarantee does not cover the operation.
 	Needs func(h *history.History, op *history.Op) []Group
+	// Exempt lists the exemptions of the design.
+	Exempt exempt.Rules
 	// Done reports whether the work that an operation requests was done in time. A prompt reply is not enough.
 	Done func(h *history.History, op *history.Op) bool
+	// Conflict, if not nil, reports whether a request lost to a concurrent one. The sustained share leaves it out.
+	Conflict func(op *history.Op) bool
 	// Kind names the kind of an operation, as a plural noun: "payments between shards". The categories are each kind as
 	// a whole, each kind on each group, and each kind from each region.
 	Kind func(h *history.History, op *history.Op) string
@@ -54,8 +70,17 @@ type Group struct {
 
 // Guarantee returns the rule as a guarantee.
 func (p Progress) Guarantee() labs.Guarantee {
+	conflicts := ""
+	if p.Conflict != nil {
+		conflicts = ", not counting aborted ones"
+	}
 	return labs.Guarantee{
-		ID: p.ID, Name: p.Name, Statement: p.Statement, Under: labs.SafetyFaults, Class: labs.ClassLiveness, Checker: p,
+		ID: p.ID, Name: p.Name, Under: labs.SafetyFaults, Class: labs.ClassLiveness, Checker: p,
+		Statement: fmt.Sprintf("While faults leave the required nodes healthy and connected, %s within %s. This holds for %s of "+
+			"the requests in any %s%s, and for most requests of each kind. No kind fails %d times in a row for over %s.",
+			p.Work, judging.Limit(cmp.Or(p.Deadline, time.Second)), judging.Percent(sustainedPerMille), judging.Limit(sustainedTime),
+			conflicts, stuckRequests, judging.Limit(stuckTime)),
+		Assumptions: p.assumptions(),
 	}
 }
 
@@ -87,14 +112,20 @@ func lastCall(ops []*history.Op, before time.Duration) time.Duration {
 
 type dueRequest struct {
 	*history.Op
-	done bool
+	done     bool
+	lossy    bool // it would be due but for light loss
+	lossless int  // if lossy: see [Reachability.lossless]
 }
 
 // Check judges the requests of the fault phase and of the recovery phase. Its evidence has the time in which any fault
 // was active, and the part of that time in which a due request was between its call and its deadline.
-func (p Progress) Check(h *history.History) history.Result {
+func (p Progress) Check(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	p.Deadline = cmp.Or(p.Deadline, time.Second)
-	reach := p.Reachability(h)
+	reach, despiteLoss := p.Reachability(h), p.reachability(h, lightLossPerMille)
+	obstacles, lowLoss := p.obstacles(), p.lowLoss()
+	var sustained []dueRequest
 	categories := map[category][]dueRequest{}
 	samples := history.Samples{What: p.Requests + " were due", Minimum: 20}
 	successes := map[route][]*history.Op{}
@@ -108,10 +139,10 @@ func (p Progress) Check(h *history.History) history.Result {
 		}
 		groups := p.Needs(h, op)
 		gaveUp := op.ClientFault == nemesis.Retry || op.ClientFault == nemesis.Pipeline // it did not await the reply
-		if groups == nil || gaveUp {
+		if groups == nil || tally.Request(op, clientWaits, gaveUp) || tally.Exempts(h, op, p.Exempt) {
 			continue
 		}
-		request := dueRequest{op, p.Done(h, op)}
+		request := dueRequest{Op: op, done: p.Done(h, op)}
 		kind, from := p.Kind(h, op), op.Call
 		for _, g := range groups {
 			key := route{kind, op.Node, g.Name}
@@ -121,27 +152,38 @@ func (p Progress) Check(h *history.History) history.Result {
 			}
 		}
 		if !reach.Reaches(op, groups, from, deadline) {
-			continue
+			if o := despiteLoss.obstacle(op, groups, from, deadline); tally.Request(op, obstacles[o], o != noObstacle) {
+				continue
+			}
+			request.lossy, request.lossless = true, despiteLoss.lossless(from, deadline)
 		}
-		if request.done {
-			done++
-		}
-		samples.Add(h, op.Call)
-		judged += reach.faultTime(max(op.Call, judgedUntil), deadline)
-		judgedUntil = deadline
-
 		add := func(c category) { categories[c] = append(categories[c], request) }
 		add(category{kind: kind})
 		add(category{kind: kind, region: op.Region})
 		for _, g := range groups {
 			add(category{kind: kind, group: g.Name})
 		}
+		if tally.Request(op, lowLoss, request.lossy) {
+			continue
+		}
+		if request.done {
+			done++
+		}
+		if p.Conflict == nil || !p.Conflict(op) {
+			sustained = append(sustained, request)
+		}
+		samples.Add(h, op.Call)
+		judged += reach.faultTime(max(op.Call, judgedUntil), deadline)
+		judgedUntil = deadline
 	}
 
 	var found history.Result
 	for _, c := range slices.SortedFunc(maps.Keys(categories), func(a, b category) int { return cmp.Compare(a.String(), b.String()) }) {
-		found = found.Or(p.judge(c, categories[c]))
+		lossy := p.judgeLossy(c, categories[c])
+		due := slices.DeleteFunc(categories[c], func(r dueRequest) bool { return r.lossy })
+		found = found.Or(p.judge(c, due)).Or(lossy)
 	}
+	found = found.Or(p.judgeSustained(sustained))
 	faulty := reach.faultTime(0, h.End)
 	r := history.Passed("%d of %d due %s were done", done, samples.Count, p.Requests)
 	if faulty > 0 {
@@ -152,28 +194,89 @@ func (p Progress) Check(h *history.History) history.Result {
 	return r
 }
 
-// judge returns the violations among the due requests of a category, which are in call order.
+// streaks yields each series of at least stuckRequests failures among requests, which are in call order. It also yields
+// the length of the series, without the periods in which no request was waiting.
+func (p Progress) streaks(requests []dueRequest) iter.Seq2[[]dueRequest, time.Duration] {
+	return func(yield func([]dueRequest, time.Duration) bool) {
+		first, length := 0, time.Duration(0)
+		for i, request := range requests {
+			if request.done {
+				first, length = i+1, 0
+				continue
+			}
+			if i > first {
+				length += p.gap(requests, i)
+			}
+			ends := i+1 == len(requests) || requests[i+1].done
+			if ends && i+1-first >= stuckRequests && !yield(requests[first:i+1], length) {
+				return
+			}
+		}
+	}
+}
+
+// gap returns the time from the call before requests[i] to its own call, but at most the deadline.
+func (p Progress) gap(requests []dueRequest, i int) time.Duration {
+	return min(requests[i].Call-requests[i-1].Call, p.Deadline)
+}
+
+// judge returns the violations among the due requests of a category.
 func (p Progress) judge(c category, requests []dueRequest) (found history.Result) {
-	var failed, streak []dueRequest
-	var length time.Duration // of the streak, without the periods in which no request was waiting
-	for i, request := range requests {
-		if request.done {
-			streak, length = streak[:0], 0
-			continue
-		}
-		if len(streak) > 0 {
-			length += min(request.Call-requests[i-1].Call, p.Deadline)
-		}
-		failed, streak = append(failed, request), append(streak, request)
-		ends := i+1 == len(requests) || requests[i+1].done
-		if ends && len(streak) >= stuckRequests && length > stuckTime {
+	for streak, length := range p.streaks(requests) {
+		if length > stuckTime {
 			found = found.Or(p.violation(c, streak, len(streak), length-stuckTime))
 		}
 	}
-	if checker.BelowShare(len(requests)-len(failed), len(requests), 500) {
-		found = found.Or(p.violation(c, failed, len(requests), (failed[len(failed)-1].Call-failed[0].Call)/4))
+	return found.Or(p.judgeShare(c, requests, 500))
+}
+
+// judgeLossy returns the series of failures that light loss cannot explain. Loss may cost one failover, and any request
+// that loses a message. At 3%, that explains 8 failures in a row, and at 10% it explains 53.
+func (p Progress) judgeLossy(c category, requests []dueRequest) (found history.Result) {
+	for streak, length := range p.streaks(requests) {
+		chance := 1000
+		for _, request := range streak {
+			if request.lossy {
+				chance = min(chance, request.lossless)
+			}
+		}
+		if excess := length - stuckTime - p.Settle; excess > 0 && checker.BelowShare(0, len(streak), chance) {
+			found = found.Or(p.violation(c, streak, len(streak), excess))
+		}
 	}
 	return found
+}
+
+// judgeSustained returns the periods of sustainedTime in which too few requests were done. A period starts every stuckTime.
+// Time in which no request was due does not count.
+func (p Progress) judgeSustained(requests []dueRequest) (found history.Result) {
+	elapsed := make([]time.Duration, len(requests))
+	for i := 1; i < len(requests); i++ {
+		elapsed[i] = elapsed[i-1] + p.gap(requests, i)
+	}
+	for start := time.Duration(0); ; start += stuckTime {
+		first, _ := slices.BinarySearch(elapsed, start)
+		end, _ := slices.BinarySearch(elapsed, start+sustainedTime)
+		if end == len(requests) {
+			return found
+		}
+		found = found.Or(p.judgeShare(category{kind: p.Requests}, requests[first:end], sustainedPerMille))
+	}
+}
+
+// judgeShare returns a violation if significantly fewer than perMille of the requests were done.
+func (p Progress) judgeShare(c category, requests []dueRequest, perMille int) history.Result {
+	var failed []dueRequest
+	for _, request := range requests {
+		if !request.done {
+			failed = append(failed, request)
+		}
+	}
+	if !checker.BelowShare(len(requests)-len(failed), len(requests), perMille) {
+		return history.Result{}
+	}
+	tolerated := (failed[len(failed)-1].Call - failed[0].Call) * time.Duration(1000-perMille) / 1000
+	return p.violation(c, failed, len(requests), tolerated/2)
 }
 
 // violation reports the failed requests among a number of due ones. Losing the time excess could explain it.

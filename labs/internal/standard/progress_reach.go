@@ -18,6 +18,14 @@ const (
 	maxDriftPPM     = 250_000
 )
 
+// pathMessages bounds the messages that a request waits for, one after the other. Two-phase commit takes ten round trips:
+// to the gateway and the leader, four commits, and four calls to other groups or services.
+const pathMessages = 20
+
+// lightLossPerMille is the highest loss under which some requests must still be done. Above it, almost every request loses
+// a message, and lost heartbeats depose leaders.
+const lightLossPerMille = 100
+
 // Reachability says which groups a client could reach at which time, according to the faults of a history.
 type Reachability struct {
 	epochs []*epoch // in time order, without gaps
@@ -36,15 +44,22 @@ const (
 type epoch struct {
 	from, to time.Duration
 	faulty   bool                 // some fault is active
+	loss     int                  // per mille: the sum over the faults whose links count as usable
 	nodes    map[string]condition // includes crashed clients
 	links    map[history.Link]condition
 	leaders  map[string][]string // the results of possibleLeaders, by group
+	impaired []string            // the groups in which possibleLeaders found a member with unreliable contact
 	joined   map[[2]string]bool  // the results of leadersConnected, by pair of groups
 }
 
 // Reachability analyzes the faults of h.
 func (p Progress) Reachability(h *history.History) Reachability {
-	p.MaxDelay = cmp.Or(p.MaxDelay, cmp.Or(p.Deadline, time.Second)/20)
+	return p.reachability(h, maxLossPerMille)
+}
+
+// reachability is like [Progress.Reachability], with links that are usable up to a loss of maxLoss per mille.
+func (p Progress) reachability(h *history.History, maxLoss int) Reachability {
+	p.MaxDelay = cmp.Or(p.MaxDelay, cmp.Or(p.Deadline, time.Second)/pathMessages)
 	times := []time.Duration{0, h.End}
 	for _, w := range h.Windows {
 		times = append(times, w.Start, w.End, p.effectEnd(w))
@@ -66,7 +81,7 @@ func (p Progress) Reachability(h *history.History) Reachability {
 		}
 		for _, e := range r.between(w.Start, p.effectEnd(w)) {
 			e.faulty = e.faulty || w.Took && e.from < w.End
-			p.apply(w, e, h.Members)
+			p.apply(w, e, h.Members, maxLoss)
 		}
 	}
 	return r
@@ -82,7 +97,7 @@ func (p Progress) effectEnd(w history.Window) time.Duration {
 }
 
 // apply adds the effects of a fault to an epoch.
-func (p Progress) apply(w history.Window, e *epoch, members []history.Member) {
+func (p Progress) apply(w history.Window, e *epoch, members []history.Member, maxLoss int) {
 	setNodes := func(ids []string, c condition) {
 		for _, id := range ids {
 			e.nodes[id] = max(e.nodes[id], c)
@@ -120,8 +135,11 @@ func (p Progress) apply(w history.Window, e *epoch, members []history.Member) {
 		setLinks(w.Hurts, full)
 	case "partition", "slow", "reorder", "loss", "corrupt", "lost-reply":
 		setLinks(w.Cuts, full)
+		if w.LossPerMille <= maxLoss {
+			e.loss += w.LossPerMille
+		}
 		unrecorded := w.LinkDelay == 0 && w.LossPerMille == 0
-		if unrecorded || w.LinkDelay > p.MaxDelay || w.LossPerMille > maxLossPerMille {
+		if unrecorded || w.LinkDelay > p.MaxDelay || w.LossPerMille > maxLoss {
 			setLinks(w.Hurts, unreliable)
 		} else if w.Kind == "reorder" { // it adds up to ten times a link's latency, which LinkDelay omits
 			setLinks(betweenRegions(w.Hurts, members), unreliable)
@@ -160,32 +178,79 @@ func (r Reachability) faultTime(from, to time.Duration) (sum time.Duration) {
 	return sum
 }
 
+// lossless returns the chance, per mille, that a request between from and to loses none of its messages, even if all of
+// them cross all usable links that are lossy.
+func (r Reachability) lossless(from, to time.Duration) int {
+	loss, perMillion := 0, 1_000_000
+	for _, e := range r.between(from, to) {
+		loss = max(loss, min(e.loss, 1000))
+	}
+	for range pathMessages {
+		perMillion = perMillion * (1000 - loss) / 1000
+	}
+	return perMillion / 1000
+}
+
 // Reaches reports whether the client of op could use the groups during the whole period between from and to. The node
 // that got the request and all possible leaders of the groups must be connected, and no group may lose a possible
 // leader. The client itself must be running, and connected to that node, from the call on.
 func (r Reachability) Reaches(op *history.Op, groups []Group, from, to time.Duration) bool {
-	client, _, _ := strings.Cut(op.Client, ".")
+	return r.obstacle(op, groups, from, to) == noObstacle
+}
+
+// An obstacle is the reason why a client could not use some groups.
+type obstacle int
+
+const (
+	noObstacle obstacle = iota
+	noGateway
+	noQuorum
+	impairedLeader
+	noRoute
+	failingOver
+)
+
+// obstacle returns why [Reachability.Reaches] is false. Any obstacle that had ended by the call counts as failingOver.
+func (r Reachability) obstacle(op *history.Op, groups []Group, from, to time.Duration) obstacle {
 	epochs := r.between(from, to)
-	for i, e := range epochs {
-		if e.nodes[op.Node] != usable {
-			return false
+	for i, e := range slices.Backward(epochs) {
+		if found := e.obstacle(op, groups); found != noObstacle && e.to > op.Call {
+			return found
+		} else if found != noObstacle {
+			return failingOver
 		}
-		if e.to > op.Call && max(e.path(client, op.Node), e.path(string(nodes.Clients), op.Node)) != usable {
-			return false
-		}
-		for n, g := range groups {
-			leaders := e.possibleLeaders(g)
-			lost := func(id string) bool { return !slices.Contains(leaders, id) }
-			if len(leaders) == 0 || i > 0 && slices.ContainsFunc(epochs[i-1].possibleLeaders(g), lost) {
-				return false
-			}
-			separated := func(other Group) bool { return len(e.links) > 0 && !e.leadersConnected(g, other) }
-			if !e.connected(leaders, []string{op.Node}) || slices.ContainsFunc(groups[:n], separated) {
-				return false
+		for _, g := range groups {
+			lost := func(id string) bool { return !slices.Contains(e.possibleLeaders(g), id) }
+			if i > 0 && slices.ContainsFunc(epochs[i-1].possibleLeaders(g), lost) {
+				return failingOver
 			}
 		}
 	}
-	return true
+	return noObstacle
+}
+
+// obstacle returns what keeps the client of op from the groups in this epoch.
+func (e *epoch) obstacle(op *history.Op, groups []Group) obstacle {
+	client, _, _ := strings.Cut(op.Client, ".")
+	if e.nodes[op.Node] != usable {
+		return noGateway
+	}
+	if e.to > op.Call && max(e.path(client, op.Node), e.path(string(nodes.Clients), op.Node)) != usable {
+		return noGateway
+	}
+	for n, g := range groups {
+		leaders := e.possibleLeaders(g)
+		separated := func(other Group) bool { return len(e.links) > 0 && !e.leadersConnected(g, other) }
+		switch {
+		case slices.Contains(e.impaired, g.Name):
+			return impairedLeader
+		case len(leaders) == 0:
+			return noQuorum
+		case !e.connected(leaders, []string{op.Node}), slices.ContainsFunc(groups[:n], separated):
+			return noRoute
+		}
+	}
+	return noObstacle
 }
 
 // ArrivedLate reports whether op got no reply, and the gateway before its last one could not reach the groups. A client
@@ -216,6 +281,7 @@ func (e *epoch) possibleLeaders(g Group) []string {
 			leaders = append(leaders, string(id))
 		} else if peers[usable]+peers[unreliable] >= quorum {
 			leaders = nil
+			e.impaired = append(e.impaired, g.Name)
 			break
 		}
 	}

@@ -103,3 +103,38 @@ func TestProgressIsDueAsSoonAsTheGroupWorksAgain(t *testing.T) {
 		t.Errorf("%s: %s", r.Verdict, r.Reason)
 	}
 }
+
+func TestLightLossExcusesOnlyTheFailuresThatItExplains(t *testing.T) {
+	for _, c := range []struct {
+		name      string
+		loss      int
+		until     time.Duration
+		everyNth  int // of the writes is done all the same
+		want      history.Verdict
+		exemption string
+	}{
+		{"no write is done", 30, 20 * time.Second, 1000, history.Fail, "low-loss"},
+		{"some writes are done", 30, 20 * time.Second, 3, history.Pass, "low-loss"},
+		{"one failover", 30, 15 * time.Second, 1000, history.Pass, "low-loss"},
+		{"50 failures at 10%", 100, 20 * time.Second, 1000, history.Pass, "low-loss"},
+		{"heavy loss", 300, 20 * time.Second, 1000, history.Pass, "healthy-leaders"},
+	} {
+		fails := func(i int, call time.Duration) bool {
+			return i%4 == 0 && i/4%c.everyNth != 0 && 10*time.Second <= call && call < c.until
+		}
+		loss := history.Window{Kind: "loss", Hurts: []history.Link{{From: "b", To: "a"}, {From: "b", To: "c"}}, LossPerMille: c.loss}
+		r := progressOfOneGroup().Check(progressHistory(fails, loss))
+		if r.Verdict != c.want || r.Exempt[c.exemption] < 200 {
+			t.Errorf("%s: %s: %s; exempt %v", c.name, r.Verdict, r.Reason, r.Exempt)
+		}
+	}
+}
+
+func TestProgressRejectsSustainedLoadShedding(t *testing.T) {
+	for tenths, want := range map[int]history.Verdict{1: history.Pass, 3: history.Fail} {
+		r := progressOfOneGroup().Check(progressHistory(func(i int, _ time.Duration) bool { return i%10 < tenths }))
+		if r.Verdict != want {
+			t.Errorf("%d0%% are ignored: %s: %s", tenths, r.Verdict, r.Reason)
+		}
+	}
+}
