@@ -318,7 +318,8 @@ type Client struct {
 	Number       uint64     // number of operations invoked under all identities; incremented before each Next
 	Rand         *rand.Rand // the client's own generator
 
-	upcoming *behavior // of the next request; may be nil
+	upcoming *behavior  // of the next request; may be nil
+	team     *rand.Rand // see [Client.Contender]; may be nil
 
 	run *Run // for [Client.Omits]; nil outside a run
 }

@@ -40,6 +40,7 @@ type client struct {
 
 	crashed     int // number of active client-crash faults
 	duplicating int // number of active duplicate-submit faults
+	contending  int // number of active client:conflict faults
 
 	behaviors []*behavior // from the active faults of the kind nemesis.Client
 
@@ -99,11 +100,14 @@ type pacer interface {
 }
 
 // start schedules the next request: at its scripted time, or after a delay that is uniform between 0 and twice the
-// mean, unless the workload is a [pacer].
+// mean, unless the workload is a [pacer] or the client sends in rounds.
 func (c *client) start() {
 	gap := time.Duration(c.gaps.Int64N(2*int64(c.mean) + 1))
 	if p, paces := c.e.work.(pacer); paces {
 		gap = p.Pace(c.e.cluster.Now(), gap)
+	}
+	if c.contending > 0 {
+		gap = c.untilNextRound()
 	}
 	switch {
 	case !c.scripted:
@@ -170,9 +174,11 @@ func (c *client) invoke() bool {
 	}
 	c.Number++
 	c.upcoming = c.nextBehavior()
+	c.team = c.teamRand()
 	var r Request
 	var sends bool
 	c.callWorkload(func() { r, sends = e.work.Next(&c.Client, e.phase) })
+	c.team = nil
 	sends = sends && !c.Omits(r.Body)
 	e.run.recordTurn(t, sends)
 	if !sends {

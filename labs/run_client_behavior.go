@@ -36,7 +36,11 @@ type behavior struct {
 
 // Behave gives a form of nemesis.Client to half of the clients in each region of the targets, until heal is called. Half
 // of the clients in the targets' zones come first, and the other half stay as they are. The seed selects among equals.
+// The form nemesis.Conflict applies to all clients of those regions.
 func (f clientFaults) Behave(form string, targets []nodes.ID) (who []nodes.ID, heal func()) {
+	if form == nemesis.Conflict {
+		return f.contend(targets)
+	}
 	e := f.e
 	near, _ := f.near(targets)
 	near = rotated(near, e.o.Seed)

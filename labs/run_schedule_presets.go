@@ -50,6 +50,8 @@ func (lab Lab) supports(family string, o Options, g nemesis.Ground, cluster any)
 		return watched && g.Scale.Outage > 0
 	case situations.MessageTypes:
 		return watched && lab.takesCues(o) && !g.Simulated()
+	case situations.Conflicts:
+		return watched && lab.takesCues(o) && slices.Contains(g.ClientForms, nemesis.Conflict)
 	case situations.Sweep:
 		return hasSites(cluster) && lab.takesCues(o)
 	}
@@ -133,6 +135,7 @@ var presetNeeds = map[string]string{
 	"adversary":     "adversary: it needs the simulator and a workload",
 	"noise":         "noise: it needs the simulator and a workload",
 	"message-types": "message-types: it needs a workload, and a design or --bin in the simulator",
+	"conflicts":     "conflicts: they need the simulator, and a workload that supports client:conflict",
 	longOutages:     "outages: they need the simulator and a workload, and exclude --availability",
 	swept:           "sweep: it needs a workload, and a compose file or a Linux program in the simulator",
 	stepped:         "steps: this runtime cannot observe protocol steps",

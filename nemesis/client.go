@@ -20,10 +20,11 @@ const (
 	Patient  = "patient"  // they also wait for a reply until after the fault
 	Pipeline = "pipeline" // they try no other node, and do not wait for replies
 	Retry    = "retry"    // they miss the reply to a write, and repeat the write when the fault ends
+	Conflict = "conflict" // they send conflicting requests at the same instant
 )
 
 // ClientForms lists all forms of [Client].
-var ClientForms = []string{Sticky, Patient, Pipeline, Retry}
+var ClientForms = []string{Sticky, Patient, Pipeline, Retry, Conflict}
 
 // A behaviorChanger is a [Clients] that supports the kind [Client].
 type behaviorChanger interface {
@@ -34,7 +35,7 @@ type behaviorChanger interface {
 var client = Kind{
 	Name:  Client,
 	Code:  "W3",
-	About: "some clients stay with one node, wait much longer, do not wait for replies, or retry late",
+	About: "some clients stay with one node, wait much longer, do not wait for replies, retry late, or send conflicting requests at once",
 	Forms: ClientForms,
 	Works: anywhere,
 	Check: needNodes,
@@ -70,10 +71,29 @@ func (g Ground) clientRefused(form string) string {
 	return ""
 }
 
+func (a *adversary) canContend() bool { return slices.Contains(a.g.ClientForms, Conflict) }
+
+// contend is the round in which all clients send conflicting requests. Mild faults vary the order of their steps, and a
+// node may crash as it handles them.
+func (a *adversary) contend() {
+	a.start(Fault{Kind: Client, Form: Conflict, Nodes: a.g.Topology.IDs()})
+	if a.chance(50) {
+		a.degradeAll(16 * time.Millisecond)
+	}
+	a.sleep(a.duration(2*time.Second, 4*time.Second))
+	if a.row.crash != "" {
+		a.awaitActor()
+		a.restart(a.row.crash, a.group[0])
+		a.sleep(a.short())
+	}
+	a.recover(4)
+}
+
 // WithClients returns s with [Client] faults beside its outages, one at a time. Each has the times, triggers and targets
 // of its outage. A quarter of the schedules stay unchanged, because a client that waits adds no load.
 func (s Schedule) WithClients(r *rand.Rand, g Ground) Schedule {
-	if len(s) == 0 || len(g.ClientForms) == 0 || r.IntN(4) == 0 {
+	forms := only(g.ClientForms, func(form string) bool { return form != Conflict }) // it has its own situation
+	if len(s) == 0 || len(forms) == 0 || r.IntN(4) == 0 {
 		return s
 	}
 	var all Schedule
@@ -84,7 +104,7 @@ func (s Schedule) WithClients(r *rand.Rand, g Ground) Schedule {
 			continue
 		}
 		beside := Fault{
-			Kind: Client, Form: oneOf(r, g.ClientForms), At: f.At, For: f.For,
+			Kind: Client, Form: oneOf(r, forms), At: f.At, For: f.For,
 			Nodes: f.Nodes, Role: f.Role, Wait: f.Wait, Step: f.Step, When: f.When, Until: f.Until,
 		}
 		// A node that is cut off still runs, and only a pipeline brings it enough requests to include the rare types.

@@ -13,7 +13,7 @@ import (
 
 func TestClientFaultsAccompanyOutagesInSupportedForms(t *testing.T) {
 	g := nine()
-	g.ClientForms = []string{Patient, Sticky}
+	g.ClientForms = []string{Patient, Sticky, Conflict}
 	s := Schedule{
 		{Kind: "kill", Form: "one", At: time.Second, For: time.Millisecond, Nodes: []nodes.ID{"a1"}},
 		{Kind: "pause", Form: "one", At: 2 * time.Second, For: time.Second, Nodes: []nodes.ID{"b1"},

@@ -12,7 +12,10 @@ import (
 
 // Presets returns the words of --nemesis that select a generator of schedules instead of a fault.
 func Presets() []string {
-	return []string{"all", "swarm", "steps", "scenarios", "adversary", "sweep", "outages", "noise", "message-types", "timed", "none"}
+	return []string{
+		"all", "swarm", "steps", "scenarios", "adversary", "sweep", "outages", "noise", "message-types", "conflicts",
+		"timed", "none",
+	}
 }
 
 // SplitPreset splits the entries of --nemesis into a preset, which may be "", and the specs of faults. The presets

@@ -44,6 +44,7 @@ func TestEveryRowWritesValidPlansForAnyNumberOfNodes(t *testing.T) {
 		g.Services.Simulated, g.Services.Functions = true, []string{"compact"}
 		g.Services.Faults = map[string][]Action{"compact": {{Call: "compact", On: []string{Any}}}}
 		g.Scale = Scale{Outage: time.Hour, Offset: time.Hour}
+		g.ClientForms = []string{Conflict}
 		seen := map[string]bool{}
 		ofDesigns := []string{situations.Steps, situations.MessageTypes}
 		for _, f := range only(situations.Families(), func(f situations.Family) bool { return !slices.Contains(ofDesigns, f.Name) }) {

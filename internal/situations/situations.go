@@ -19,6 +19,7 @@ const (
 	Noise      = "noise"
 	RareSteps  = "rare steps"
 	Scenarios  = "scenarios"
+	Conflicts  = "conflicts"
 
 	Dependencies = "dependencies"
 	Connections  = "connections"
@@ -51,6 +52,7 @@ func Families() []Family {
 		{MessageTypes, "loss or delay of some types of message", "message-types", 2, 0, 0},
 		{RareSteps, "at rare log lines, calls and messages", "steps", 0, 0, 0},
 		{Scenarios, "combinations at fixed times", "scenarios", 0, 0, 0},
+		{Conflicts, "conflicting requests at the same instant", "conflicts", 1, 1, 1},
 	}
 }
 

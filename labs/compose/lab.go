@@ -51,7 +51,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 			return w.New(tuned, r)
 		}
 		// A client process makes one call at a time, and lab cannot know whether a call is safe to repeat.
-		lab.ClientForms = []string{nemesis.Sticky}
+		lab.ClientForms = []string{nemesis.Sticky, nemesis.Conflict}
 		if d.Simulated {
 			lab.ClientForms = append(lab.ClientForms, nemesis.Patient)
 		}

@@ -77,8 +77,9 @@ func (s *Search) fill(a *Assignment) (err error) {
 			return errors.New("faults: list the faults to tolerate, without a preset, such as [partition, kill]")
 		}
 		v.Preset = cmp.Or(v.Preset, "all")
-		if !slices.Contains([]string{"all", "adversary", "noise", "outages"}, v.Preset) { // they accept every simulated program
-			return fmt.Errorf("variant %d: preset: %s: use all, adversary, noise or outages", i+1, v.Preset)
+		presets := []string{"all", "adversary", "noise", "conflicts", "outages"} // they accept every simulated program
+		if !slices.Contains(presets, v.Preset) {
+			return fmt.Errorf("variant %d: preset: %s: use all, adversary, noise, conflicts or outages", i+1, v.Preset)
 		}
 		v.Share = cmp.Or(v.Share, 1)
 		if v.Share < 0 || v.Share > 100 {

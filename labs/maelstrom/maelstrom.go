@@ -96,7 +96,7 @@ func (p plan) lab() labs.Lab {
 
 		WithVariant: p.withVariant,
 		// Each client always stays with its node, and requests have no id that would make a retry safe.
-		ClientForms: []string{nemesis.Patient, nemesis.Pipeline},
+		ClientForms: []string{nemesis.Patient, nemesis.Pipeline, nemesis.Conflict},
 	}
 }
 
@@ -393,7 +393,7 @@ func (d *driver) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) 
 			to = d.nextClientless(to)
 		}
 	default:
-		body = d.draw(c, true)
+		body = d.draw(c.Contender(), true)
 	}
 	return labs.Request{Body: body, To: []nodes.ID{to}}, true
 }

@@ -183,6 +183,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	if phase == history.WarmUp && len(w.electing) > 0 { // two-phase commit would time out on a range without a leader
 		return w.request(c, w.list(c.Rand, w.electing[c.Rand.IntN(len(w.electing))])), true
 	}
+	c = c.Contender()
 	if !w.funded {
 		if c.ID == "c1" {
 			return w.fund(c), true

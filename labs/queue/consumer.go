@@ -99,6 +99,9 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 	case m.joined && c.Rand.IntN(1000) == 0:
 		m.away, m.joined = away, false
 		return q.Leave{Home: c.Region, Group: m.group, Member: m.name}
+	case m.joined && c.Contending() && c.Rand.IntN(20) == 0: // this and its next join race with the others' commits
+		m.away, m.joined = c.Rand.IntN(awayCalm), false
+		return q.Leave{Home: c.Region, Group: m.group, Member: m.name}
 	case m.joined && calm && c.Rand.IntN(100) == 0:
 		m.away, m.joined = awayCalm, false
 		return q.Leave{Home: c.Region, Group: m.group, Member: m.name}

@@ -153,7 +153,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	case c.Rand.IntN(1000) < 160:
 		body = w.reader(c).next(w, c, rank)
 	default:
-		body = w.producer(c).next(w, c)
+		body = w.producer(c).next(w, c.Contender())
 	}
 	if body == nil {
 		return labs.Request{}, false

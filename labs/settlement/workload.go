@@ -114,7 +114,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		}
 		return r, true
 	}
-	body := p.next(w, c)
+	body := p.next(w, c.Contender())
 	to := w.gates(c)
 	if anyNode(body) { // the receiving node answers these itself
 		to = w.turned(to, c.Rand)

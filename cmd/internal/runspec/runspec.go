@@ -70,7 +70,7 @@ func (s *Spec) fields(o *labs.Options) []field {
 			"steps (faults timed at steps of the system's own operations), scenarios (combinations of faults), " +
 			"adversary (faults that react to the run), sweep (faults at call sites), outages (long ones), " +
 			"noise (mild faults at once), message-types (some types are lost or late), " +
-			"timed (faults at random times), none"},
+			"conflicts (conflicting requests at once), timed (faults at random times), none"},
 		{"actions", &s.Actions, &o.Actions, 0, "the `kinds` of admin actions that the lab's workload performs, " +
 			"such as split,transfer; or all, or none (default: as in the --plan, or all)"},
 		{"beyond", &s.Beyond, &o.Beyond, 0,

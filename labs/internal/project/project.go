@@ -145,6 +145,7 @@ func (s Stage) lab(name string) labs.Lab {
 		Writes:            func(op *history.Op) bool { return s.Writes == nil || len(s.Writes(op)) > 0 },
 		Served:            s.served,
 		ChecksLateReplies: true,
+		ClientForms:       []string{nemesis.Conflict},
 		FailureIsFinal:    s.Deduplicated,
 		Guarantees:        func(t nodes.Topology) []labs.Guarantee { return on(t).guarantees() },
 		Faults:            s.faults(),

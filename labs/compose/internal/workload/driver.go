@@ -107,7 +107,7 @@ func (d *driver) nextUnderLoad(c *labs.Client, state *clientState, phase history
 	if node == nil || d.isIdle(of) {
 		return nil
 	}
-	body := d.generator.next(c, of)
+	body := d.generator.next(c.Contender(), of)
 	if body != nil {
 		state.node, state.probe = node, d.router.begin(node, d.definition.class(body))
 	}

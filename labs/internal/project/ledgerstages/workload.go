@@ -63,7 +63,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	node := project.Home(c)
 	request := labs.Request{To: []nodes.ID{node}}
 	if phase != history.Final {
-		request.Body = w.pick(c.Rand, w.groups[w.cluster.GroupOf(node).Name])
+		request.Body = w.pick(c.Contender().Rand, w.groups[w.cluster.GroupOf(node).Name])
 		return request, true
 	}
 	if w.readers[node] == nil {

@@ -28,6 +28,9 @@ type consumer struct {
 	joined    time.Duration
 	wakes     time.Duration
 
+	committing bool // a commit of polled records is in progress
+	absent     bool // it has left, and waits for the moment to join; see contend
+
 	joinsLeft int // in the final phase; -1 before it
 }
 
@@ -38,7 +41,11 @@ func newConsumer(w *workload, group string, client int) *consumer {
 func (m *consumer) name() string { return fmt.Sprintf("m%d-%d", m.client, m.lives) }
 
 func (m *consumer) next(c *labs.Client) (labs.Request, bool) {
-	body := m.request(c)
+	request := m.request
+	if c.Contending() {
+		request = m.contend
+	}
+	body := request(c)
 	return atHome(c, body), body != nil
 }
 
@@ -57,9 +64,7 @@ func (m *consumer) request(c *labs.Client) any {
 		m.restart()
 		return nil
 	case percent(r, 2):
-		leave := msg.Leave{Group: m.group, Member: m.name()}
-		m.restart()
-		return leave
+		return m.leave()
 	case percent(r, 4): // it may not own this shard
 		shard := pick(r, m.w.shards)
 		if percent(r, 50) {
@@ -67,9 +72,7 @@ func (m *consumer) request(c *labs.Client) any {
 		}
 		return m.commit(shard, m.position[shard])
 	case m.processed != "":
-		shard := m.processed
-		m.processed = ""
-		return m.commit(shard, m.position[shard])
+		return m.commitProcessed()
 	case len(m.assigned.Shards) == 0:
 		return nil
 	}
@@ -86,6 +89,18 @@ func (m *consumer) poll(shard string, most int) msg.Poll {
 
 func (m *consumer) commit(shard string, seq int) msg.Commit {
 	return msg.Commit{Group: m.group, Member: m.name(), Generation: m.assigned.Generation, Shard: shard, Seq: seq}
+}
+
+func (m *consumer) commitProcessed() msg.Commit {
+	shard := m.processed
+	m.processed, m.committing = "", true
+	return m.commit(shard, m.position[shard])
+}
+
+func (m *consumer) leave() msg.Leave {
+	leave := msg.Leave{Group: m.group, Member: m.name()}
+	m.restart()
+	return leave
 }
 
 func (m *consumer) restart() {
@@ -107,6 +122,7 @@ func (m *consumer) final(c *labs.Client) (labs.Request, bool) {
 }
 
 func (m *consumer) done(op *history.Op) {
+	m.committing = false
 	if isRefusal(op.Out) {
 		m.assigned = msg.Assigned{}
 	}
@@ -115,6 +131,7 @@ func (m *consumer) done(op *history.Op) {
 	}
 	switch in := op.In.(type) {
 	case msg.Join:
+		m.absent = false
 		if op.Phase == history.Final {
 			m.joinsLeft--
 		}

@@ -27,6 +27,7 @@ func newProducer(w *workload, n int) *producer {
 }
 
 func (p *producer) next(c *labs.Client) (labs.Request, bool) {
+	c = c.Contender()
 	r := c.Rand
 	retry := func(send msg.Send) (labs.Request, bool) {
 		members := p.w.cluster.Named(p.w.groupOf(c)).Members

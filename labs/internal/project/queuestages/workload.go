@@ -27,9 +27,10 @@ type role interface {
 type workload struct {
 	setup
 	roles    map[nodes.ID]role
-	failures map[nodes.ID]int // by client, in the final phase
-	now      time.Duration    // when the last operation returned
-	sent     map[string]int   // the number of different records, by shard
+	members  map[string][]*consumer // by consumer group
+	failures map[nodes.ID]int       // by client, in the final phase
+	now      time.Duration          // when the last operation returned
+	sent     map[string]int         // the number of different records, by shard
 	audited  map[nodes.ID]bool
 	silenced map[string]bool // the consumer groups in which a member stops in the final phase
 	operator *operator       // nil before stage 5
@@ -37,7 +38,7 @@ type workload struct {
 
 func newWorkload(s setup, r *rand.Rand) *workload {
 	w := &workload{
-		setup: s, roles: map[nodes.ID]role{}, failures: map[nodes.ID]int{},
+		setup: s, roles: map[nodes.ID]role{}, members: map[string][]*consumer{}, failures: map[nodes.ID]int{},
 		sent: map[string]int{}, audited: map[nodes.ID]bool{}, silenced: map[string]bool{},
 	}
 	if s.promotion {
@@ -90,7 +91,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 func (w *workload) newRole(c *labs.Client) role {
 	n := clientNumber(c)
 	if group := []string{"", "billing", "search"}[(n-1)/3%3]; w.consumers && group != "" {
-		return newConsumer(w, group, n)
+		m := newConsumer(w, group, n)
+		w.members[group] = append(w.members[group], m)
+		return m
 	}
 	return newProducer(w, n)
 }

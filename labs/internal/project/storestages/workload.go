@@ -113,7 +113,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		}
 		fallthrough
 	default:
-		body = w.submit(c, w.steps(c))
+		body = w.submit(c, w.steps(c.Contender()))
 	}
 	return labs.Request{Body: body, To: []nodes.ID{project.Home(c)}}, body != nil
 }

@@ -30,3 +30,6 @@
     - {preset: noise, time: 6s, rate: 80, clients: 30, share: 2}
     - {preset: outages, faults: [kill, pause], rate: 20}
 {{- end}}
+{{- if not .Raft}}
+    - {preset: conflicts, faults: [kill{{if .Go}}, starve:kill=false{{end}}], time: 10s, calm: 2s{{if not .Regions}}, rate: 60{{end}}}
+{{- end}}
