@@ -72,3 +72,25 @@ func TestRequestNamesDoNotCollide(t *testing.T) {
 	}
 	requesttest.Want[identity.SamlOk](c, identity.Rotate{Org: "C", ID: "1"}, samlRequest("rotate", "1"))
 }
+
+func TestLateReuseOfCodeEndsSessionButLateRetryDoesNot(t *testing.T) {
+	const untilKeyIsDropped = 2*identity.KeySignTime + identity.KeyRetention
+	c := requesttest.Start(t, Lab())
+	refresh := func(id string, last identity.Tokens) identity.Token {
+		return identity.Token{Org: "B", RefreshToken: last.RefreshToken, ClientAssertion: asserted("portal", "B", id)}
+	}
+	redeem := tokenRequest(c, "1")
+	issued := requesttest.Want[identity.Tokens](c, redeem)
+	c.Wait(untilKeyIsDropped)
+	if requesttest.Want[identity.Tokens](c, redeem).RefreshToken != issued.RefreshToken {
+		t.Error("the retry got another refresh token")
+	}
+	issued = requesttest.Want[identity.Tokens](c, refresh("2", issued))
+	c.Wait(untilKeyIsDropped)
+	requesttest.Want[replicated.Refused](c, redeem) // the refresh has replaced its tokens
+	issued = requesttest.Want[identity.Tokens](c, refresh("3", issued))
+
+	redeem.ClientAssertion = asserted("portal", "B", "reuse")
+	requesttest.Want[replicated.Refused](c, redeem)
+	requesttest.Want[replicated.Refused](c, refresh("4", issued))
+}

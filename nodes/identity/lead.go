@@ -328,7 +328,7 @@ func (d *leader) Tick(env nodes.Env) {
 	}
 	if len(s.Eras) > 1 && d.age("signs", s.Eras[1].Key.Number) >= keepTicks {
 		first := s.Eras[0].Key.Number
-		d.step(env, "to go", first, func() order { return order{Drop: first} })
+		d.step(env, "to go", first, func() order { return order{Drop: first, KeepCodes: true} })
 	}
 }
 

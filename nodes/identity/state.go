@@ -45,7 +45,7 @@ type state struct {
 }
 
 // An era is the time in which one key signs. What has to be known for as long as the tokens of that time live is filed there, and
-// goes with the key: 12 s at least after it has last signed.
+// goes with the key: 12 s at least after it has last signed. Only the code of an active session moves on to the next era.
 type era struct {
 	Key     key
 	Codes   map[string]code
@@ -109,6 +109,9 @@ type order struct {
 	Key  *key `cbor:",omitempty"` // is published
 	Turn int  `cbor:",omitempty"` // the key of this number signs from now on
 	Drop int  `cbor:",omitempty"` // and that of this one goes
+
+	// KeepCodes makes Drop keep the redeemed codes of active sessions. Old entries lack it, and so replay unchanged.
+	KeepCodes bool `cbor:",omitempty"`
 }
 
 func newState(org, bug string) *state {
@@ -228,6 +231,9 @@ func (s *state) buy(env nodes.Env, o order) reply {
 		case c.Client != o.Client || c.Challenge != Challenge(o.Token.CodeVerifier):
 			return reply{Why: "invalid_grant: the code is somebody else's"}
 		case c.Session != "" && s.bug != checkThenSpend:
+			if r, retried := s.lateRetry(o, c.Session, 0); retried {
+				return r
+			}
 			env.Reached("identity: a code was spent twice")
 			s.end(c.Session)
 			return reply{Why: "invalid_grant: the code was " + spentBefore}
@@ -253,18 +259,31 @@ func (s *state) refresh(env nodes.Env, o order) reply {
 	switch {
 	case n == 0 || x.Client != o.Client:
 		return reply{Why: "invalid_grant: the refresh token is not valid"}
-	case n == x.Refreshed-1 && o.ID == x.Asked && s.bug != retryIsTheft: // asked again so late that the reply has gone with its key
-		x.Refreshed--
-		s.Sessions[id] = x
-	case n < x.Refreshed && strings.Contains(x.Earlier, strconv.Quote(o.ID)) && s.bug != retryIsTheft:
-		// A paused node may forward an attempt minutes after its retry succeeded. That is no theft.
-		return reply{Why: "invalid_grant: a later refresh has replaced this request's tokens"}
 	case n < x.Refreshed:
+		if r, retried := s.lateRetry(o, id, n); retried {
+			return r
+		}
 		env.Reached("identity: a refresh token was spent twice")
 		s.end(id)
 		return reply{Why: "invalid_grant: the refresh token was " + spentBefore}
 	}
 	return s.tokens(o, id)
+}
+
+// lateRetry answers the retry of a request whose stored reply was deleted with its key. n is the number of the spent refresh
+// token in the request, or 0 for a code. retried is false if the session never issued tokens for this request.
+func (s *state) lateRetry(o order, id string, n int) (r reply, retried bool) {
+	switch x := s.Sessions[id]; {
+	case s.bug == retryIsTheft:
+	case n == x.Refreshed-1 && o.ID == x.Asked:
+		x.Refreshed--
+		s.Sessions[id] = x
+		return s.tokens(o, id), true
+	case strings.Contains(x.Earlier, strconv.Quote(o.ID)):
+		// A paused node may forward an attempt minutes after its retry succeeded. That is no theft.
+		return reply{Why: "invalid_grant: a later refresh has replaced this request's tokens"}, true
+	}
+	return reply{}, false
 }
 
 // holder returns the session of a refresh token, and which one of its tokens it is; n is 0 if there is no such one.
@@ -344,6 +363,11 @@ func (s *state) turn(env nodes.Env, o order) {
 		}
 		env.Emit(told)
 	default:
+		for name, c := range s.Eras[0].Codes {
+			if _, active := s.Sessions[c.Session]; active && o.KeepCodes { // a reuse must still end the session
+				s.Eras[1].Codes[name] = c
+			}
+		}
 		s.Eras = s.Eras[1:]
 	}
 	s.checkEras()

@@ -43,3 +43,18 @@ func TestOldEntriesForTheEmptyUserReplayWithoutEffect(t *testing.T) {
 		t.Errorf("the state has changed: %+v", s)
 	}
 }
+
+func TestDroppingAKeyKeepsOnlyCodesOfActiveSessions(t *testing.T) {
+	for keep, want := range map[bool]int{true: 1, false: 0} { // an old entry keeps no code
+		s := newState("A", "")
+		s.Sessions["A1"] = session{}
+		s.Eras = []era{
+			{Key: key{Number: 1}, Codes: map[string]code{"active": {Session: "A1"}, "ended": {Session: "A2"}, "unused": {}}},
+			{Codes: map[string]code{}, Replies: map[string]reply{}, Spent: map[string]bool{}, Ended: map[string]bool{}},
+		}
+		s.Do(nil, order{Drop: 1, KeepCodes: keep})
+		if codes := s.now().Codes; len(codes) != want || s.spent("active") != keep {
+			t.Errorf("with KeepCodes %v, the codes are %v", keep, codes)
+		}
+	}
+}
