@@ -18,7 +18,7 @@ var operations = append(labs.Administered(a.Groups),
 			return all
 		},
 		Ask: func(t nodes.Topology, aim nemesis.Aim) []nodes.ID { return t.In(aim.Group) },
-		Do:  func(aim nemesis.Aim) any { return a.Close{Region: aim.Group, Early: true} },
+		Do:  func(aim nemesis.Aim) any { return a.Close{Region: aim.Group, Early: true, Lookup: true} },
 	}, labs.Operation{
 		Kind: "ops", Name: "rekey", About: "give a node a new encryption key; the node also keeps its old key",
 		Aims: func(t nodes.Topology) (all []nemesis.Aim) {

@@ -1,6 +1,9 @@
 package analytics
 
-import "faultlab/nodes"
+import (
+	"faultlab/nodes"
+	"faultlab/nodes/replicated"
+)
 
 // What clients ask, of any node of their region, and are answered.
 type (
@@ -82,7 +85,9 @@ type (
 	Close struct {
 		Region string `json:"region" doc:"The region."`
 		Window int    `json:"window,omitempty" doc:"The window to close, if it is open."`
-		Early  bool   `json:"early,omitempty" doc:"Closes the open window whatever its number, unless it is empty."`
+		Early  bool   `json:"early,omitempty" doc:"Closes the open window whatever its number, unless it is empty. Each retry or delayed attempt may close another window."`
+
+		Lookup bool `json:"lookup,omitempty" doc:"Closes nothing. If the request would close a window, the reply is not_yet with that window's number in changed. A request for that number is safe to retry."`
 	}
 	// Rekey gives a node a new key. It keeps the old one, for what was sealed to that.
 	Rekey struct{}
@@ -96,6 +101,15 @@ type (
 		Read   int      `json:"read" doc:"The number of reports of which those keys open both shares."`
 	}
 )
+
+// Again returns the request to send next, given the reply to this one. After a lookup, the request names its window, so
+// that retries and delayed attempts close no later window.
+func (c Close) Again(reply any) any {
+	if open, is := reply.(replicated.NotYet); is && c.Lookup && open.Changed > 0 {
+		return Close{Region: c.Region, Window: int(open.Changed)}
+	}
+	return c
+}
 
 // Requests that nodes put in logs.
 type (

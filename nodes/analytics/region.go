@@ -92,6 +92,9 @@ func (s *region) Do(env nodes.Env, request any) any {
 		return s.take(env, b)
 	case Close:
 		if w := s.open(); b.Window == w.Number || b.Early && w.Batches > 0 {
+			if b.Lookup {
+				return replicated.NotYet{Why: "the request must name the open window", Changed: uint64(w.Number)}
+			}
 			s.close(env, w)
 		}
 	case Pair:

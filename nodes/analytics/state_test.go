@@ -184,3 +184,16 @@ func TestSnapshotWithoutDigestsAgreesWithReplay(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedAttemptsOfAnEarlyCloseEndOneWindow(t *testing.T) {
+	s := newRegion("", "A")
+	s.Do(quiet{}, visit("c1:1", 1))
+	lookup := Close{Region: "A", Early: true, Lookup: true}
+	request := lookup.Again(s.Do(quiet{}, lookup)).(Close)
+	s.Do(quiet{}, request)
+	s.Do(quiet{}, visit("c1:2", 1))
+	late := s.Do(quiet{}, lookup)
+	if reply := s.Do(quiet{}, request.Again(late)); reply != (replicated.Done{}) || s.open().Number != 2 {
+		t.Errorf("the retry got %+v, and window %d is open", reply, s.open().Number)
+	}
+}
