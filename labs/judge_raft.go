@@ -119,15 +119,21 @@ const freeFailedElections, electionsPerFailure = 3, 20
 //
 // The end of a pause excuses one term. The resumed node delivers old heartbeats and pre-votes, which can make a candidate
 // lose after it has won its pre-vote.
+//
+// A crash during an election also excuses one term; see interruptedElections.
 func LedTerms(h *history.History) history.Result {
 	type victory struct {
 		raftlog.Leads
 		at time.Duration
 	}
 	var victories []victory
+	candidates := map[string][]string{} // by group: the nodes that led it at some time
 	for i := range h.Events {
 		if b, is := h.Events[i].Event.(raftlog.Leads); is {
 			victories = append(victories, victory{b, h.Events[i].At})
+			if !slices.Contains(candidates[b.Group], string(b.Node)) {
+				candidates[b.Group] = append(candidates[b.Group], string(b.Node))
+			}
 		}
 	}
 	// A paused node may report its election after that of a later term.
@@ -136,7 +142,9 @@ func LedTerms(h *history.History) history.Result {
 	led, lost := len(victories), 0
 	for _, v := range victories {
 		if before := last[v.Group]; before.Term > 0 && v.Term > before.Term+1 {
-			lost += unexcusedElections(h, int(v.Term-before.Term-1), min(before.at, v.at), v.at)
+			from := min(before.at, v.at)
+			interrupted := interruptedElections(h, string(before.Node), candidates[v.Group], from, v.at)
+			lost += unexcusedElections(h, int(v.Term-before.Term-1)-interrupted, from, v.at)
 		}
 		last[v.Group] = v
 	}
@@ -148,6 +156,31 @@ func LedTerms(h *history.History) history.Result {
 			judging.Count(lost, "election"), led, freeFailedElections+led/electionsPerFailure)
 	}
 	return history.Passed("%s succeeded and %d failed", judging.Count(led, "leader election"), lost)
+}
+
+// interruptedElections returns how many crashes hit a group's candidates between two victories, after the first victory's
+// leader had gone down. Each such crash can cost one term in any Raft implementation:
+//
+//  1. A candidate stores its new term, and requests votes.
+//  2. The candidate or its voters crash before the votes arrive.
+//  3. The stored term survives the restart, so the next election has a higher term.
+//
+// The crash that deposes the leader does not count, because it precedes the election.
+func interruptedElections(h *history.History, leader string, candidates []string, from, to time.Duration) (crashes int) {
+	deposed := to
+	for _, w := range h.Windows {
+		if w.Took && w.Surely().Start >= from && slices.Contains(w.Down, leader) {
+			deposed = min(deposed, w.Start)
+		}
+	}
+	isCandidate := func(id string) bool { return slices.Contains(candidates, id) }
+	for _, w := range h.Windows {
+		leaderless := deposed < w.Start && w.Start < to
+		if leaderless && w.Took && judging.Crashes.Has(w.Kind) && slices.ContainsFunc(w.Down, isCandidate) {
+			crashes++
+		}
+	}
+	return crashes
 }
 
 // unexcusedElections returns how many of the failed elections between two victories count for [LedTerms].
@@ -286,7 +319,8 @@ func Steady(groups []replicated.Group, ids [4]string) []Guarantee {
 		{
 			ID: ids[0], Name: "elections-succeed", Tier: TierImplementation,
 			Statement: "Each Raft term has at most one leader. A run has at most 3 failed elections, plus 1 per 20 successful ones. " +
-				"Elections during message delay or loss are not counted, nor is one after each pause.",
+				"Elections during message delay or loss are not counted, nor is one after each pause, " +
+				"nor one for each crash in a group that has no leader.",
 			Under: SafetyFaults, Inside: true,
 			Checker: checker.Func(elections),
 		}, {

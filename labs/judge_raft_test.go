@@ -121,6 +121,37 @@ func TestEndOfPauseExcusesOneFailedElection(t *testing.T) {
 	}
 }
 
+func TestCrashDuringElectionExcusesOneFailedElection(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		node   string
+		at     time.Duration
+		failed uint64
+		want   history.Verdict
+	}{
+		{"during the election", "n2", 3 * time.Second, 4, history.Pass},
+		{"with one more failure", "n2", 3 * time.Second, 5, history.Fail},
+		{"outside the group", "other", 3 * time.Second, 4, history.Fail},
+		{"before the leader's crash", "n2", time.Second, 4, history.Fail},
+		{"with the leader's crash", "n2", 2 * time.Second, 4, history.Fail},
+		{"after the election", "n2", 6 * time.Second, 4, history.Fail},
+	} {
+		crash := func(node string, at time.Duration) history.Window {
+			return history.Window{Kind: "power-loss", Start: at, End: at + time.Millisecond, Down: []string{node}, Took: true}
+		}
+		h := &history.History{
+			Windows: []history.Window{crash("n1", 2*time.Second), crash(c.node, c.at)},
+			Events: []history.Event{
+				{Event: raftlog.Leads{Group: "g", Node: "n1", Term: 2}},
+				{At: 5 * time.Second, Event: raftlog.Leads{Group: "g", Node: "n2", Term: 3 + c.failed}},
+			},
+		}
+		if r := labs.LedTerms(h); r.Verdict != c.want {
+			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
+		}
+	}
+}
+
 func TestElectionThatIsReportedLateHasNotFailed(t *testing.T) {
 	h := &history.History{}
 	for i, term := range []uint64{2, 7, 3} {
