@@ -9,6 +9,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/edge"
 	"faultlab/labs/labstest"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 )
@@ -56,8 +57,24 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 4, Time: 40 * time.Second, Nemesis: faults}, "edge: an object came from another region")
 }
 
+const stragglerRefused = "replicated: a straggler was refused"
+
+// A write is a straggler only if an edge server holds it until its client has retried elsewhere and has written again.
+func TestWriteFromPausedEdgeServerIsRefusedAsStraggler(t *testing.T) {
+	var plan nemesis.Schedule
+	for i, ids := range slices.Repeat([][]nodes.ID{{"a1", "b1", "c1"}, {"a2", "b2", "c2"}, {"a3", "b3", "c3"}}, 2) {
+		at := time.Duration(1+10*i) * time.Second
+		plan = append(plan, nemesis.Fault{Kind: "pause", Nodes: ids, At: at, For: 9 * time.Second})
+	}
+	run := trial.Do(t, labs.Options{Seed: 1, Time: 62 * time.Second, Plan: plan})
+	if failed := run.Violations(); len(failed) > 0 || run.Reached[stragglerRefused] == 0 {
+		t.Errorf("%d stragglers were refused; violations: %v", run.Reached[stragglerRefused], failed)
+	}
+}
+
 func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/edge", map[string]string{
+		stragglerRefused: "TestWriteFromPausedEdgeServerIsRefusedAsStraggler reaches it",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",
 		"replicated: a replica was given the state of the others": "nothing changes a replica's memory",
 	})
