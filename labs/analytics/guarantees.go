@@ -321,8 +321,20 @@ func (f *facts) rekeyed(op *history.Op) bool {
 		}
 	}
 	return told < 0 || slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-		return (judging.LosesData.Has(w.Kind) || w.Form == "rekey") && w.Start < op.Return && w.End+spread > told
+		return (judging.LosesData.Has(w.Kind) || w.Form == "rekey") && w.Start < op.Return && f.announcedBy(op.Region, w.End) > told
 	})
+}
+
+// announcedBy returns when a region's log must have a key that a node created at the given time. The node needs its
+// region's leader for that, so the time limit starts again after each fault in the region.
+func (f *facts) announcedBy(region string, created time.Duration) time.Duration {
+	for _, w := range f.h.Windows {
+		delays := w.Took && (judging.Harmful &^ judging.HitsClients).Has(w.Kind) && hitsRegion(w, region)
+		if delays && w.Start < created+spread && w.End > created {
+			return f.announcedBy(region, w.End)
+		}
+	}
+	return created + spread
 }
 
 // chanceOfTruth is that of a client's own draw, with ε 2.

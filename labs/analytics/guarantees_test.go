@@ -259,3 +259,27 @@ func TestReportedCountsAreRecoveredFromEstimates(t *testing.T) {
 		}
 	}
 }
+
+func TestIsolatedNodeMayAnnounceItsKeyAfterTheHeal(t *testing.T) {
+	for _, c := range []struct {
+		isolated string
+		fetched  time.Duration // when the client got the keys that were later refused
+		want     bool
+	}{
+		{"a1", 50 * time.Second, true},
+		{"a1", time.Minute + spread, false},
+		{"b1", 50 * time.Second, false},
+	} {
+		f := &facts{h: &history.History{
+			Ops: []history.Op{{Region: "A", Out: a.KeysOk{}, Call: c.fetched, Return: c.fetched}},
+			Windows: []history.Window{
+				{Kind: "partition", Nodes: []string{c.isolated}, End: time.Minute, Took: true},
+				{Kind: "ops", Form: "rekey", Nodes: []string{"a1"}, Start: time.Second, End: 2 * time.Second, Took: true},
+			},
+		}}
+		upload := &history.Op{Region: "A", In: a.Shared{}, Call: 2 * time.Minute, Return: 2 * time.Minute}
+		if got := f.rekeyed(upload); got != c.want {
+			t.Errorf("%+v: rekeyed is %v", c, got)
+		}
+	}
+}

@@ -62,10 +62,15 @@ func windowsEnd(f *facts) history.Result {
 
 // hadFault says that something was wrong with nodes of a region in some time, or between them.
 func (f *facts) hadFault(region string, from, to time.Duration) bool {
+	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
+		return w.Start < to && w.End > from && hitsRegion(w, region)
+	})
+}
+
+// hitsRegion reports whether a fault affects nodes of a region, or the links between them.
+func hitsRegion(w history.Window, region string) bool {
 	in := func(id string) bool { return labs.RegionOf(id) == region }
 	inside := func(l history.Link) bool { return in(l.From) && in(l.To) }
-	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-		return w.Start < to && w.End > from && (slices.ContainsFunc(w.Nodes, in) && w.Form != "region" || slices.ContainsFunc(w.Down, in) ||
-			slices.ContainsFunc(w.Cuts, inside) || slices.ContainsFunc(w.Hurts, inside))
-	})
+	hitsNode := slices.ContainsFunc(w.Nodes, in) && w.Form != "region" || slices.ContainsFunc(w.Down, in)
+	return hitsNode || slices.ContainsFunc(w.Cuts, inside) || slices.ContainsFunc(w.Hurts, inside)
 }
