@@ -10,6 +10,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/soften"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -339,7 +340,8 @@ func Steady(groups []replicated.Group, ids [4]string) []Guarantee {
 			ID: ids[3], Name: "members-keep-up", Tier: TierImplementation,
 			Statement: keepUp.Statement(),
 			Under:     SafetyFaults, Inside: true, Timed: true,
-			Checker: keepUp,
+			Assumptions: exempt.Assuming(judging.StableGroup),
+			Checker:     keepUp,
 		},
 	}
 }

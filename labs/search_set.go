@@ -150,6 +150,7 @@ type Line struct {
 	verdicts      []history.Verdict            // by guarantee
 	could         []bool                       // by guarantee: the run's schedule could exercise it
 	samples       map[string][]history.Samples // by id; see Sum.Samples
+	exempt        map[string]map[string]int    // see Sum.Exempt
 	stepTriggered bool                         // the faults were step-triggered, so availability guarantees are left to other runs
 	asserted      map[string]asserted          // by id, until Set.addAssertions moves them to verdicts
 }
@@ -173,8 +174,12 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		line.First = signatureID(fresh[0])
 	}
 	within := !line.stepTriggered && run.beyond(lab) == ""
+	line.exempt = map[string]map[string]int{}
 	line.samples = map[string][]history.Samples{}
 	for _, j := range run.Judged {
+		if len(j.Exempt) > 0 {
+			line.exempt[j.ID] = j.Exempt
+		}
 		line.samples[j.ID] = soften.Poolable(j.Result)
 		if j.Asserted {
 			line.asserted[j.ID] = asserted{countOf(j.Guarantee), j.Verdict}

@@ -29,6 +29,8 @@ type Sum struct {
 
 	// Samples adds up, by guarantee id, the samples of the runs that passed it or only lacked samples.
 	Samples map[string][]history.Samples `json:"samples,omitempty"`
+	// Exempt adds up the exempt cases of all runs, by guarantee id and assumption.
+	Exempt map[string]map[string]int `json:"exempt,omitempty"`
 
 	StepsHit int   `json:"steps_hit,omitempty"` // the part of Drilled in which some fault took effect
 	Stopped  bool  `json:"stopped,omitempty"`   // a set ended early; see SetOptions.FailFast
@@ -164,6 +166,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		sum.addSkipped(l.skipped)
 		sum.addWarnings(l.warnings)
 		sum.addSamples(l.samples)
+		sum.addExempt(l.exempt)
 		if l.interrupted {
 			sum.Interrupted++
 		}
@@ -226,6 +229,20 @@ func (s *Sum) addWarnings(more map[string]int) {
 			s.Warnings = map[string]int{}
 		}
 		s.Warnings[text] += runs
+	}
+}
+
+func (s *Sum) addExempt(more map[string]map[string]int) {
+	for id, counts := range more {
+		if s.Exempt == nil {
+			s.Exempt = map[string]map[string]int{}
+		}
+		if s.Exempt[id] == nil {
+			s.Exempt[id] = map[string]int{}
+		}
+		for name, n := range counts {
+			s.Exempt[id][name] += n
+		}
 	}
 }
 
@@ -380,6 +397,7 @@ func (s *Sum) Add(other *Sum) error {
 	s.addSkipped(other.Skipped)
 	s.addWarnings(other.Warnings)
 	s.addSamples(other.Samples)
+	s.addExempt(other.Exempt)
 	s.pool()
 	s.StepsHit += other.StepsHit
 	s.Stopped = s.Stopped || other.Stopped

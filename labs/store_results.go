@@ -50,6 +50,8 @@ type GuaranteeResult struct {
 	Statement string `json:"statement"`
 	Tier      Tier   `json:"tier"` // in this run; see Options.Tier
 	history.Result
+
+	Assumptions []history.Assumption `json:"assumptions,omitempty"`
 }
 
 // Operations counts the operations of all phases by outcome.
@@ -95,7 +97,7 @@ func (run *Run) Results() Results {
 		if omit {
 			j.Porcupine = nil
 		}
-		r.Guarantees = append(r.Guarantees, GuaranteeResult{j.ID, j.Name, j.Statement, j.Tier, j.Result})
+		r.Guarantees = append(r.Guarantees, GuaranteeResult{j.ID, j.Name, j.Statement, j.Tier, j.Result, j.Assumptions})
 	}
 	return r
 }

@@ -57,11 +57,10 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 // inOrder excludes the time in which messages are reordered from an outage. Reordering delays a message by up to ten
 // times its latency, and a question needs six messages between regions in sequence.
 func inOrder(o standard.Outage) standard.Outage {
-	scope := o.Scope
-	o.Scope = func(h *history.History, f checker.Faults) (string, bool) {
-		name, ok := scope(h, f)
-		return name, ok && len(judging.Reorders.Windows(f.All())) == 0
-	}
+	o.Unless = append(o.Unless, standard.FaultRule{
+		Assumption: history.Assumption{Name: "in-order", Text: "No fault reorders messages, or has just done so."},
+		Broken:     func(_ *history.History, f checker.Faults) bool { return len(judging.Reorders.Windows(f.All())) > 0 },
+	})
 	return o
 }
 

@@ -140,16 +140,20 @@ func groupsWork(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	}
 	var statement string
 	var raft checker.All
+	var assumptions []history.Assumption
 	for _, g := range standard.Raft(t, groups, standard.RaftIDs{Elections: "I11", Votes: "I11", Operations: "I11", KeepUp: "I11"}) {
 		statement, raft = statement+g.Statement+" ", append(raft, judging.Supplementary(g.Checker))
+		assumptions = append(assumptions, g.Assumptions...)
 	}
+	together := check("I11", "groups-keep-together", statement+"No leader changes after recovery.", append(raft, checker.Func(leadersStay)))
+	together.Assumptions = assumptions
 	return []labs.Guarantee{
 		check("I10", "keys-take-turns", fmt.Sprintf("A signing key is used for %s, "+
 			"unless an administrator requests a rotation. The key stays published for %s after that. "+
 			"Only a fault or an election in the issuer's Raft group extends these times.",
 			judging.Limit(signs), judging.Limit(identity.KeyRetention)),
 			known.Judge(keysTakeTurns(groups))),
-		check("I11", "groups-keep-together", statement+"No leader changes after recovery.", append(raft, checker.Func(leadersStay))),
+		together,
 	}
 }
 

@@ -2,6 +2,7 @@ package multimaster
 
 import (
 	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/multimaster"
 )
@@ -34,7 +35,9 @@ func fits(h *history.History) history.Result {
 }
 
 // answers judges O27. Without it, a client's retries would hide a request that a node never answers.
-func (j *judge) answers(h *history.History) history.Result {
+func (j *judge) answers(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	requests := 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -42,11 +45,13 @@ func (j *judge) answers(h *history.History) history.Result {
 		if byOperator(op) {
 			from = h.Healed + j.settle
 		}
-		if op.Call < from || op.Return == h.End || j.congested(h)[op.Index] {
+		if op.Call < from || op.Return == h.End || tally.Request(op, uncongested, j.congested(h)[op.Index]) {
 			continue
 		}
-		if t, is := op.In.(mm.Txn); is && (isStale(t) || !j.homes(h).together(keysOf(op))) {
-			continue // conflicts may delay a multi-range transaction for longer than its client waits
+		if t, is := op.In.(mm.Txn); is {
+			if tally.Request(op, currentNumber, isStale(t)) || tally.Request(op, singleRange, !j.homes(h).together(keysOf(op))) {
+				continue
+			}
 		}
 		if requests++; op.Out == nil {
 			return history.Refuted([]int{i}, "%s got no reply from node %s, although no fault was active", describe(op), op.Node)

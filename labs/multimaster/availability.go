@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/derived"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
@@ -18,23 +19,28 @@ import (
 // availability returns A1 to A6. They read the events of nodes only to follow ranges that moved.
 func (j *judge) availability() []labs.Guarantee {
 	txns := func(name string, atLeast int, of func(*history.History, *history.Op) bool) standard.Requests {
-		counts := func(h *history.History, op *history.Op) bool { return of(h, op) && !j.congested(h)[op.Index] }
-		return standard.Requests{Name: name, Of: counts, Writes: writeKinds, AtLeast: atLeast}
+		return standard.Requests{
+			Name: name, Writes: writeKinds, AtLeast: atLeast,
+			Of:     func(h *history.History, op *history.Op) bool { return of(h, op) || j.unowned(h, op) },
+			Exempt: exempt.Rules{{Assumption: hasOwner, Broken: j.unowned}, j.underCongestion(), j.leftLockedByCut()},
+		}
 	}
-	a1 := standard.OneNodeDown(j.topology, txns("transactions", 200, standard.Matching(isTxn)))
-	a1.Covers = func(h *history.History, op *history.Op, _ string, _ checker.Faults) bool {
-		return !judging.Reordered(h, op.Call, op.Return) || !j.leavesRegion(h, op) // for the same reason as in A5
-	}
+	a1 := standard.OneNodeDown(j.topology, standard.Requests{
+		Name: "transactions", Of: standard.Matching(isTxn), Writes: writeKinds, AtLeast: 200,
+		Exempt: exempt.Rules{j.underCongestion(), {Assumption: inOrder, Broken: func(h *history.History, op *history.Op) bool {
+			return judging.Reordered(h, op.Call, op.Return) && j.leavesRegion(h, op)
+		}}},
+	})
 
 	a2 := standard.RegionCut(j.topology, "A2", "available-outside-cut",
 		"the other regions answer 99% of their local single-range transactions, with no gap over 2 s. Keys left "+
 			"locked by cross-region transactions are exempt.",
-		txns("local single-range transactions outside the isolated region", 50, j.local), j.unlocked(standard.Outside))
+		txns("local single-range transactions outside the isolated region", 50, j.local), standard.Outside)
 	// Clients inside spend most of a cut waiting for transactions across it, so they make few requests.
 	a3 := standard.RegionCut(j.topology, "A3", "available-inside-cut",
 		"it answers 99% of its local single-range transactions, with no gap over 2 s. Keys left locked by "+
 			"cross-region transactions are exempt.",
-		txns("local single-range transactions inside the isolated region", 10, j.local), j.unlocked(standard.Inside))
+		txns("local single-range transactions inside the isolated region", 10, j.local), standard.Inside)
 	a2.Per, a3.Per = j.rangeOf, j.rangeOf
 
 	a4 := standard.RegionCut(j.topology, "A4", "refused-across-cut",
@@ -47,22 +53,22 @@ func (j *judge) availability() []labs.Guarantee {
 		fmt.Sprintf("ranges replicated across regions fail over within %s. Other regions then answer 99%% of "+
 			"transactions on unlocked keys, without gaps over 2 s.", judging.Limit(j.failover)),
 		txns("transactions from connected regions on a range replicated across regions",
-			10, j.survives), j.unlocked(standard.Outside))
+			10, j.survives), standard.Outside)
 	// During the cut, a transaction crosses the one remaining link between regions up to four times. Reordering delays
 	// each crossing by up to ten times its latency, so no implementation could meet the clients' deadline.
-	onlyCut := a5.Scope
-	a5.Settle, a5.Scope = j.failover, func(h *history.History, f checker.Faults) (string, bool) {
-		region, ok := onlyCut(h, f)
-		return region, ok && len(judging.Reorders.Windows(f.Active)) == 0
-	}
+	a5.Settle = j.failover
+	a5.Unless = []standard.FaultRule{{Assumption: inOrder, Broken: func(_ *history.History, f checker.Faults) bool {
+		return len(judging.Reorders.Windows(f.Active)) > 0
+	}}}
 
 	a6 := standard.RegionCut(j.topology, "A6", "available-analytics",
 		"the other regions answer 99% of analytics queries, possibly from a stale snapshot, with no gap over 2 s.",
-		standard.Requests{Name: "analytics queries outside the isolated region", Of: j.needsData, AtLeast: 10}, standard.Outside)
-	a6.Settle, a6.Scope = time.Second, func(h *history.History, f checker.Faults) (string, bool) {
-		region, ok := onlyCut(h, f)
-		return region, ok && !j.emptied(h, theCut(f))
-	}
+		standard.Requests{Name: "analytics queries outside the isolated region", Of: standard.Matching(isQuery), AtLeast: 10}, standard.Outside)
+	a6.Settle = time.Second
+	a6.Requests.Exempt = exempt.Rules{j.withoutWork()}
+	a6.Unless = []standard.FaultRule{{Assumption: analyticsLoaded, Broken: func(h *history.History, f checker.Faults) bool {
+		return j.emptied(h, theCut(f))
+	}}}
 
 	var all []labs.Guarantee
 	for _, o := range []standard.Outage{a1, a2, a3, a4, a5, a6} {
@@ -84,7 +90,8 @@ func (j *judge) recovery() labs.Guarantee {
 	r := standard.Recovery{
 		Requests: standard.Requests{
 			Name: "requests", Writes: writeKinds,
-			Of: func(h *history.History, op *history.Op) bool { return !byOperator(op) && !j.congested(h)[op.Index] },
+			Of:     func(_ *history.History, op *history.Op) bool { return !byOperator(op) },
+			Exempt: exempt.Rules{j.underCongestion()},
 		},
 		Pairs: j.pairs, Expect: j.allPairs(j.topology), Each: keysOf,
 	}
@@ -133,28 +140,27 @@ func (j *judge) acrossCut(h *history.History, op *history.Op, cut string, _ chec
 	})
 }
 
-// A coverage selects the operations of an outage; see [standard.Outage.Covers].
-type coverage = func(h *history.History, op *history.Op, region string, f checker.Faults) bool
-
-// unlocked narrows covers to the transactions that need no key which the cut may have left locked.
-func (j *judge) unlocked(covers coverage) coverage {
+// leftLockedByCut exempts the transactions that need a key which the cut at their call may have left locked.
+func (j *judge) leftLockedByCut() exempt.Rule {
 	var (
 		of     *history.History
-		cut    interval
+		cut    history.Window
 		locked map[string]time.Duration
 	)
-	return func(h *history.History, op *history.Op, region string, f checker.Faults) bool {
-		if w := theCut(f); of != h || cut != (interval{w.Start, w.End}) {
-			of, cut = h, interval{w.Start, w.End}
-			locked = j.stranded(h, cut.from, cut.to)
+	return exempt.Rule{Assumption: keysUnlocked, Broken: func(h *history.History, op *history.Op) bool {
+		active := func(w history.Window) bool { return w.Took && w.Start <= op.Call && op.Call < w.End }
+		if of != h || !active(cut) {
+			harmful := labs.Harmful(h.Windows)
+			of, cut = h, harmful[slices.IndexFunc(harmful, active)]
+			locked = j.stranded(h, cut.Start, cut.End)
 		}
 		for key, until := range locked {
 			if op.Call < until && needs(op, key) {
-				return false
+				return true
 			}
 		}
-		return covers(h, op, region, f)
-	}
+		return false
+	}}
 }
 
 // needs reports whether a transaction names a key or searches a span that contains it.

@@ -113,8 +113,11 @@ func (j *judge) keepUp(h *history.History) (result history.Result) {
 	judged := 0
 	for _, p := range order {
 		r, within := reports[p], j.behind(p.group)
-		if r.at < max(h.Healed+judging.Recovery, steady[p.group]) || r.at+within > h.End ||
-			slices.ContainsFunc(changed, func(f flipping) bool { return f.group == p.group }) {
+		if r.at < h.Healed+judging.Recovery || r.at+within > h.End {
+			continue
+		}
+		flipped := slices.ContainsFunc(changed, func(f flipping) bool { return f.group == p.group })
+		if tally.Case(stableMembers, r.at < steady[p.group] || flipped) {
 			continue
 		}
 		judged++

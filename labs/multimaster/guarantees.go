@@ -148,7 +148,8 @@ func (j *judge) checks() []labs.Guarantee {
 			Statement: fmt.Sprintf("A two-phase commit participant that can reach its coordinator's Raft group "+
 				"releases each lock within %s, not counting elections. A region that is cut off takes no new locks "+
 				"for cross-region transactions.", limit(j.lock)),
-			Checker: checker.Func(j.locks),
+			Assumptions: exempt.Assuming(canRelease),
+			Checker:     checker.Func(j.locks),
 		}, {
 			ID: "O12", Name: "range-move", Class: labs.ClassSafety, Inside: true,
 			Statement: "In each epoch, one Raft group owns a key range. Once a key has been served under an epoch, no " +
@@ -167,7 +168,8 @@ func (j *judge) checks() []labs.Guarantee {
 				"for each range, %d per request other than an analytics query, and %d per range of a multi-range transaction.",
 				recovered, limit(homeWithin), limit(farWithin), limit(togetherWithin), limit(acrossWithin),
 				j.heartbeatMessages(), j.rangeMessages(), workMessages, partMessages),
-			Checker: checker.Func(j.costs),
+			Assumptions: exempt.Assuming(hasOwner, uncongested),
+			Checker:     checker.Func(j.costs),
 		}, {
 			ID: "O16", Name: "refused-with-cause", Class: labs.ClassSafety, Since: 1, Inside: true,
 			Statement: "A transaction is aborted only because of its own failed condition, a conflict, a range move or split, or a fault.",
@@ -179,7 +181,8 @@ func (j *judge) checks() []labs.Guarantee {
 				"gets %d requests per second is split into two equally loaded halves within %s. The upper half then "+
 				"moves to another Raft group within %s.",
 				recovered, limit(j.admin), limit(movedWithin), j.hotRate, limit(j.splitWithin), limit(j.spreadWithin)),
-			Checker: checker.All{checker.Func(j.ordered), checker.Func(j.hotRangeSplit)},
+			Assumptions: exempt.Assuming(steadyHotRange),
+			Checker:     checker.All{checker.Func(j.ordered), checker.Func(j.hotRangeSplit)},
 		}, {
 			ID: "O18", Name: "repairs-memory", Class: labs.ClassSafety, Since: 1, Inside: true,
 			Statement: "Replicas periodically compare state checksums. A bit flip in a replica's memory is detected " +
@@ -193,7 +196,8 @@ func (j *judge) checks() []labs.Guarantee {
 				"A request to a range replicated across regions may take %s. Time spent waiting for locks is not "+
 				"counted. Each further leader change allows the same time again.",
 				limit(j.settle), limit(localWithin), remoteHops, limit(globalWithin)),
-			Checker: checker.Func(j.waits),
+			Assumptions: exempt.Assuming(hasOwner, notMoved, noRetry, noSplit, notDiverged),
+			Checker:     checker.Func(j.waits),
 		}, {
 			ID: "O20", Name: "one-leader-a-term", Class: labs.ClassSafety, Since: 2, Inside: true,
 			Statement: "Each Raft term has at most one leader, and the terms in which a node leads only increase.",
@@ -204,13 +208,14 @@ func (j *judge) checks() []labs.Guarantee {
 				"regions. Leaders change only on request. A replica compacts its log within 1 s once the log holds "+
 				"over %d entries.",
 				recovered, limit(nearBehind+j.heartbeat), limit(farBehind+j.heartbeat), judging.LogLimit(j.snapshotEntries, 0)),
-			Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot),
+			Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot, stableMembers),
 			Checker:     checker.Func(j.keepUp),
 		}, {
 			ID: "O22", Name: "locks-are-brief", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: fmt.Sprintf("%s75%% of multi-range transactions hold each lock for at most %s, or %s across regions.",
 				recovered, limit(heldHome), limit(heldFar)),
-			Checker: checker.Func(j.brief),
+			Assumptions: exempt.Assuming(rangesAtHome),
+			Checker:     checker.Func(j.brief),
 		}, {
 			ID: "O23", Name: "votes-are-kept", Class: labs.ClassSafety, Since: 2, Inside: true,
 			Statement: "A node that lost its disk does not vote until it has caught up. " +
@@ -222,7 +227,8 @@ func (j *judge) checks() []labs.Guarantee {
 				"latency of local multi-range transactions is at most %s. The median latency for a range in another "+
 				"region is at most one round trip plus %s.",
 				recovered, limit(usualHome), limit(usualTogether), limit(usualFar)),
-			Checker: checker.Func(j.usual),
+			Assumptions: exempt.Assuming(hasOwner, uncongested),
+			Checker:     checker.Func(j.usual),
 		}, {
 			ID: "O25", Name: "answer-to-its-question", Class: labs.ClassSafety, Since: 3, Inside: true,
 			Statement: "The reply to a transaction has one result per step, and the result of a step that does not read is empty.",
@@ -231,7 +237,8 @@ func (j *judge) checks() []labs.Guarantee {
 			ID: "O27", Name: "all-answered", Class: labs.ClassLiveness, Since: 4, Timed: true,
 			Statement: recovered + "every request gets a reply within 1 s. Multi-range transactions are exempt, and " +
 				"so are transactions whose session has already used a higher sequence number.",
-			Checker: checker.Func(j.answers),
+			Assumptions: exempt.Assuming(uncongested, currentNumber, singleRange),
+			Checker:     checker.Func(j.answers),
 		},
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
@@ -66,7 +67,9 @@ func rushed(op *history.Op) bool {
 }
 
 // hotRangeSplit judges the part of O17 that is about hot ranges.
-func (j *judge) hotRangeSplit(h *history.History) history.Result {
+func (j *judge) hotRangeSplit(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	var calls []time.Duration
 	var middle string
 	for i := range h.Ops {
@@ -82,6 +85,7 @@ func (j *judge) hotRangeSplit(h *history.History) history.Result {
 	finals := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Phase == history.Final })
 	began, o := h.Ops[finals].Call, j.homes(h)
 	if float64(finals) > began.Seconds()*float64(j.hotRate)/2 {
+		tally.Case(steadyHotRange, true)
 		return history.Skipped("the split threshold is so low that the ordinary load may have triggered splits")
 	}
 	before := o.under(middle, calls[0])
@@ -89,6 +93,7 @@ func (j *judge) hotRangeSplit(h *history.History) history.Result {
 		_, leads := e.Event.(raftlog.Leads)
 		return leads && e.At > calls[0]
 	}) {
+		tally.Case(steadyHotRange, true)
 		return history.Skipped("the leader of the overloaded range changed, which resets the request count that " +
 			"triggers a split")
 	}

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
 )
 
 // The latency budgets of O15; see "Figures" in README.md. Each leaves room for a change of leader, but not for a lost
@@ -86,9 +87,12 @@ func (j *judge) route(h *history.History, op *history.Op) route {
 }
 
 // budget checks that a share of a class of transactions is answered within a limit.
-func (j *judge) budget(h *history.History, class string, perMille, atLeast int, limit time.Duration, of func(route) bool) checker.Checker {
+func (j *judge) budget(
+	h *history.History, tally *exempt.Tally, class string, perMille, atLeast int, limit time.Duration, of func(route) bool,
+) checker.Checker {
 	return checker.Calm{Class: class, Served: j.answered(h), PerMille: perMille, AtLeast: atLeast, Within: func(op *history.Op) time.Duration {
-		if of(j.route(h, op)) && !j.congested(h)[op.Index] {
+		if !tally.Request(op, hasOwner, j.unowned(h, op)) && of(j.route(h, op)) &&
+			!tally.Request(op, uncongested, j.congested(h)[op.Index]) {
 			return limit
 		}
 		return 0
@@ -99,19 +103,21 @@ func localSingle(r route) bool { return r.local && r.ranges == 1 }
 func localMulti(r route) bool  { return r.local && r.ranges > 1 }
 
 // costs judges O15.
-func (j *judge) costs(h *history.History) history.Result {
+func (j *judge) costs(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	o := j.homes(h)
 	return j.withLoadNote(h, checker.All{
-		j.budget(h, "local single-range transactions", 900, 50, homeWithin, localSingle),
-		j.budget(h, "local multi-range transactions", 500, 8, togetherWithin, localMulti),
-		j.budget(h, "cross-region transactions", 500, 8, acrossWithin, func(r route) bool { return len(r.regions) > 1 }),
+		j.budget(h, &tally, "local single-range transactions", 900, 50, homeWithin, localSingle),
+		j.budget(h, &tally, "local multi-range transactions", 500, 8, togetherWithin, localMulti),
+		j.budget(h, &tally, "cross-region transactions", 500, 8, acrossWithin, func(r route) bool { return len(r.regions) > 1 }),
 		checker.Calm{
 			Class: "remote single-range transactions and analytics queries", Served: j.answered(h), PerMille: 900,
 			Within: func(op *history.Op) time.Duration {
 				switch r := j.route(h, op); {
 				case isQuery(op): // it may wait for the next pull
 					return max(farWithin, j.pull)
-				case r.ranges == 1 && !r.local && !j.congested(h)[op.Index]:
+				case r.ranges == 1 && !r.local && !tally.Request(op, uncongested, j.congested(h)[op.Index]):
 					return farWithin
 				}
 				return 0
@@ -121,7 +127,7 @@ func (j *judge) costs(h *history.History) history.Result {
 			Class: "requests", PerMille: 980,
 			Served: func(op *history.Op) bool { return op.Outcome != history.Unknown },
 			Within: func(op *history.Op) time.Duration {
-				if byOperator(op) || j.congested(h)[op.Index] {
+				if byOperator(op) || tally.Request(op, uncongested, j.congested(h)[op.Index]) {
 					return 0
 				}
 				return 900 * time.Millisecond
@@ -140,14 +146,16 @@ const (
 )
 
 // usual judges O24.
-func (j *judge) usual(h *history.History) history.Result {
+func (j *judge) usual(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	return j.withLoadNote(h, checker.All{
-		j.budget(h, "local single-range transactions", 750, 50, usualHome, localSingle),
-		j.budget(h, "local multi-range transactions", 500, 8, usualTogether, localMulti),
+		j.budget(h, &tally, "local single-range transactions", 750, 50, usualHome, localSingle),
+		j.budget(h, &tally, "local multi-range transactions", 500, 8, usualTogether, localMulti),
 		checker.Calm{
 			Class: "transactions on a range in another region", Served: j.answered(h), PerMille: 500, AtLeast: 20,
 			Within: func(op *history.Op) time.Duration {
-				if j.congested(h)[op.Index] {
+				if tally.Request(op, uncongested, j.congested(h)[op.Index]) {
 					return 0
 				}
 				at := j.route(h, op).regions

@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
@@ -21,7 +22,9 @@ func attempt(id mm.ID, n uint64) string {
 
 // locks judges O9. A range can release a lock without hearing from the coordinator if it can reach the group that keeps the
 // record. That is a status group, or a group that owns a range of the same region.
-func (j *judge) locks(h *history.History) history.Result {
+func (j *judge) locks(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	homes := j.homes(h)
 	if homes.odd != "" {
 		return history.Refuted(nil, "%s", homes.odd)
@@ -61,7 +64,7 @@ func (j *judge) locks(h *history.History) history.Result {
 	}
 	// During a rolling upgrade, leaders change all the time.
 	steady := func(w history.Window) bool { return w.Form != "flapping" && w.Kind != "upgrade" }
-	return checker.Locks{Groups: groups, Bound: j.lock, Grace: j.failover, Steady: steady, View: func(e *history.Event) (checker.Lock, bool) {
+	result = checker.Locks{Groups: groups, Bound: j.lock, Grace: j.failover, Steady: steady, View: func(e *history.Event) (checker.Lock, bool) {
 		switch b := e.Event.(type) {
 		case mm.Locked:
 			return checker.Lock{
@@ -73,6 +76,10 @@ func (j *judge) locks(h *history.History) history.Result {
 		}
 		return checker.Lock{}, false
 	}}.Check(h)
+	for _, l := range j.lockTimes(h) { // in a pass, only faults explain a lock that exceeded the bound
+		tally.Case(canRelease, result.Verdict == history.Pass && l.to-l.from > j.lock)
+	}
+	return result
 }
 
 // groupName returns a name that distinguishes a group from the range of the same name.
@@ -133,7 +140,9 @@ const (
 )
 
 // brief judges O22.
-func (j *judge) brief(h *history.History) history.Result {
+func (j *judge) brief(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	o, scattered := j.homes(h), map[string]bool{} // regions with a range that is now in another region
 	for _, t := range o.list {
 		if g, home := o.at(t.rng, h.Healed+judging.Recovery), j.layout.Find(t.rng).Region; g != nil && g.Region != home {
@@ -152,7 +161,8 @@ func (j *judge) brief(h *history.History) history.Result {
 				continue
 			}
 			region := j.layout.Find(l.Range).Region
-			if isStatus(j.layout, l.Coordinator) == c.across && region != "" && (c.across || !scattered[region]) {
+			away := region == "" || !c.across && scattered[region]
+			if isStatus(j.layout, l.Coordinator) == c.across && !tally.Case(rangesAtHome, away) {
 				held[l.ID] = max(held[l.ID], l.to-l.from)
 			}
 		}

@@ -28,11 +28,6 @@ func (j *judge) answered(h *history.History) func(*history.Op) bool {
 	return func(op *history.Op) bool { return worked(op) || explained[op.Index] }
 }
 
-// needsData reports whether an operation is a query, other than one that correctly found nothing.
-func (j *judge) needsData(h *history.History, op *history.Op) bool {
-	return isQuery(op) && !j.explained(h)[op.Index]
-}
-
 // explained returns the indices of the operations that had no work to do, according to the rest of the history. They are
 // the aborts in which a condition may have failed, and the empty replies to queries whose spans may have been empty.
 func (j *judge) explained(h *history.History) map[int]bool {

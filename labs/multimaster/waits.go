@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
@@ -37,7 +38,9 @@ func uncovered(from, to time.Duration, intervals []interval) (left time.Duration
 }
 
 // waits judges O19.
-func (j *judge) waits(h *history.History) history.Result {
+func (j *judge) waits(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	o, locks := j.homes(h), j.lockTimes(h)
 	home, all := 0, 0
 	for i := range h.Ops {
@@ -45,7 +48,7 @@ func (j *judge) waits(h *history.History) history.Result {
 		if op.Phase != history.Recovery && op.Phase != history.Final || op.Call < h.Healed+j.settle || op.Return == h.End {
 			continue
 		}
-		within := j.within(h, op)
+		within := j.within(h, op, &tally)
 		if within == 0 {
 			continue
 		}
@@ -59,14 +62,15 @@ func (j *judge) waits(h *history.History) history.Result {
 		if !o.together(keysOf(op)) && (len(kept) > 0 || slices.ContainsFunc(keysOf(op), func(key string) bool {
 			g := o.at(key, op.Call)
 			return g != nil && elections(h, g.Name, op.Call-localWithin, op.Return) > 0
-		})) { // a part may have been retried or resent
+		})) {
+			tally.Request(op, noRetry, true)
 			continue
 		}
-		if split(h, keysOf(op), op.Call, op.Return) { // a split waits for all locks on the range, and grants none meanwhile
+		if tally.Request(op, noSplit, split(h, keysOf(op), op.Call, op.Return)) {
 			continue
 		}
 		if g := j.host(h, op); g != nil {
-			if diverged(h, g.Name, op.Call-contention, op.Return) {
+			if tally.Request(op, notDiverged, diverged(h, g.Name, op.Call-contention, op.Return)) {
 				continue // O18 judges the recovery
 			}
 			within *= time.Duration(max(1, elections(h, g.Name, op.Call, op.Return)))
@@ -108,7 +112,7 @@ func elections(h *history.History, group string, from, to time.Duration) (n int)
 }
 
 // within returns the latency limit of an operation, not counting lock waits, or 0 if it has no limit.
-func (j *judge) within(h *history.History, op *history.Op) time.Duration {
+func (j *judge) within(h *history.History, op *history.Op, tally *exempt.Tally) time.Duration {
 	keys := keysOf(op)
 	switch in := op.In.(type) {
 	case mm.Txn:
@@ -128,15 +132,16 @@ func (j *judge) within(h *history.History, op *history.Op) time.Duration {
 	atHome := true
 	for _, key := range keys {
 		g := o.at(key, op.Call)
-		if g == nil {
+		if tally.Request(op, hasOwner, g == nil) {
 			return 0
 		}
 		atHome = atHome && g.Region == op.Region
 	}
+	moved := func(t tenure) bool { return t.holds(keys[0]) && t.at < op.Return && t.at+settledFor > op.Call }
 	switch g := o.at(keys[0], op.Call); {
 	case atHome && !j.throughStatus(op):
 		return localWithin
-	case !o.together(keys) || slices.ContainsFunc(o.list, func(t tenure) bool { return t.holds(keys[0]) && t.at < op.Return && t.at+settledFor > op.Call }):
+	case !o.together(keys) || tally.Request(op, notMoved, slices.ContainsFunc(o.list, moved)):
 		return 0
 	case g.Region == "":
 		return globalWithin

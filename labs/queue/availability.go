@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
@@ -19,35 +20,31 @@ const splitWithin = 2 * time.Second
 
 // availability returns A1 to A7.
 func (j *judge) availability() []labs.Guarantee {
-	requests := func(name string, atLeast int, of func(f *facts, op *history.Op) bool) standard.Requests {
+	requests := func(name string, atLeast int, of func(*history.Op) bool, rules ...exempt.Rule) standard.Requests {
 		return standard.Requests{
-			Name: name, Served: worked, Writes: writeKinds, AtLeast: atLeast,
-			Of: func(h *history.History, op *history.Op) bool {
-				f := j.facts(h)
-				return !f.idle()[op.Index] && of(f, op)
-			},
+			Name: name, Of: standard.Matching(of), Served: worked, Writes: writeKinds, AtLeast: atLeast,
+			Exempt: append(rules, j.withoutWork()),
 		}
 	}
-	oneDown := standard.OneNodeDown(j.topology, requests("requests to keyspaces not changing region", 200, func(f *facts, op *history.Op) bool {
-		return daily(op) && !f.changesHands(op)
-	}))
+	oneDown := standard.OneNodeDown(j.topology,
+		requests("requests to keyspaces not changing region", 200, daily, j.rule(noPromotion, (*facts).changesHands)))
 	outside := standard.RegionCut(j.topology, "A2", "available-outside-cut",
 		"99% of the other regions' requests to their own keyspaces are served, with no gap over 2 s.",
-		requests("local requests outside the isolated region", 50, (*facts).atHome), standard.Outside)
+		requests("local requests outside the isolated region", 50, local, j.servedElsewhere()), standard.Outside)
 	inside := standard.RegionCut(j.topology, "A3", "available-inside-cut",
 		"99% of its clients' requests to its own keyspace are served, with no gap over 2 s, until another region "+
 			"takes over.",
-		requests("local requests inside the isolated region", 20, func(f *facts, op *history.Op) bool {
-			return f.atHome(op) && f.knows(op.Region, op.Region, op.Call)
-		}), standard.Inside)
+		requests("local requests inside the isolated region", 20, local, j.servedElsewhere(),
+			j.rule(knowsPromotions, func(f *facts, op *history.Op) bool { return !f.knows(op.Region, op.Region, op.Call) }),
+		), standard.Inside)
 	across := standard.RegionCut(j.topology, "A4", "refused-across-cut",
 		"no send is acknowledged if the client and the serving "+
 			"region are on opposite sides of the partition.",
-		requests("sends across the partition", 5, func(_ *facts, op *history.Op) bool { return isSend(op) }), j.crossesCut)
+		requests("sends across the partition", 5, isSend), j.crossesCut)
 	across.Refuse = true
 	mirrors := standard.RegionCut(j.topology, "A5", "stale-reads-in-cut",
 		"every region serves 99% of reads from its mirrors of other regions' shards, with no gap over 2 s.",
-		requests("reads of mirrors", 5, func(_ *facts, op *history.Op) bool {
+		requests("reads of mirrors", 5, func(op *history.Op) bool {
 			in, ok := op.In.(q.Read)
 			return ok && in.Shard.Home() != op.Region && !glimpse(in)
 		}), nil)
@@ -57,7 +54,8 @@ func (j *judge) availability() []labs.Guarantee {
 			ID: "A6", Name: "available-while-splitting", Class: labs.ClassLiveness,
 			Statement: statement("While shards are split or merged, 95%% of local sends are served, "+
 				"and no key goes unserved for more than %s.", splitWithin),
-			Exercised: splits, Checker: checker.Func(j.whileSplitting),
+			Assumptions: append(standard.Outage{}.Guarantee().Assumptions, servedAtHome, hasWork),
+			Exercised:   splits, Checker: checker.Func(j.whileSplitting),
 		},
 		j.progress(),
 	}
@@ -66,11 +64,10 @@ func (j *judge) availability() []labs.Guarantee {
 // unpromoted returns an outage as a guarantee, without the time in which the nemesis requests a promotion. Such a request
 // stops the sends to a keyspace even if the cut keeps the promotion from completing.
 func unpromoted(o standard.Outage) labs.Guarantee {
-	scope := o.Scope
-	o.Scope = func(h *history.History, f checker.Faults) (string, bool) {
-		region, ok := scope(h, f)
-		return region, ok && !slices.ContainsFunc(f.All(), promotes)
-	}
+	o.Unless = append(o.Unless, standard.FaultRule{
+		Assumption: noPromotionRequest,
+		Broken:     func(_ *history.History, f checker.Faults) bool { return slices.ContainsFunc(f.All(), promotes) },
+	})
 	return o.Guarantee()
 }
 
@@ -135,11 +132,14 @@ func keyspaceOf(in any) string {
 	return ""
 }
 
+// local reports whether an operation is an ordinary request for the keyspace of its client's region.
+func local(op *history.Op) bool { return keyspaceOf(op.In) == op.Region && daily(op) }
+
 // atHome reports whether an operation is for the keyspace of its client's region, at a time when that region serves it.
 func (f *facts) atHome(op *history.Op) bool {
 	home := keyspaceOf(op.In)
 	region, _ := f.served(home, op.Call)
-	return home == op.Region && region == home && daily(op) && !f.changed(home, op.Call-promotionKnown, op.Return)
+	return local(op) && region == home && !f.changed(home, op.Call-promotionKnown, op.Return)
 }
 
 // changesHands reports whether an operation's keyspace is frozen for a promotion, or has just been promoted.
@@ -211,14 +211,20 @@ func (f *facts) afterSeals(seals map[q.Shard]seal) history.Result {
 		at := seals[s].at
 		with.Windows = append(with.Windows, history.Window{Kind: split, Start: at - splitWithin/10, End: at + splitWithin, Took: true})
 	}
-	return checker.Availability{
-		Class: "local sends during splits and merges",
-		When: func(f checker.Faults) bool {
-			return len(f.All()) > 0 && !slices.ContainsFunc(f.All(), func(w history.Window) bool { return w.Kind != split })
+	return standard.Outage{
+		Requests: standard.Requests{
+			Name: "local sends during splits and merges", Served: worked, Writes: writeKinds, AtLeast: 30,
+			Of: standard.Matching(func(op *history.Op) bool { return isSend(op) && local(op) }),
+			Exempt: exempt.Rules{
+				{Assumption: servedAtHome, Broken: func(_ *history.History, op *history.Op) bool { return !f.atHome(op) }},
+				{Assumption: hasWork, Broken: func(_ *history.History, op *history.Op) bool { return !f.owed(op) }},
+			},
 		},
-		Of:     func(op *history.Op, _ checker.Faults) bool { return isSend(op) && f.atHome(op) && f.owed(op) },
-		Served: worked, Writes: writeKinds, Per: func(op *history.Op) string { return "key " + op.In.(q.Send).Key },
-		PerMille: 950, Gap: splitWithin, Least: 2 * time.Second, AtLeast: 30,
+		Scope: func(_ *history.History, f checker.Faults) (string, bool) {
+			return "", len(f.All()) > 0 && !slices.ContainsFunc(f.All(), func(w history.Window) bool { return w.Kind != split })
+		},
+		Per:      func(op *history.Op) string { return "key " + op.In.(q.Send).Key },
+		PerMille: 950, Gap: splitWithin, Least: 2 * time.Second,
 	}.Check(&with)
 }
 

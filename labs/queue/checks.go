@@ -76,7 +76,8 @@ func (j *judge) replyChecks() []labs.Guarantee {
 			Statement: statement("Without faults, a consumer group's committed offsets are at most %s stale, both in "+
 				"the reply to a joining consumer and in other regions' mirrors.",
 				j.cursorAge()),
-			Checker: checker.Func(j.resumed),
+			Assumptions: exempt.Assuming(noPromotion, faultFree, intactMirror),
+			Checker:     checker.Func(j.resumed),
 		}, {
 			ID: "Q42", Name: "deliveries-are-counted",
 			Statement: "Without faults, the idempotent sink never reports the first delivery of a record as a " +
@@ -93,7 +94,8 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 			ID: "Q12", Name: "bounded-lag", Class: labs.ClassLiveness,
 			Statement: statement("From %s after a fault, a shard's mirror in another region lags by at most %s. "+
 				"A mirror understates its lag by no more than the recent error of its region's clocks.", j.healthy, j.lagBound),
-			Checker: checker.Func(j.lag),
+			Assumptions: exempt.Assuming(faultFree, noPromotion, intactMirror),
+			Checker:     checker.Func(j.lag),
 		}, {
 			ID: "Q13", Name: "fenced-promotion",
 			Statement: "All nodes agree on each failover of a keyspace to another region. A node that knows of a " +
@@ -117,7 +119,8 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 				"within %s of its request, it loses no acknowledged record. If the old region is cut off, the "+
 				"failover completes within %s. The drift of clocks widens both limits, and their jumps do not.",
 				j.waitsLeast(), j.waitsMost()),
-			Checker: checker.Func(j.promotionWaits),
+			Assumptions: exempt.Assuming(lastingCut),
+			Checker:     checker.Func(j.promotionWaits),
 		}, {
 			ID: "Q40", Name: "repairs-corruption",
 			Statement: "When the workload corrupts a record in a shard's mirror, comparing the mirror with the shard " +
@@ -154,7 +157,8 @@ func (j *judge) shardChecks() []labs.Guarantee {
 				"and it is %s old. Age is measured by a replicated clock, which falls behind by at most %s per "+
 				"leader. A mirror drops the record at most %s after its shard does.",
 				j.droppedAfter(), j.Retention+j.ClockStep, j.clockLag(), j.mirroredBy()),
-			Checker: checker.Func(j.dropped),
+			Assumptions: exempt.Assuming(noPromotion),
+			Checker:     checker.Func(j.dropped),
 		}, {
 			ID: "Q38", Name: "halves-apart", Class: labs.ClassBudget, Since: 4, Inside: true,
 			Statement: "A shard is split at the middle of its hash range, or of the requested range. Without faults, " +
@@ -176,7 +180,8 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 			ID: "Q10", Name: "no-remote-dependency",
 			Statement: statement("While links between regions are cut or slow, or other clients have crashed, 95%% of local sends "+
 				"take at most %s longer than without faults.", localSlack),
-			Exercised: affectsFarLinks,
+			Exercised:   affectsFarLinks,
+			Assumptions: exempt.Assuming(servedAtHome),
 			Checker: checker.All{
 				j.latency("local sends during faults between regions", onlyFarLinks),
 				j.latency("local sends during crashes of other clients", onlyClients),
@@ -191,6 +196,7 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 				"commits are rejected, not counting consumers whose group changed since they last joined. The median "+
 				"replication lag between regions is at most %s.",
 				judging.Recovery, promptWithin, j.ShardRetry, j.perSecond(), perRequest, perPromotion, j.medianLag()),
+			Assumptions: exempt.Assuming(noPromotion, steadyGroup, intactMirror, knownLag),
 			Checker: checker.All{
 				j.prompt("sends", 990, 50, sending),
 				j.prompt("polls, commits and deliveries", 990, 50, j.polling),
@@ -203,14 +209,16 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 			ID: "Q24", Name: "polls-wait", Since: 2, Timed: true,
 			Statement: statement("Without faults, a long poll waits until a record arrives or its time is up. The median delay from "+
 				"a record's acknowledgement to the poll's reply is at most %s.", wokenUsual),
-			Checker: checker.Func(j.waited),
+			Assumptions: exempt.Assuming(noPromotion),
+			Checker:     checker.Func(j.waited),
 		}, {
 			ID: "Q27", Name: "each-gateway-serves", Class: labs.ClassLiveness, Since: 2, Timed: true, Inside: true,
 			Statement: statement("From %s after the last fault, each gateway node replies to every request, except a "+
 				"poll that spans two leader changes. From %s after the last fault, each gateway's median latency for "+
 				"each request type is at most three round trips plus %s.",
 				j.aloneAfter, judging.Recovery, usually),
-			Checker: checker.All{checker.Func(j.eachKind), checker.Func(j.heard)},
+			Assumptions: exempt.Assuming(noPromotion, knownOutcome, oneHandOver),
+			Checker:     checker.All{checker.Func(j.eachKind), checker.Func(j.heard)},
 		}, {
 			ID: "Q28", Name: "changes-hands-at-once", Since: 2, Timed: true, Inside: true,
 			Statement: statement("After recovery, a shard created by a split or merge is served within %s after the "+
@@ -218,20 +226,23 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 				"within %s of learning of the failover, or one retry later if the old shard was empty. Leaders change "+
 				"only on request.",
 				handedWithin, j.MirrorLag, servedWithin),
-			Checker: checker.Func(j.changes),
+			Assumptions: exempt.Assuming(singleChange),
+			Checker:     checker.Func(j.changes),
 		}, {
 			ID: "Q34", Name: "leaders-are-followed", Since: 3, Timed: true, Inside: true,
 			Statement: statement("The median time to replace a failed leader is at most %s, if no other fault is active. "+
 				"After recovery, no mirror reports a lag above %s, except within %s of a split, merge or change of leader.",
 				j.medianElection(), j.reportedLag(), j.caughtUp()),
-			Checker: checker.Func(j.followed),
+			Assumptions: exempt.Assuming(isolatedCrash, intactMirror, knownLag),
+			Checker:     checker.Func(j.followed),
 		}, {
 			ID: "Q36", Name: "says-that-it-cannot", Since: 4, Timed: true, Tier: labs.TierAdvisory,
 			Statement: statement("A running gateway node replies to a read within %s, even if it can reach no other "+
 				"node. Without faults, it rejects an invalid request within three round trips plus %s. Rejecting an "+
 				"invalid poll or commit may take %d more round trips.",
 				requestDeadline, promptWithin, 2*j.perRegion),
-			Checker: checker.Func(j.says),
+			Assumptions: exempt.Assuming(faultFree, noPromotion),
+			Checker:     checker.Func(j.says),
 		},
 	}
 }

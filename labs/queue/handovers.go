@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
@@ -20,7 +21,9 @@ const (
 )
 
 // changes judges Q28.
-func (j *judge) changes(h *history.History) history.Result {
+func (j *judge) changes(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	begun := map[q.Shard]time.Duration{}
 	asked := map[string]bool{} // groups for which a leadership transfer was requested
 	for i := range h.Ops {
@@ -42,7 +45,7 @@ func (j *judge) changes(h *history.History) history.Result {
 			}
 		}
 	}
-	handed, why := j.handed(h, begun)
+	handed, why := j.handed(h, begun, &tally)
 	if why.Text != "" {
 		return history.Refuted(nil, "%s", why)
 	}
@@ -56,14 +59,14 @@ func (j *judge) changes(h *history.History) history.Result {
 // elections returns how long each group, except the directory, had no leader after its leader went down. leads holds each
 // group's leader events. A fault counts only if no other fault is active during the given time from its start. A pause
 // must also last that long, because a leader that resumes may keep its office.
-func elections(h *history.History, leads map[string][]*history.Event, within time.Duration) (took []time.Duration) {
+func elections(h *history.History, leads map[string][]*history.Event, within time.Duration, tally *exempt.Tally) (took []time.Duration) {
 	for _, w := range h.Windows {
 		if len(w.Down) != 1 || !w.Took || judging.Pauses.Has(w.Kind) && w.End < w.Start+within {
 			continue
 		}
 		other := func(o history.Window) bool { return o.Start != w.Start || !slices.Equal(o.Down, w.Down) }
 		alone := judging.FaultFree{Of: judging.Harmful &^ judging.HitsClients, Only: other}
-		if !alone.Between(h, w.Start, w.Start+within) {
+		if tally.Case(isolatedCrash, !alone.Between(h, w.Start, w.Start+within)) {
 			continue
 		}
 		for _, group := range leads {
@@ -107,14 +110,16 @@ func (j *judge) tooLaggy(h *history.History, op int, s q.Shard, lag time.Duratio
 }
 
 // followed judges Q34.
-func (j *judge) followed(h *history.History) history.Result {
+func (j *judge) followed(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	leads := map[string][]*history.Event{}
 	for i := range h.Events {
 		if b, ok := h.Events[i].Event.(raftlog.Leads); ok {
 			leads[b.Group] = append(leads[b.Group], &h.Events[i])
 		}
 	}
-	took := elections(h, leads, j.medianElection())
+	took := elections(h, leads, j.medianElection(), &tally)
 	if median, above := medianAbove(took, j.medianElection()); above {
 		return refute(h, nil, "the median of %d elections after a leader failed was %s; the limit is %s",
 			len(took), median, j.medianElection())
@@ -123,10 +128,10 @@ func (j *judge) followed(h *history.History) history.Result {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		s, lag, ok := j.recoveredLag(h, op)
-		if !ok || f.repairing(op, s) {
+		if !ok || tally.Request(op, intactMirror, f.repairing(op, s)) {
 			continue
 		}
-		if read++; lag > j.reportedLag() && !f.stirred(op, j.caughtUp()) {
+		if read++; lag > j.reportedLag() && !tally.Request(op, knownLag, f.stirred(op, j.caughtUp())) {
 			return j.tooLaggy(h, i, s, lag)
 		}
 	}
@@ -151,12 +156,12 @@ func (j *judge) knew(h *history.History, p promotion) (at time.Duration) {
 
 // handed counts the new shards that were served in time after recovery. why describes the first shard or promotion that was
 // late, or is "".
-func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n int, why history.Phrase) {
+func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration, tally *exempt.Tally) (n int, why history.Phrase) {
 	f := j.facts(h)
 	from, to := h.Healed+j.healthy, h.End-time.Second
 	for _, s := range slices.SortedFunc(maps.Keys(f.seals), compareShards) {
 		end := f.seals[s]
-		if end.at < from || end.at > to || f.changed(homeOf(s), end.at-time.Second, end.at+time.Second) {
+		if end.at < from || end.at > to || tally.Case(singleChange, f.changed(homeOf(s), end.at-time.Second, end.at+time.Second)) {
 			continue
 		}
 		for _, c := range end.children {
@@ -169,7 +174,7 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 	}
 	for _, home := range j.regions {
 		for _, p := range f.promotions[home] {
-			if p.at < from || p.at > to || f.changed(home, p.at, p.at+time.Second) {
+			if p.at < from || p.at > to || tally.Case(singleChange, f.changed(home, p.at, p.at+time.Second)) {
 				continue
 			}
 			first := slices.IndexFunc(h.Ops, func(op history.Op) bool {
@@ -179,6 +184,7 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 				_, is := e.Event.(raftlog.Leads)
 				return is && h.Ops[first].Call < e.At && e.At < p.at
 			}) { // a leader that is replaced has not frozen its shards for the promotion
+				tally.Case(singleChange, true)
 				first = -1
 			}
 			if first >= 0 && h.Ops[first].Call < p.at-j.MirrorLag {

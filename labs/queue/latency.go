@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
@@ -36,14 +37,16 @@ func (j *judge) perSecond() int {
 
 // prompt judges Q17, for one kind of request at a time, so that a frequent one does not hide a rare one.
 func (j *judge) prompt(class string, perMille, atLeast int, of func(in any) (home string, wait int, ok bool)) checker.Checker {
-	return checker.Func(func(h *history.History) history.Result {
+	return checker.Func(func(h *history.History) (result history.Result) {
+		var tally exempt.Tally
+		defer tally.AddTo(&result)
 		f := j.facts(h)
 		return checker.Calm{
 			Class: class, Served: answered, PerMille: perMille, AtLeast: atLeast,
 			Within: func(op *history.Op) time.Duration {
 				home, wait, ok := of(op.In)
 				region, _ := f.served(home, op.Call)
-				if !ok || isInvalid(op.In) || f.changed(home, op.Call-promotionKnown, op.Return+j.MirrorInterval) {
+				if !ok || isInvalid(op.In) || tally.Request(op, noPromotion, f.changed(home, op.Call-promotionKnown, op.Return+j.MirrorInterval)) {
 					return 0
 				}
 				return promptWithin + time.Duration(wait)*time.Millisecond + 3*j.way(op.Region, region) + j.confirmation(op)
@@ -105,8 +108,10 @@ func joining(in any) (home string, wait int, ok bool) {
 }
 
 // seldomRefused judges the share of polls and commits that are refused although their group has not changed.
-func (j *judge) seldomRefused(h *history.History) history.Result {
-	unchanged, judged := j.unchanged(h), 0
+func (j *judge) seldomRefused(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
+	unchanged, judged := j.unchanged(h, &tally), 0
 	var refused []int
 	for i := range h.Ops {
 		if op := &h.Ops[i]; op.Phase == history.Recovery && op.Call >= h.Healed+judging.Recovery && unchanged(op) {
@@ -128,7 +133,7 @@ func (j *judge) seldomRefused(h *history.History) history.Result {
 // these should be refused. A new generation starts when a consumer joins, leaves or times out, and when a shard starts or is
 // finished. Every other member is then refused once, unless it joins again first. After a promotion, all members must join
 // again.
-func (j *judge) unchanged(h *history.History) func(op *history.Op) bool {
+func (j *judge) unchanged(h *history.History, tally *exempt.Tally) func(op *history.Op) bool {
 	f := j.facts(h)
 	slackOf := j.AssignInterval + 4*j.Tick   // for a change of the group to reach a consumer that joins meanwhile
 	silentFor := j.SessionTimeout - 2*j.Tick // after which a consumer may have been removed
@@ -186,7 +191,8 @@ func (j *judge) unchanged(h *history.History) func(op *history.Op) bool {
 			return false
 		}
 		recent := func(at time.Duration) bool { return joined[op.Index]-slackOf < at && at < op.Return+slackOf }
-		return !isInvalid(op.In) && !f.changed(g.home, op.Call-promotionKnown, op.Return) && !slices.ContainsFunc(changes[g], recent)
+		changed := f.changed(g.home, op.Call-promotionKnown, op.Return) || slices.ContainsFunc(changes[g], recent)
+		return !isInvalid(op.In) && !tally.Request(op, steadyGroup, changed)
 	}
 }
 
@@ -194,7 +200,9 @@ func (j *judge) unchanged(h *history.History) func(op *history.Op) bool {
 func (b *bounds) medianLag() time.Duration { return b.MirrorRetry - b.MirrorHold + b.MirrorInterval/2 }
 
 // young judges the lag that mirrors report after recovery. A new mirror or leader may not know its lag yet.
-func (j *judge) young(h *history.History) history.Result {
+func (j *judge) young(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	const busyFrom = 8 // sends per second; the pulls of a quieter keyspace are held for longer
 	f := j.facts(h)
 	var lags []time.Duration
@@ -211,7 +219,8 @@ func (j *judge) young(h *history.History) history.Result {
 		if last := sends[homeOf(s)]; len(last) >= busyFrom && last[len(last)-busyFrom]+time.Second > op.Call {
 			lags = append(lags, lag)
 		}
-		if lag > j.reportedLag() && !f.repairing(op, s) && !f.stirred(op, j.healthy) {
+		if lag > j.reportedLag() && !tally.Request(op, intactMirror, f.repairing(op, s)) &&
+			!tally.Request(op, knownLag, f.stirred(op, j.healthy)) {
 			return j.tooLaggy(h, i, s, lag)
 		}
 	}
@@ -246,7 +255,9 @@ const usually = 15 * time.Millisecond
 
 // eachKind judges Q27 separately for each request type and gateway. Otherwise clients that try several gateways would hide a
 // broken one, and frequent requests would hide rare ones.
-func (j *judge) eachKind(h *history.History) history.Result {
+func (j *judge) eachKind(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	f := j.facts(h)
 	type kind struct{ node, what string }
 	asked := map[kind][]int{}
@@ -268,7 +279,7 @@ func (j *judge) eachKind(h *history.History) history.Result {
 			continue
 		}
 		region, since := f.served(home, op.Call)
-		if since > 0 && op.Call-since < promotionKnown {
+		if tally.Request(op, noPromotion, since > 0 && op.Call-since < promotionKnown) {
 			continue
 		}
 		k := kind{op.Node, typeName(op.In) + " requests"}

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/soften"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
@@ -31,7 +32,9 @@ func (j *judge) aloneFrom(h *history.History) time.Duration {
 }
 
 // heard judges, for Q27, that each request gets some reply, even if it is only NotYet.
-func (j *judge) heard(h *history.History) history.Result {
+func (j *judge) heard(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	asked, alone := 0, j.aloneFrom(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -42,11 +45,13 @@ func (j *judge) heard(h *history.History) history.Result {
 			continue // the run ended before the request's deadline
 		}
 		switch op.In.(type) {
-		case q.Send, q.Commit, q.Deliver, q.Flip: // these get no reply if their outcome is unknown
+		case q.Send, q.Commit, q.Deliver, q.Flip:
+			tally.Request(op, knownOutcome, op.Out == nil)
 			continue
 		}
 		if in, waits := op.In.(q.Poll); waits && op.Out == nil && j.facts(h).handOvers(in.Home, op.Call, op.Return) > 1 {
-			continue // the wait restarts at each leader, and outlasts the client's deadline
+			tally.Request(op, oneHandOver, true)
+			continue
 		}
 		if asked++; op.Out == nil {
 			return refute(h, []int{i}, "got no reply from gateway %s for %s, although all faults had healed",
@@ -57,7 +62,9 @@ func (j *judge) heard(h *history.History) history.Result {
 }
 
 // resumed judges Q41: a consumer that joins starts near its group's cursor, and mirrors have that cursor too.
-func (j *judge) resumed(h *history.History) history.Result {
+func (j *judge) resumed(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	f := j.facts(h)
 	read, knownBy := f.dealt(), j.cursorAge()
 	unstalled := soften.With(h, nil) // each violation states which stalls can excuse it
@@ -71,7 +78,8 @@ func (j *judge) resumed(h *history.History) history.Result {
 		} else if _, joins := op.In.(q.Join); !joins {
 			continue
 		}
-		if op.Call < j.healthy || f.changed(home, op.Call-j.healthy, op.Return) || !j.steady.Between(unstalled, op.Call-j.healthy, op.Return) {
+		if op.Call < j.healthy || tally.Request(op, noPromotion, f.changed(home, op.Call-j.healthy, op.Return)) ||
+			tally.Request(op, faultFree, !j.steady.Between(unstalled, op.Call-j.healthy, op.Return)) {
 			continue
 		}
 		check := func(group string, s q.Shard, seq uint64) {
@@ -97,7 +105,7 @@ func (j *judge) resumed(h *history.History) history.Result {
 		case q.Describe:
 			out, _ := op.Out.(q.Described)
 			for _, s := range out.Shards {
-				if !f.corrupted(op, s.Shard) { // or else it is truncated for its repair
+				if !tally.Request(op, intactMirror, f.corrupted(op, s.Shard)) { // or else it is truncated for its repair
 					check(plainGroup, s.Shard, cursorOf(s, plainGroup))
 					check(sinkGroup, s.Shard, cursorOf(s, sinkGroup))
 				}

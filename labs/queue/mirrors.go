@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
@@ -269,7 +270,9 @@ func (j *judge) understated(h *history.History, op *history.Op, lag time.Duratio
 }
 
 // lag judges Q12.
-func (j *judge) lag(h *history.History) history.Result {
+func (j *judge) lag(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	f := j.facts(h)
 	acks := f.acks()
 	var late history.Result
@@ -282,7 +285,8 @@ func (j *judge) lag(h *history.History) history.Result {
 			continue
 		}
 		home := homeOf(out.Shard)
-		settled := caughtUp.During(h, op) && !f.changed(home, op.Call-j.healthy, op.Return)
+		settled := !tally.Request(op, faultFree, !caughtUp.During(h, op)) &&
+			!tally.Request(op, noPromotion, f.changed(home, op.Call-j.healthy, op.Return))
 		if !out.Copy {
 			if region, _ := f.served(home, op.Call); settled && region != op.Region && op.Call > j.healthy {
 				late = late.Or(refute(h, []int{i},
@@ -302,7 +306,7 @@ func (j *judge) lag(h *history.History) history.Result {
 				"shows a lag of %s for region %s's mirror of shard %s, but the mirror lacks offset %d, which is older than that lag",
 				label, op.Region, out.Shard, must), f.ackOf(place{out.Shard, must}))
 		}
-		if !settled || f.corrupted(op, out.Shard) {
+		if !settled || tally.Request(op, intactMirror, f.corrupted(op, out.Shard)) {
 			continue
 		}
 		bounded++

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
@@ -25,17 +26,19 @@ func (j *judge) recovery() []labs.Guarantee {
 		"shard that accepts sends.",
 		func(h *history.History) []string { return labs.Vacant(h, standard.Voters(j.groups)) }, j.unowned)
 	cleansUp.ID = "R3"
-	owed := func(h *history.History, op *history.Op) bool { return j.facts(h).owed(op) }
 	return []labs.Guarantee{
 		standard.Recovery{
-			Requests: standard.Requests{Name: "requests", Of: owed, Served: worked, Writes: writeKinds},
-			Pairs:    sendPairs, Expect: allPairs(j.topology), Each: keyOf, Unfinished: j.undrained,
+			Requests: standard.Requests{
+				Name: "requests", Of: standard.Matching(daily), Served: worked, Writes: writeKinds, Exempt: exempt.Rules{j.withoutWork()},
+			},
+			Pairs: sendPairs, Expect: allPairs(j.topology), Each: keyOf, Unfinished: j.undrained,
 		}.Guarantee(),
 		{
 			ID: "R2", Name: "takes-over", Class: labs.ClassLiveness, Tier: labs.TierImplementation,
 			Statement: statement("Within %s of a failover, sends succeed again from every region that can reach the "+
 				"new serving region. This applies if the only faults are partitions between regions.", takenWithin),
-			Checker: checker.Func(j.takesOver),
+			Assumptions: exempt.Assuming(isolatedPromotion, reachesServer, standard.OrdinaryClient),
+			Checker:     checker.Func(j.takesOver),
 		},
 		cleansUp,
 	}
@@ -123,7 +126,9 @@ func (j *judge) undrained(h *history.History) (left []string) {
 }
 
 // takesOver judges the time from each promotion to the first acknowledged send.
-func (j *judge) takesOver(h *history.History) history.Result {
+func (j *judge) takesOver(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	f := j.facts(h)
 	judged, slowest := 0, time.Duration(0)
 	var late history.Result
@@ -140,7 +145,7 @@ func (j *judge) takesOver(h *history.History) history.Result {
 				return !judging.Administers.Has(w.Kind) && !(judging.Cuts.Has(w.Kind) && onlyFarLinks(w))
 			})
 			later := slices.ContainsFunc(f.promotions[home], func(o promotion) bool { return o.at > p.at && o.at < p.at+takenWithin })
-			if wrong || later || p.Region == "" {
+			if tally.Case(isolatedPromotion, wrong || later) || p.Region == "" {
 				continue
 			}
 			asked, taken := map[string][]int{}, map[string]time.Duration{} // by the clients' region
@@ -150,10 +155,11 @@ func (j *judge) takesOver(h *history.History) history.Result {
 			}
 			for i := f.since(p.at); i < len(h.Ops) && h.Ops[i].Call <= p.at+takenWithin; i++ {
 				op := &h.Ops[i]
-				if in, ok := op.In.(q.Send); !ok || in.Home != home || op.Return > p.at+takenWithin || cutOff[op.Region] {
+				if in, ok := op.In.(q.Send); !ok || in.Home != home || op.Return > p.at+takenWithin {
 					continue
 				}
-				if op.ClientFault != "" && op.Outcome != history.OK {
+				if tally.Request(op, reachesServer, cutOff[op.Region]) ||
+					tally.Request(op, standard.OrdinaryClient, op.ClientFault != "" && op.Outcome != history.OK) {
 					continue
 				}
 				asked[op.Region] = append(asked[op.Region], i)

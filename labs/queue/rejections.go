@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
@@ -126,14 +127,16 @@ func (j *judge) undone(h *history.History) history.Result {
 }
 
 // says judges Q36, using invalid requests and reads that go to a single gateway.
-func (j *judge) says(h *history.History) history.Result {
+func (j *judge) says(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	f := j.facts(h)
 	asked, alone := 0, j.aloneFrom(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if isInvalid(op.In) && op.Call > j.failover && j.steady.Between(h, op.Call-j.failover, op.Return) {
+		if isInvalid(op.In) && op.Call > j.failover && !tally.Request(op, faultFree, !j.steady.Between(h, op.Call-j.failover, op.Return)) {
 			within := promptWithin + 3*j.farthest(op.Region)
-			if home := keyspaceOf(op.In); f.changed(home, op.Call-promotionKnown, op.Return) {
+			if home := keyspaceOf(op.In); tally.Request(op, noPromotion, f.changed(home, op.Call-promotionKnown, op.Return)) {
 				continue
 			}
 			switch op.In.(type) {
@@ -159,6 +162,7 @@ func (j *judge) says(h *history.History) history.Result {
 		if !glimpse(op.In) || abandoned || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
 			return w.Start < op.Return && op.Call < w.End+j.failover && silences(&w, op.Node)
 		}) {
+			tally.Request(op, faultFree, glimpse(op.In))
 			continue
 		}
 		if asked++; op.Out == nil {

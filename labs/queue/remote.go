@@ -7,6 +7,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 )
@@ -18,14 +19,18 @@ const localSlack = 20 * time.Millisecond
 
 // latency compares the local sends during the faults that when selects with those during no fault.
 func (j *judge) latency(class string, when func(w history.Window) bool) checker.Checker {
-	return checker.Func(func(h *history.History) history.Result {
+	return checker.Func(func(h *history.History) (result history.Result) {
+		var tally exempt.Tally
+		defer tally.AddTo(&result)
 		f := j.facts(h)
 		return checker.Latency{
 			Class: class,
 			When: func(f checker.Faults) bool {
 				return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), func(w history.Window) bool { return !when(w) })
 			},
-			Of:       func(op *history.Op, _ checker.Faults) bool { return isSend(op) && f.atHome(op) },
+			Of: func(op *history.Op, _ checker.Faults) bool {
+				return isSend(op) && local(op) && !tally.Request(op, servedAtHome, !f.atHome(op))
+			},
 			PerMille: 950, Slack: localSlack, Least: 3 * time.Second, AtLeast: 30,
 		}.Check(h)
 	})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
@@ -165,7 +166,9 @@ func (f *facts) leaders(group string, since time.Duration) (n int) {
 
 // dropped judges Q29 by the ages that the replicated clock gives. That clock stands still while the group has no leader, and
 // nothing is mirrored across cut links. So these ages show in any run which records should have been dropped.
-func (j *judge) dropped(h *history.History) history.Result {
+func (j *judge) dropped(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	f := j.facts(h)
 	acks, read := f.acks(), f.dealt()
 	var late history.Result
@@ -184,7 +187,7 @@ func (j *judge) dropped(h *history.History) history.Result {
 			continue
 		}
 		home := op.In.(q.Describe).Home
-		if f.changed(home, op.Call-j.droppedAfter(), op.Return) {
+		if tally.Request(op, noPromotion, f.changed(home, op.Call-j.droppedAfter(), op.Return)) {
 			continue
 		}
 		for _, s := range out.Shards {

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
@@ -114,7 +115,9 @@ func inOrderOfReturn(h *history.History) []int {
 }
 
 // waited judges Q24: a long poll waits, but only until there is a record.
-func (j *judge) waited(h *history.History) history.Result {
+func (j *judge) waited(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	f := j.facts(h)
 	acks := f.acks()
 	empty := 0
@@ -123,7 +126,10 @@ func (j *judge) waited(h *history.History) history.Result {
 		op := &h.Ops[i]
 		in, is := op.In.(q.Poll)
 		out, ok := records(op)
-		if !is || !ok || in.WaitMs == 0 || op.Call < h.Healed+j.healthy || f.changed(in.Home, op.Call-promotionKnown, op.Return) {
+		if !is || !ok || in.WaitMs == 0 || op.Call < h.Healed+j.healthy {
+			continue
+		}
+		if tally.Request(op, noPromotion, f.changed(in.Home, op.Call-promotionKnown, op.Return)) {
 			continue
 		}
 		took, wait := op.Return-op.Call, time.Duration(in.WaitMs)*time.Millisecond

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
@@ -76,7 +77,9 @@ func (r *request) may(home, to string) bool {
 }
 
 // promotionWaits judges Q37.
-func (j *judge) promotionWaits(h *history.History) history.Result {
+func (j *judge) promotionWaits(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	f := j.facts(h)
 	all := f.promotionRequests()
 	waited := 0
@@ -131,7 +134,7 @@ func (j *judge) promotionWaits(h *history.History) history.Result {
 				around = append(around, w)
 			}
 		}
-		if len(around) != 1 || around[0].Start > r.from || around[0].End < r.from+limit {
+		if len(around) == 0 || tally.Case(lastingCut, len(around) > 1 || around[0].Start > r.from || around[0].End < r.from+limit) {
 			continue
 		}
 		if cut, ok := labs.OnlyCutOff(h.Members, around, nil); !ok || cut != served {

@@ -4,6 +4,7 @@
 package report
 
 import (
+	"cmp"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/policy"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 )
 
 // Options hold the information for the page that a labs.Run lacks. An empty field is left out of the page.
@@ -128,6 +130,7 @@ type guarantee struct {
 	Timeline            *failure // may be nil
 	Picture, Undrawn    string
 	Under               string
+	Assumptions         []fact // the note is the number of exempt cases
 	Evidence            []fact
 }
 
@@ -208,6 +211,14 @@ func newPage(r *labs.Run, o Options) page {
 	return p
 }
 
+// assumptions returns the assumptions of a guarantee, each with the number of cases that it exempted.
+func assumptions(j labs.Judged) (all []fact) {
+	for _, a := range j.Assumptions {
+		all = append(all, fact{Name: a.Name, Value: a.Text, Note: judging.Count(j.Exempt[a.Name], cmp.Or(a.Unit, "request"))})
+	}
+	return all
+}
+
 // addResults sorts the results into the lists of the page, and draws the most basic violations.
 func (p *page) addResults(r *labs.Run, o Options) {
 	show := func(j labs.Judged) guarantee {
@@ -215,6 +226,7 @@ func (p *page) addResults(r *labs.Run, o Options) {
 			ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: newReason(j.Reason), Verdict: NewVerdict(j.Verdict),
 			Advisory: j.Tier == labs.TierAdvisory, Ops: indices(j.Ops, 12),
 			Picture: o.Pictures[j.ID], Undrawn: r.Undrawn(j.ID), Under: list(j.Under), Evidence: evidence(j.Evidence),
+			Assumptions: assumptions(j),
 		}
 	}
 	drawn := 0

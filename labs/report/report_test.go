@@ -256,3 +256,12 @@ func BenchmarkWrite(b *testing.B) {
 	b.ReportMetric(float64(n), "bytes")
 	b.ReportMetric(float64(len(r.History.Ops)), "operations")
 }
+
+func TestReportCountsTheExemptionsOfEachAssumption(t *testing.T) {
+	r := fake(20)
+	r.Judged[0].Assumptions = []history.Assumption{{Name: "quorum", Text: "A quorum runs."}}
+	r.Judged[0].Exempt = map[string]int{"quorum": 12}
+	if !strings.Contains(write(t, r, Options{}), "assumes quorum</dt><dd>A quorum runs. <b>12 requests exempt") {
+		t.Error("the report lacks the assumption or its count")
+	}
+}

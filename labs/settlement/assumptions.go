@@ -19,4 +19,34 @@ var (
 	hasEntries = history.Assumption{
 		Name: "has-entries", Text: "A replica that rejects a read is not fetching entries after a fault.",
 	}
+	accurateClocks = history.Assumption{
+		Name: "accurate-clocks",
+		Text: "A payment that expires had at least " + judging.Limit(paymentTime) + " after subtracting the clocks' error.",
+	}
+	reachesParticipants = history.Assumption{
+		Name: "reaches-participants",
+		Text: "An accepted payment can reach its shards and services, by A8's assumptions about nodes and links.",
+	}
+	payable = history.Assumption{
+		Name: "payable", Unit: "payment",
+		Text: "The payment has its funds, is allowed by the rules, has an amount that can be converted, and has a " +
+			"lifetime of at least " + judging.Limit(judging.Recovery) + ".",
+	}
+	oneReconciliation = history.Assumption{
+		Name: "one-reconciliation",
+		Text: "A reconciliation does not overlap another one.",
+	}
+	fewHandOvers = history.Assumption{
+		Name: "few-hand-overs",
+		Text: "Changes of leader leave enough of the client's deadline for the request.",
+	}
+	notReadingEntries = history.Assumption{
+		Name: "no-bulk-read",
+		Text: "The request does not read ledger entries. Of those reads, only some must succeed.",
+	}
+	canScrub = history.Assumption{
+		Name: "can-scrub", Unit: "replica",
+		Text: "The replica was never damaged, the auditors read its shard's whole log, and a full scrub fits between the" +
+			" last heal and the end of the run.",
+	}
 )

@@ -22,7 +22,8 @@ import (
 func (j *judge) available() []labs.Guarantee {
 	oneDown := standard.OneNodeDown(j.topology, j.requests("payments and linearizable reads", strict, 0))
 	oneDown.Exercised, oneDown.Least = downsOne, time.Second
-	oneDown.Statement = strings.Replace(oneDown.Statement, judging.Limit(oneDown.Settle), judging.Limit(j.failover()), 1)
+	oneDown.Statement = fmt.Sprintf("Starting %s after one node crashes, pauses or is cut off, 99%% of %s are answered, "+
+		"and no outage exceeds 2 s.", judging.Limit(j.failover()), oneDown.Requests.Name)
 	oneDown.Settle = j.failover()
 
 	groups := j.layout.groups()
@@ -31,7 +32,7 @@ func (j *judge) available() []labs.Guarantee {
 	cleansUp.Since = clientsOnlyEdition
 	recovery := standard.Recovery{Requests: oneDown.Requests, Pairs: j.pairs, Each: account}
 	recovers := recovery.Guarantee()
-	recovers.Statement = completed(recovers.Statement)
+	recovers.Statement += j.mustPost()
 	recovers.Checker = formerly(j.facts.Judge(func(f *facts) history.Result {
 		r := recovery
 		r.Requests = j.countingWork(f, r.Requests)
@@ -66,7 +67,7 @@ func (j *judge) cloudFailover() time.Duration {
 func (j *judge) requests(name string, is func(*history.Op) bool, atLeast int) standard.Requests {
 	return standard.Requests{
 		Name: name, Of: standard.Matching(is), Deadline: clientDeadline(j.tuning), AtLeast: atLeast,
-		Writes: writeKinds,
+		Writes: writeKinds, Exempt: j.unfinishable(),
 	}
 }
 
@@ -210,15 +211,15 @@ func answered(op *history.Op) bool {
 	return conflict || labs.Answered(op)
 }
 
-// completed rewords the statement of a guarantee that uses [judge.countingWork]. REFERENCE.md defines the term.
-func completed(statement string) string {
-	return strings.ReplaceAll(statement, "answered", "completed")
+// mustPost returns the sentence that ends the statement of a guarantee that uses [judge.countingWork].
+func (j *judge) mustPost() string {
+	return fmt.Sprintf(" A valid payment counts only if it is posted within %s of its reply.", judging.Limit(j.finishTime()))
 }
 
 // posting returns an outage as a guarantee in which only completed work counts as served.
 func (j *judge) posting(o standard.Outage) labs.Guarantee {
 	g := o.Guarantee()
-	g.Statement = completed(g.Statement)
+	g.Statement += j.mustPost()
 	g.Checker = j.facts.Judge(func(f *facts) history.Result {
 		o := o
 		o.Requests = j.countingWork(f, o.Requests)
@@ -230,6 +231,7 @@ func (j *judge) posting(o standard.Outage) labs.Guarantee {
 // completing is like posting, for local payments that must not wait for a slow service.
 func (j *judge) completing(o standard.Outage) labs.Guarantee {
 	g := o.Guarantee()
+	g.Statement += fmt.Sprintf(" A payment that is only accepted at first must be posted within %s.", judging.Limit(localPaymentTime))
 	g.Checker = j.facts.Judge(func(f *facts) history.Result {
 		o := o
 		o.Requests = j.countingWork(f, o.Requests)

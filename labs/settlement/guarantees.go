@@ -41,12 +41,13 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 		}, {
 			ID: "L2", Name: "all-legs-or-none", Class: labs.ClassSafety,
 			Statement: "A payment is atomic across shards: either all its debits and credits are posted exactly once, " +
-				"before it expires (allowing for the clocks' error), or none is.",
+				"or none is. No payment is posted after it expires, give or take the clocks' error.",
 			Checker: check(j.atomic),
 		}, {
 			ID: "L3", Name: "idempotent-write", Class: labs.ClassSafety,
-			Statement: fmt.Sprintf("Until %s after a payment ends, less any clock drift, a retry with its idempotency key "+
-				"returns the same payment. A different request with that key is rejected.",
+			Statement: fmt.Sprintf("Until %s after a payment ends, a retry with its idempotency key returns the same "+
+				"payment. A different request with that key is rejected as a conflict. A clock that runs fast "+
+				"shortens that time by its drift, but no jump does.",
 				judging.Limit(j.tuning.KeyWindow)),
 			Checker: check(j.idempotent),
 		}, {
@@ -99,8 +100,10 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 			Checker: check(j.reconciled),
 		}, {
 			ID: "L28", Name: "retention", Class: labs.ClassSafety, Since: retentionEdition, Inside: true,
-			Statement: fmt.Sprintf("Shards automatically compact entries, but none younger than %s, less any clock drift. "+
-				"Audited shards compact only exported entries. Receipts for compacted entries verify under new tree heads.", judging.Limit(j.tuning.RetentionPeriod)),
+			Statement: fmt.Sprintf("Shards automatically compact entries, but none younger than %s. "+
+				"A clock that runs fast shortens that time by its drift, but no jump does. "+
+				"Audited shards compact only exported entries. Receipts for compacted entries verify under new tree heads.",
+				judging.Limit(j.tuning.RetentionPeriod)),
 			Checker: check(j.retained),
 		}, {
 			ID: "L29", Name: "regional-rules", Class: labs.ClassSafety, Since: retentionEdition, Inside: true,
@@ -136,7 +139,8 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 			ID: "L17", Name: "good-payments-posted", Class: labs.ClassLiveness, Since: 1,
 			Statement: "After the last heal, every valid payment is posted: within a shard, between shards, between " +
 				"currencies, and as a reversal.",
-			Checker: check(j.validArePosted),
+			Assumptions: exempt.Assuming(payable),
+			Checker:     check(j.validArePosted),
 		}, {
 			ID: "L18", Name: "answers-fit", Class: labs.ClassSafety, Since: 1,
 			Statement: "Every reply matches its request. Invalid requests are rejected. Valid requests are rejected only for " +
@@ -158,7 +162,8 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 			ID: "L21", Name: "all-answered", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: "After recovery, every request gets a reply. While no fault is active, 95% of the requests of " +
 				"each type meet the latency bound for that type. " + loaded,
-			Checker: check(j.allAnswered),
+			Assumptions: exempt.Assuming(notReadingEntries, oneReconciliation, fewHandOvers),
+			Checker:     check(j.allAnswered),
 		}, {
 			ID: "L22", Name: "each-step-once", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: "While no fault is active, 95% of messages between shards are resent no more often than the " +
@@ -169,7 +174,7 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 			Statement: fmt.Sprintf("Replicas scrub their disks automatically, and compact a Raft log within 1 s once it "+
 				"holds over %d entries. No quote uses an exchange rate that is more than %s old.",
 				judging.LogLimit(int(j.tuning.SnapshotEntries), 0), judging.Limit(j.tuning.RateLifetime)),
-			Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot),
+			Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot, canScrub),
 			Checker:     check(j.upkeep),
 		},
 		elections,

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/replicated"
 	s "faultlab/nodes/settlement"
@@ -158,8 +159,13 @@ func (j *judge) handOverDelay(request any) time.Duration {
 }
 
 // allAnswered judges L21.
-func (j *judge) allAnswered(f *facts) history.Result {
-	if r, bad := f.first(j.unanswered, j.neverServed, j.oftenLate); bad {
+func (j *judge) allAnswered(f *facts) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
+	if r, bad := j.unanswered(f, &tally); bad {
+		return r
+	}
+	if r, bad := f.first(j.neverServed, j.oftenLate); bad {
 		return r
 	}
 	final := 0
@@ -178,21 +184,25 @@ func (f *facts) recovered(op *history.Op) bool {
 }
 
 // unanswered finds a request after recovery that got no reply. Reads of entries are left to neverServed.
-func (j *judge) unanswered(f *facts) (r history.Result, bad bool) {
+func (j *judge) unanswered(f *facts, tally *exempt.Tally) (r history.Result, bad bool) {
 	deadline := clientDeadline(j.tuning)
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		if _, reads := op.In.(s.GetEntries); reads || op.Out != nil || !f.recovered(op) || op.Call+deadline > f.h.End {
+		if op.Out != nil || !f.recovered(op) || op.Call+deadline > f.h.End {
+			continue
+		}
+		if _, reads := op.In.(s.GetEntries); tally.Request(op, notReadingEntries, reads) {
 			continue
 		}
 		usual := localPaymentTime
 		if _, reconciles := op.In.(s.Reconcile); reconciles {
-			if f.overlapsReconciliation(op) {
+			if tally.Request(op, oneReconciliation, f.overlapsReconciliation(op)) {
 				continue
 			}
 			usual = 8 * longestRoundTrip // four rounds to all shards
 		}
-		if usual+j.handOverDelay(op.In)*time.Duration(f.handOvers(op.Call, op.Return)) < deadline {
+		delay := j.handOverDelay(op.In) * time.Duration(f.handOvers(op.Call, op.Return))
+		if !tally.Request(op, fewHandOvers, usual+delay >= deadline) {
 			return byClient(op, "had no reply from node %s to a %s request, although no fault was active", op.Node, typeName(op.In)), true
 		}
 	}

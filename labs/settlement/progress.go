@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -96,21 +97,28 @@ func (j *judge) withoutWork(deadline func(*history.Op) time.Duration) exempt.Rul
 // finishTime returns how long a payment may take after the reply "accepted". One of its steps may be repeated.
 func (j *judge) finishTime() time.Duration { return paymentTime + j.tuning.Resend }
 
-// countingWork returns r with only completed work counted as served. A payment that cannot reach all that it needs must
-// still be answered, and is then exempt.
-func (j *judge) countingWork(f *facts, r standard.Requests) standard.Requests {
-	reach := j.progress().Reachability(f.h)
-	classify := func(op *history.Op) service {
-		deadline := op.Return + j.finishTime()
-		result := f.service(op, deadline)
-		if result == unserved && op.Outcome == history.OK {
-			return rejected.onlyIf(f.expiredByClock(op) || !reach.Reaches(op, j.needs(f, op), op.Call-j.failover(), deadline))
-		}
-		return result
+// unfinishable returns the exemptions of the guarantees that use [judge.countingWork]. A payment that cannot reach all that
+// it needs must still be answered.
+func (j *judge) unfinishable() exempt.Rules {
+	reach := &labs.Facts[standard.Reachability]{Of: j.progress().Reachability}
+	unfinished := func(h *history.History, op *history.Op) bool {
+		return op.Outcome == history.OK && j.facts.In(h).service(op, j.finishBy(op)) == unserved
 	}
-	of := r.Of
-	r.Of = func(h *history.History, op *history.Op) bool { return of(h, op) && classify(op) <= served }
-	r.Served = func(op *history.Op) bool { return classify(op) == served }
+	return append(j.withoutWork(j.finishBy), exempt.Rules{
+		{Assumption: accurateClocks, Broken: func(h *history.History, op *history.Op) bool {
+			return j.facts.In(h).expiredByClock(op) && unfinished(h, op)
+		}},
+		{Assumption: reachesParticipants, Broken: func(h *history.History, op *history.Op) bool {
+			return unfinished(h, op) && !reach.In(h).Reaches(op, j.needs(j.facts.In(h), op), op.Call-j.failover(), j.finishBy(op))
+		}},
+	}...)
+}
+
+func (j *judge) finishBy(op *history.Op) time.Duration { return op.Return + j.finishTime() }
+
+// countingWork returns r with only completed work counted as served.
+func (j *judge) countingWork(f *facts, r standard.Requests) standard.Requests {
+	r.Served = func(op *history.Op) bool { return f.service(op, j.finishBy(op)) == served }
 	return r
 }
 

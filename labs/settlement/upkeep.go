@@ -23,7 +23,7 @@ func (j *judge) upkeep(f *facts) (result history.Result) {
 	if bad {
 		return r
 	}
-	rounds, r := j.scrubbed(f)
+	rounds, r := j.scrubbed(f, &tally)
 	switch {
 	case r.Verdict == history.Fail:
 		return r
@@ -166,7 +166,7 @@ func (f *facts) noSnapshot() (r history.Result, bad bool) {
 
 // scrubbed checks that each replica with enough time has scrubbed all entries that a shard had when the round started. It
 // counts those rounds.
-func (j *judge) scrubbed(f *facts) (rounds int, r history.Result) {
+func (j *judge) scrubbed(f *facts, tally *exempt.Tally) (rounds int, r history.Result) {
 	type replica struct{ node, shard string }
 	type reading struct {
 		at, began       time.Duration
@@ -191,13 +191,13 @@ func (j *judge) scrubbed(f *facts) (rounds int, r history.Result) {
 		for _, shard := range j.layout.shards {
 			at := replica{string(node), shard.name}
 			log := f.book.Logs[shard.name]
-			if lost[at] || log.Open {
+			if tally.Case(canScrub, lost[at] || log.Open) {
 				continue
 			}
 			segments := time.Duration(log.End()/s.SegmentSize + 2)
 			round := segments * time.Duration(len(j.layout.shards)) * j.tuning.ScrubInterval // one segment of one shard at a time
 			got := last[at]
-			if f.h.End-round < f.h.Healed { // a restarted replica starts its round again
+			if tally.Case(canScrub, f.h.End-round < f.h.Healed) { // a restarted replica starts its round again
 				continue
 			}
 			had := uint64(0)

@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -28,7 +29,9 @@ func kindOf(p *ledger.Payment) string {
 }
 
 // validArePosted judges the payments that were first requested after the last heal.
-func (j *judge) validArePosted(f *facts) history.Result {
+func (j *judge) validArePosted(f *facts) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	if f.garbled != nil {
 		return *f.garbled
 	}
@@ -40,7 +43,7 @@ func (j *judge) validArePosted(f *facts) history.Result {
 		switch {
 		case p.State() == "posted":
 			posted[kindOf(p)]++
-		case !f.mayFail(p):
+		case !tally.Case(payable, f.mayFail(p)):
 			return f.byEntry(p.Decided, "payment %s of %d from account %s to account %s is %s (%q) after the last heal, and the logs show no cause",
 				p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, p.State(), p.Decided.Why)
 		}

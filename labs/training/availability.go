@@ -26,6 +26,7 @@ func availability(known *labs.Facts[*facts]) []labs.Guarantee {
 	letters.Statement = "Starting 1 s after workers or a rack fail, the storage nodes that are not cut off answer " +
 		"99% of prediction requests. At most 2 s pass between answers."
 	letters.Scope = func(_ *history.History, f checker.Faults) (string, bool) { return "", storesServe(f.All()) }
+	letters.Unless = nil
 	letters.Covers = func(_ *history.History, op *history.Op, _ string, f checker.Faults) bool {
 		// A store that is cut off may lack the job's first checkpoint.
 		return !slices.ContainsFunc(judging.Cuts.Windows(f.All()),

@@ -77,6 +77,15 @@ func (a *app) listGuarantee(p *terminal.Printer, l labs.Lab, word string) error 
 	}
 	p.Paragraph(g.ID + " " + g.Name + " is " + kind + " of " + l.Name + ". It states:")
 	p.Prefixed("  ", g.Statement)
+	if len(g.Assumptions) > 0 {
+		p.Line("")
+		p.Line("It assumes:")
+		var rows []terminal.Entry
+		for _, assumption := range g.Assumptions {
+			rows = append(rows, terminal.Entry{Name: "  " + assumption.Name, About: conditionOf(assumption)})
+		}
+		p.Entries(rows)
+	}
 	l.System.Bugs = slices.DeleteFunc(slices.Clone(l.System.Bugs), func(b nodes.Bug) bool {
 		return !slices.Contains(b.Refutes, g.ID)
 	})

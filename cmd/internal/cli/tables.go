@@ -33,6 +33,7 @@ func tables() []tableKind {
 		{"checks", "the implementation checks of LAB", guaranteeTable(labs.TierImplementation, labs.TierAdvisory)},
 		{"promises", "the guarantees and implementation checks of LAB",
 			guaranteeTable(labs.TierGuarantee, labs.TierImplementation, labs.TierAdvisory)},
+		{"assumptions", "the assumptions of the guarantees and checks of LAB", assumptionTable},
 		{"knobs", "the knobs of LAB", knobTable},
 		{"bugs", "the known bugs of LAB", bugTable},
 		{"settings", "the database settings of LAB", settingTable},

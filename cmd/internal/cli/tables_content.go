@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"faultlab/checker"
+	"faultlab/checker/history"
 	"faultlab/cmd/internal/mdtable"
 	"faultlab/cmd/internal/output"
 	"faultlab/internal/situations"
@@ -65,6 +66,38 @@ func guaranteeTable(tiers ...labs.Tier) tableFunc {
 		}
 		return t, err
 	}
+}
+
+// assumptionTable lists each assumption of a lab once, with the guarantees and checks that make it.
+func assumptionTable(a *app, name string) (mdtable.Table, error) {
+	t := mdtable.Table{Head: []string{"assumption", "of", "condition"}}
+	l, err := a.lab(name)
+	if err != nil {
+		return t, err
+	}
+	guarantees, err := defaultGuarantees(l)
+	var order []history.Assumption
+	ids := map[history.Assumption][]string{}
+	for _, g := range guarantees {
+		for _, assumption := range g.Assumptions {
+			if ids[assumption] == nil {
+				order = append(order, assumption)
+			}
+			ids[assumption] = append(ids[assumption], g.ID)
+		}
+	}
+	for _, assumption := range order {
+		t.Add(assumption.Name, strings.Join(ids[assumption], ", "), conditionOf(assumption))
+	}
+	return t, err
+}
+
+// conditionOf returns the text of an assumption, and its unit unless it counts requests.
+func conditionOf(a history.Assumption) string {
+	if a.Unit == "" {
+		return a.Text
+	}
+	return a.Text + " Counted per " + a.Unit + "."
 }
 
 // defaultGuarantees returns the guarantees of a lab with its default options.

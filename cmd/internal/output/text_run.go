@@ -68,6 +68,9 @@ func textRun(w io.Writer, s terminal.Screen, r Run) error {
 func (p *printer) ending(r Run) {
 	run := r.Run
 	p.Line("")
+	if r.verbose {
+		p.runExemptions(run)
+	}
 	p.impact(run.Impact, r.verbose)
 	for _, line := range run.Statistics.Lines() {
 		p.Text(line)

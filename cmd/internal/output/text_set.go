@@ -37,6 +37,9 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	p.Line("")
 	p.results(countedRows(set.Guarantees, len(set.Runs)), r.verbose, false)
 	p.Line("")
+	if r.verbose && set.Sum != nil {
+		p.setExemptions(set)
+	}
 	p.impactSum(set.Sum)
 	if set.Sum != nil {
 		p.activity(set.Verdict, set.Sum.Activity, r.verbose)

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/soften"
+	"faultlab/labs/internal/exempt"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
@@ -52,6 +53,11 @@ func (d AdminDeadline) Check(h *history.History) history.Result {
 	return history.Passed("%s completed", Count(done, "admin operation"))
 }
 
+// StableGroup is the assumption of [KeepUp].
+var StableGroup = history.Assumption{
+	Name: "stable-group", Unit: "log entry", Text: "The group's last change of leader or members in the run is at least 1 s old.",
+}
+
 // KeepUp checks that all voters of a group apply an entry at about the same time. It reads the digests that they emit.
 type KeepUp struct {
 	Voters map[string][]nodes.ID // by group
@@ -68,7 +74,9 @@ func (k KeepUp) Statement() string {
 type digest interface{ Told() replicated.StateDigest }
 
 // Check judges the entries that were applied after recovery.
-func (k KeepUp) Check(h *history.History) history.Result {
+func (k KeepUp) Check(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	type entry struct {
 		group string
 		index uint64
@@ -102,7 +110,7 @@ func (k KeepUp) Check(h *history.History) history.Result {
 		from = Recovery
 	}
 	for _, e := range order {
-		if first[e] < max(from, stable[e.group]) || first[e]+k.Within > h.End {
+		if first[e] < from || first[e]+k.Within > h.End || tally.Case(StableGroup, first[e] < stable[e.group]) {
 			continue
 		}
 		judged++

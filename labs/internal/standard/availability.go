@@ -12,6 +12,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/soften"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -23,6 +24,8 @@ type Requests struct {
 	Of     func(h *history.History, op *history.Op) bool // selects them; nil: all operations
 	Served func(op *history.Op) bool                     // reports that one was answered; nil: [labs.Answered]
 	Writes func(op *history.Op) []string                 // see [checker.Availability.Writes]
+
+	Exempt exempt.Rules // for the requests that Of selects
 
 	Deadline time.Duration // a later answer does not count; 0: 1 s
 	AtLeast  int           // the number of requests that a pass needs; 0: 50
@@ -51,6 +54,8 @@ type Outage struct {
 	// Scope returns the part of the system that the active faults make unavailable, such as a region's name. ok is
 	// false if the guarantee does not apply to these faults.
 	Scope func(h *history.History, f checker.Faults) (scope string, ok bool)
+	// Unless lists the faults under which the guarantee does not apply, although Scope accepts them.
+	Unless []FaultRule
 	// Covers selects the requests that the guarantee covers, given the scope and the active faults. If it is nil, all
 	// of Requests are covered.
 	Covers func(h *history.History, op *history.Op, scope string, f checker.Faults) bool
@@ -72,24 +77,26 @@ type Outage struct {
 func (o Outage) Guarantee() labs.Guarantee {
 	return labs.Guarantee{
 		ID: o.ID, Name: o.Name, Statement: o.Statement, Under: labs.SafetyFaults, Exercised: o.Exercised,
-		Liveness: true, Checker: o,
+		Assumptions: o.assumptions(), Liveness: true, Checker: o,
 	}
 }
 
 // Check judges the requests that were made during the outage.
-func (o Outage) Check(h *history.History) history.Result {
+func (o Outage) Check(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	scopeOf := o.cachedScope(h)
+	inScenario := make(map[int]bool)
 	a := checker.Availability{
 		Class: o.Requests.Name,
-		When:  func(f checker.Faults) bool { _, ok := o.Scope(h, f); return ok },
+		When: func(f checker.Faults) bool {
+			_, ok := o.Scope(h, f)
+			return ok && !slices.ContainsFunc(o.Unless, func(r FaultRule) bool { return r.Broken(h, f) })
+		},
 		Of: func(op *history.Op, f checker.Faults) bool {
-			if !o.Requests.has(h, op) {
-				return false
-			}
-			if o.Covers == nil {
-				return true
-			}
-			return o.Covers(h, op, scopeOf(f), f)
+			inScenario[op.Index] = true
+			covered := o.Requests.has(h, op) && (o.Covers == nil || o.Covers(h, op, scopeOf(f), f))
+			return covered && !tally.Exempts(h, op, o.Requests.Exempt)
 		},
 		During: o.during, Per: o.Per, Refuse: o.Refuse, Settle: o.Settle, Gap: o.Gap, PerMille: o.PerMille, Least: o.Least,
 		Deadline: o.Requests.Deadline, AtLeast: o.Requests.AtLeast, Grace: o.Grace,
@@ -100,7 +107,9 @@ func (o Outage) Check(h *history.History) history.Result {
 	if o.Refuse && o.Settle == 0 { // no time limit is involved, so no stall can explain a success
 		h = soften.With(h, nil)
 	}
-	return a.Check(h)
+	result = a.Check(h)
+	o.countOutside(h, inScenario, &tally)
+	return result
 }
 
 // cachedScope returns a function that calls Scope once for each period of equal faults, because Scope may read all
@@ -130,9 +139,6 @@ func (o Outage) cachedScope(h *history.History) func(checker.Faults) string {
 
 // OneNodeDown returns A1: requests are answered while one node is down, frozen or cut off. It is also enforced while no
 // node is down. A heal may need an election just as a failure does, so both get the failover time.
-//
-// A flapping partition is not covered. Each of its cuts is a new failure, and a leader that is cut off for less than the
-// election timeout stays the leader.
 func OneNodeDown(t nodes.Topology, r Requests) Outage {
 	failover := judging.Failover(t)
 	return Outage{
@@ -142,10 +148,11 @@ func OneNodeDown(t nodes.Topology, r Requests) Outage {
 			judging.Limit(failover), r.Name),
 		Exercised: labs.DownsOne, Requests: r, Settle: failover, Grace: failover, during: judging.NodeDown,
 		Scope: func(_ *history.History, f checker.Faults) (string, bool) {
-			faults := labs.Harmful(f.All())
-			flaps := slices.ContainsFunc(faults, func(w history.Window) bool { return w.Form == "flapping" })
-			return "", !flaps && labs.OneDown(len(t.Members), faults)
+			return "", labs.OneDown(len(t.Members), labs.Harmful(f.All()))
 		},
+		Unless: []FaultRule{{noFlapping, func(_ *history.History, f checker.Faults) bool {
+			return slices.ContainsFunc(labs.Harmful(f.All()), func(w history.Window) bool { return w.Form == "flapping" })
+		}}},
 	}
 }
 

@@ -35,7 +35,7 @@ func (p Progress) obstacles() []history.Assumption {
 		noGateway: {Name: "healthy-gateway", Text: fmt.Sprintf("The client, the node that it tried last, and the links "+
 			"between them are healthy. A healthy node is running, and no restart, membership change, disk failure or fault "+
 			"with unknown effects targets it. Its clock drifts by at most %s, and its disk adds at most %s. A healthy link "+
-			"is never cut, adds at most %[2]s, loses at most %s, blocks no type of message, and reorders no messages between regions.",
+			"is never cut, adds at most %[2]s, loses at most %s of any type of message, and reorders no messages between regions.",
 			judging.Percent(maxDriftPPM/1000), judging.Limit(delay), judging.Percent(lightLossPerMille))},
 		noQuorum: {Name: "quorum", Text: "Each group that the request needs has a running and connected quorum."},
 		impairedLeader: {Name: "healthy-leaders", Text: "Each node that could lead such a group is healthy, and has " +

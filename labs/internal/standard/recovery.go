@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/soften"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
@@ -33,7 +34,7 @@ func (r Recovery) Guarantee() labs.Guarantee {
 		Statement: fmt.Sprintf("Within %s after the last fault ends, all clients are served again: "+
 			"writes succeed, and 99%% of %s are answered.",
 			judging.Limit(judging.Recovery), r.Requests.Name),
-		Under: labs.SafetyFaults, WholeRun: true, Checker: r,
+		Under: labs.SafetyFaults, WholeRun: true, Assumptions: r.Requests.Exempt.Assumptions(), Checker: r,
 	}
 }
 
@@ -71,8 +72,12 @@ func (r Recovery) firstWrite(h *history.History) (at time.Duration, ok bool) {
 }
 
 // checkFrom judges all requests except those that were made between the last heal and the given time.
-func (r Recovery) checkFrom(h *history.History, from time.Duration) history.Result {
-	counts := func(op *history.Op) bool { return (op.Call < h.Healed || op.Call >= from) && r.Requests.has(h, op) }
+func (r Recovery) checkFrom(h *history.History, from time.Duration) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
+	counts := func(op *history.Op) bool {
+		return (op.Call < h.Healed || op.Call >= from) && r.Requests.has(h, op) && !tally.Exempts(h, op, r.Requests.Exempt)
+	}
 	return checker.Recovery{
 		Class: r.Requests.Name, Of: counts,
 		Served: r.Requests.served(), Writes: r.Requests.Writes, Deadline: r.Requests.Deadline,

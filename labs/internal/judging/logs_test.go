@@ -1,0 +1,43 @@
+package judging
+
+import (
+	"encoding/binary"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
+	"faultlab/nodes"
+	"faultlab/nodes/raftlog"
+)
+
+func TestLongLogOnDiskMustBeCompacted(t *testing.T) {
+	for _, c := range []struct {
+		name                  string
+		entries               [2]uint64 // at two measurements
+		snapshotBytes, exempt int
+		fails                 bool
+	}{
+		{"short", [2]uint64{1900, 2000}, 100, 0, false},
+		{"long and growing", [2]uint64{2100, 2200}, 100, 0, true},
+		{"compacted in time", [2]uint64{2100, 500}, 100, 0, false},
+		{"the node is down", [2]uint64{2100, 2100}, 100, 0, false},
+		{"smaller than its snapshot", [2]uint64{2100, 2200}, 10_000, 2, false},
+	} {
+		h := &history.History{Members: []history.Member{{ID: "a1"}}, Events: []history.Event{{Event: raftlog.Leads{Group: "A"}}}}
+		var meter LogMeter
+		for i, entries := range c.entries {
+			log := nodes.StoredLog{Name: "A", Snapshot: make([]byte, c.snapshotBytes)}
+			for commit := range entries {
+				log.Records = append(log.Records, binary.AppendUvarint([]byte{1, 1}, commit))
+			}
+			meter.Measure(h, time.Duration(i)*time.Second, func(nodes.ID) []nodes.StoredLog { return []nodes.StoredLog{log} })
+		}
+		var tally exempt.Tally
+		r := UncompactedLog(h, 1000, &tally)
+		tally.AddTo(&r)
+		if (r.Verdict == history.Fail) != c.fails || r.Exempt[LogOutweighsSnapshot.Name] != c.exempt {
+			t.Errorf("%s: %s: %s; exempt %v", c.name, r.Verdict, r.Reason, r.Exempt)
+		}
+	}
+}

@@ -1,0 +1,123 @@
+package standard
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
+	"faultlab/labs/internal/judging"
+)
+
+// A FaultRule exempts the periods whose faults break an assumption.
+type FaultRule struct {
+	history.Assumption
+	Broken func(h *history.History, f checker.Faults) bool
+}
+
+// The assumptions of every [Outage], and of [OneNodeDown].
+var (
+	OrdinaryClient = history.Assumption{
+		Name: "ordinary-client",
+		Text: "No fault has changed where the client sends the request, or how long it waits.",
+	}
+	scenarioLasts = history.Assumption{
+		Name: "scenario-lasts",
+		Text: "The fault scenario lasts until the request's deadline, or until its reply if the request must be refused.",
+	}
+	noFlapping = history.Assumption{
+		Name: "no-flapping",
+		Text: "No partition is flapping. Each of its cuts is a new failure, and a leader that is cut off for less than " +
+			"the election timeout stays the leader.",
+	}
+)
+
+func (o Outage) grace() time.Duration { return cmp.Or(o.Grace, 3*time.Second) }
+
+func (o Outage) noOtherFault() history.Assumption {
+	return history.Assumption{
+		Name: "no-other-fault",
+		Text: "No fault outside the stated scenario is active, or was healed in the last " + judging.Limit(o.grace()) + ". " +
+			"The scenario of a crash or a partition may include reordering, duplicates, clock faults and admin operations.",
+	}
+}
+
+func (o Outage) settled() history.Assumption {
+	return history.Assumption{Name: "settled", Text: "No fault has started in the last " + judging.Limit(o.Settle) + "."}
+}
+
+func (o Outage) assumptions() []history.Assumption {
+	all := exempt.Assuming(o.noOtherFault(), scenarioLasts)
+	if !o.Refuse {
+		all = append(all, OrdinaryClient)
+	}
+	if o.Settle > 0 {
+		all = append(all, o.settled())
+	}
+	for _, r := range o.Unless {
+		all = append(all, r.Assumption)
+	}
+	return append(all, o.Requests.Exempt.Assumptions()...)
+}
+
+// countOutside counts the covered requests that were sent during a fault that the guarantee is about, but which
+// [checker.Availability] did not consider part of the scenario.
+func (o Outage) countOutside(h *history.History, inScenario map[int]bool, tally *exempt.Tally) {
+	for n, w := range h.Windows {
+		if !w.Took {
+			continue
+		}
+		alone := checker.Faults{Active: []history.Window{w}}
+		scope, ok := o.Scope(h, alone)
+		if !ok || o.during != nil && !o.during(alone) {
+			continue
+		}
+		first, _ := slices.BinarySearchFunc(h.Ops, w.Start, func(op history.Op, at time.Duration) int { return cmp.Compare(op.Call, at) })
+		for i := first; i < len(h.Ops) && h.Ops[i].Call < w.End; i++ {
+			op := &h.Ops[i]
+			if !inScenario[op.Index] && o.Requests.has(h, op) && (o.Covers == nil || o.Covers(h, op, scope, alone)) {
+				tally.Request(op, o.whyOutside(h, op, n), true)
+			}
+		}
+	}
+}
+
+// whyOutside returns the assumption that does not hold for such a request, which was sent during h.Windows[fault].
+func (o Outage) whyOutside(h *history.History, op *history.Op, fault int) history.Assumption {
+	until := op.Return
+	if !o.Refuse {
+		if op.ClientFault != "" {
+			return OrdinaryClient
+		}
+		until = max(until, op.Call+cmp.Or(o.Requests.Deadline, time.Second))
+	}
+	f, settling := checker.Faults{Active: []history.Window{h.Windows[fault]}}, false
+	for n := range h.Windows {
+		if h.Windows[n].Start > until {
+			continue
+		}
+		w := h.Windows[n].Felt()
+		settling = settling || w.Took && op.Call < w.Surely().Start+o.Settle
+		switch {
+		case n == fault || !w.Took:
+		case op.Call < w.End:
+			f.Active = append(f.Active, w)
+		case op.Call < w.End+o.grace():
+			f.Recent = append(f.Recent, w)
+		}
+	}
+	if _, ok := o.Scope(h, f); !ok {
+		return o.noOtherFault()
+	}
+	for _, r := range o.Unless {
+		if r.Broken(h, f) {
+			return r.Assumption
+		}
+	}
+	if settling && o.Settle > 0 {
+		return o.settled()
+	}
+	return scenarioLasts
+}
