@@ -122,7 +122,9 @@ const freeFailedElections, electionsPerFailure = 3, 20
 // lose after it has won its pre-vote.
 //
 // A crash during an election also excuses one term; see interruptedElections.
-func LedTerms(h *history.History) history.Result {
+func LedTerms(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	type victory struct {
 		raftlog.Leads
 		at time.Duration
@@ -145,7 +147,10 @@ func LedTerms(h *history.History) history.Result {
 		if before := last[v.Group]; before.Term > 0 && v.Term > before.Term+1 {
 			from := min(before.at, v.at)
 			interrupted := interruptedElections(h, string(before.Node), candidates[v.Group], from, v.at)
-			lost += unexcusedElections(h, int(v.Term-before.Term-1)-interrupted, from, v.at)
+			failed := int(v.Term - before.Term - 1)
+			unexcused := unexcusedElections(h, failed-interrupted, from, v.at)
+			lost += unexcused
+			tally.Cases(judging.UndisturbedElection, failed-unexcused)
 		}
 		last[v.Group] = v
 	}
@@ -323,7 +328,8 @@ func Steady(groups []replicated.Group, ids [4]string) []Guarantee {
 				"Elections during message delay or loss are not counted, nor is one after each pause, " +
 				"nor one for each crash in a group that has no leader.",
 			Under: SafetyFaults, Inside: true,
-			Checker: checker.Func(elections),
+			Assumptions: exempt.Assuming(judging.UndisturbedElection),
+			Checker:     checker.Func(elections),
 		}, {
 			ID: ids[1], Name: "votes-are-kept", Tier: TierImplementation,
 			Statement: "A node that lost its disk does not vote until it has caught up. A node that only crashed or lost power keeps its vote.",

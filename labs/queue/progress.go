@@ -15,7 +15,7 @@ import (
 func (j *judge) progress() labs.Guarantee {
 	g := standard.Progress{
 		ID: "A7", Name: "makes-progress", Requests: "requests", Settle: j.failover,
-		Work: "a request appends, reads, polls or commits its records",
+		Work: "records are mirrored, and a request appends, reads, polls or commits them",
 		Exempt: exempt.Rules{
 			j.rule(noPromotion, func(f *facts, op *history.Op) bool {
 				serving, _ := f.served(subjectOf(op.In), op.Call)

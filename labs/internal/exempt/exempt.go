@@ -29,13 +29,21 @@ type Tally struct {
 	counted []bool // by the index of the operation
 }
 
+// Cases counts n exemptions.
+func (t *Tally) Cases(a history.Assumption, n int) {
+	if n == 0 {
+		return
+	}
+	if t.counts == nil {
+		t.counts = map[string]int{}
+	}
+	t.counts[a.Name] += n
+}
+
 // Case counts one exemption if the assumption is broken. It returns broken.
 func (t *Tally) Case(a history.Assumption, broken bool) bool {
 	if broken {
-		if t.counts == nil {
-			t.counts = map[string]int{}
-		}
-		t.counts[a.Name]++
+		t.Cases(a, 1)
 	}
 	return broken
 }

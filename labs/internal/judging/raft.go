@@ -53,6 +53,13 @@ func (d AdminDeadline) Check(h *history.History) history.Result {
 	return history.Passed("%s completed", Count(done, "admin operation"))
 }
 
+// UndisturbedElection is the assumption of the limit on failed elections.
+var UndisturbedElection = history.Assumption{
+	Name: "undisturbed-election", Unit: "failed election",
+	Text: "No message was delayed, lost or reordered since the group's last successful election. " +
+		"Each pause, and each crash while the group has no leader, excuses one failed election.",
+}
+
 // StableGroup is the assumption of [KeepUp].
 var StableGroup = history.Assumption{
 	Name: "stable-group", Unit: "log entry", Text: "The group's last change of leader or members in the run is at least 1 s old.",

@@ -76,7 +76,8 @@ func (r Recovery) checkFrom(h *history.History, from time.Duration) (result hist
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
 	counts := func(op *history.Op) bool {
-		return (op.Call < h.Healed || op.Call >= from) && r.Requests.has(h, op) && !tally.Exempts(h, op, r.Requests.Exempt)
+		covered := (op.Call < h.Healed || op.Call >= from) && r.Requests.has(h, op)
+		return covered && !tally.Exempts(h, op, r.Requests.Exempt)
 	}
 	return checker.Recovery{
 		Class: r.Requests.Name, Of: counts,
