@@ -1,10 +1,10 @@
   faults: [{{.Faults}}]
   work:
-    public: 8s
+    public: {{if .Raft}}8s{{else}}9s{{end}}
 {{- if .Go}}
-    secret: {{if .Raft}}75s{{else if .Replicated}}55s{{else}}25s{{end}}
+    secret: {{if .Raft}}75s{{else if .Replicated}}61s{{else}}29s{{end}}
 {{- else}}
-    secret: {{if and .Replicated (not .Regions)}}150s{{else}}90s{{end}}
+    secret: {{if .Raft}}150s{{else if and .Replicated (not .Regions)}}165s{{else}}103s{{end}}
 {{- end}}
   variants:
 {{- $crash := ""}}{{if .Crashes}}{{$crash = ", power-loss"}}{{end}}
@@ -31,5 +31,5 @@
     - {preset: outages, faults: [kill, pause], rate: 20}
 {{- end}}
 {{- if not .Raft}}
-    - {preset: conflicts, faults: [kill{{if .Go}}, starve:kill=false{{end}}], time: 10s, calm: 2s{{if not .Regions}}, rate: 60{{end}}}
+    - {preset: conflicts, faults: [kill{{if .Go}}, starve:kill=false{{end}}], time: 10s{{if not .Regions}}, calm: 2s, rate: 60{{end}}}
 {{- end}}
