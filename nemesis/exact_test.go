@@ -31,7 +31,10 @@ func TestScheduleHonoursEveryOptionOfEveryKind(t *testing.T) {
 	}
 	every := check{"70ms", func(f Fault) bool { return f.Every == 70*ms }}
 	jitter := check{"7ms", func(f Fault) bool { return f.Quality.Jitter == 7*ms }}
+	types := check{"a+b", func(f Fault) bool { return slices.Equal(f.Types, []string{"a", "b"}) }}
 	checks := map[string]check{
+		"loss:types":           types,
+		"slow:types":           types,
 		"partition:every":      every,
 		"slow:delay":           {"100ms", func(f Fault) bool { return *f.Quality == nodes.Quality{Delay: 100 * ms} }},
 		"slow:jitter":          jitter,

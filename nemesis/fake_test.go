@@ -193,6 +193,10 @@ func (c *fake) harmless() string {
 	return fmt.Sprintf("down %v, frozen %v, skewed %v, %d harms to links, %d ailing disks, %v done, %d clients harmed", c.down, c.frozen, c.skews, c.harms, c.ailing, c.done, c.crashed)
 }
 
+func (c *fake) DegradeSelected(ctx context.Context, links []nodes.Link, q nodes.Quality, _ func(nodes.Link, any) bool) (func(context.Context) error, error) {
+	return c.Degrade(ctx, links, q)
+}
+
 func (c *fake) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (func(context.Context) error, error) {
 	verb := "harm"
 	if q.Cut {

@@ -24,7 +24,7 @@ func TestSpecParsesAsKindWithOptionalForm(t *testing.T) {
 		{spec: "slow:delay=4", err: `slow:delay=4: delay takes a duration, such as 200ms or 4s`},
 		{spec: "slow:for=-4s", err: `slow:for=-4s: for takes a duration, such as 200ms or 4s`},
 		{spec: "loss:per-mille=1001", err: `loss:per-mille=1001: per-mille takes a number of messages per thousand, 1 to 1000`},
-		{spec: "loss:colour=red", err: `loss has no option "colour": use one of per-mille, for, hard, at, log, fsync, rename, call, site, assertion, message, nth, after`},
+		{spec: "loss:colour=red", err: `loss has no option "colour": use one of per-mille, types, for, hard, at, log, fsync, rename, call, site, assertion, message, nth, after`},
 		{spec: "kill:one:hard", err: `kill:one:hard: only options such as for=4s may follow the form`},
 		{spec: "clock:drift=0", err: `clock:drift=0: drift takes parts per million, such as 5000 or -5000`},
 		{spec: "upgrade:bin=", err: `upgrade:bin=: bin takes the path of a program`},

@@ -65,10 +65,10 @@ func isOfType(name, general string) bool {
 	return name == general || strings.HasPrefix(name, general+".")
 }
 
-// selects reports whether f hits a type of message. A sample spares consensus, so that leaders stay in office. It never
-// loses the messages of a helper, because programs may rely on those.
-func (f Fault) selects(m MessageType, ofHelper bool) bool {
-	spared := m.Name == "" || m.Consensus || ofHelper && f.Quality.LossPerMille > 0
+// selects reports whether f hits a type of message. A sample spares consensus, so that leaders stay in office. It only
+// delays the replies of helpers, because a program may assume that a helper executes and answers every request in order.
+func (f Fault) selects(m MessageType, toHelper, fromHelper bool) bool {
+	spared := m.Name == "" || m.Consensus || toHelper || fromHelper && f.Quality.LossPerMille > 0
 	return slices.ContainsFunc(f.Types, func(entry string) bool {
 		if s, ok := parseTypeSample(entry); ok {
 			return !spared && s.has(m.Name)
@@ -140,7 +140,7 @@ func degradeTypes(ctx context.Context, t Target, f Fault, ids []nodes.ID, links 
 	selects := func(l nodes.Link, body any) bool {
 		m := t.TypeOf(l, body)
 		if _, seen := hit[m.Name]; !seen {
-			hit[m.Name] = f.selects(m, slices.Contains(helpers, l.From) || slices.Contains(helpers, l.To))
+			hit[m.Name] = f.selects(m, slices.Contains(helpers, l.To), slices.Contains(helpers, l.From))
 		}
 		return hit[m.Name]
 	}

@@ -149,7 +149,7 @@ type System struct {
 	Server *Server  // the installed third-party server that runs as each node, or nil
 
 	// Services are helper nodes that the runtime hosts next to the members, such as a store or a clock. Programs address them
-	// by name. They start before any member, are not subject to faults, and have no disk.
+	// by name. They start before any member, never crash, and have no disk.
 	Services map[string]func() Node
 	// Greet returns the first request that an external node receives at every boot. The runtime waits for the reply and
 	// ignores its content. If Greet is nil or returns nil, no request is sent.

@@ -49,7 +49,7 @@ func Families() []Family {
 		{Connections, "rolling restarts and half-open connections", "adversary", 0, 0, 2},
 		{Long, "outages of up to 20 minutes", "outages", 3, 2, 2},
 		{Noise, "jitter, duplicates and starvation at once", "noise", 0, 4, 0},
-		{MessageTypes, "loss or delay of some types of message", "message-types", 2, 0, 0},
+		{MessageTypes, "loss or delay of some types of message", "message-types", 2, 2, 0},
 		{RareSteps, "at rare log lines, calls and messages", "steps", 0, 0, 0},
 		{Scenarios, "combinations at fixed times", "scenarios", 0, 0, 0},
 		{Conflicts, "conflicting requests at the same instant", "conflicts", 1, 1, 1},

@@ -54,6 +54,17 @@ func TestChecksAllowOnlyWhatAnOutageExplains(t *testing.T) {
 				s.h.Events[i].At = long + time.Second
 			}
 		}},
+		{"Q21", "lab retries the undo of a merge for a long time", func(s *story, holds bool) {
+			merge := history.Window{Kind: "ops", Form: "merge", End: time.Second, Took: true}
+			if holds {
+				merge.UndoUntil = long + time.Second
+			}
+			s.h.Windows = append(s.h.Windows, merge)
+			s.split(0)
+			for i := range s.h.Events {
+				s.h.Events[i].At = long
+			}
+		}},
 		{"Q21", "the first of two gateways may have resent a tail", func(s *story, holds bool) {
 			resend := s.op("A", q.Resend{Home: "A"}, q.Done{})
 			if holds {
