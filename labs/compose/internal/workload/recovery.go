@@ -2,6 +2,7 @@ package workload
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -36,11 +37,48 @@ func (d definition) recovers(s settings) labs.Guarantee {
 			h.Healed, counted = w.End, " (counted from the end of the repair)"
 		}
 		result := all.Check(h)
+		if result.Verdict != history.Fail {
+			result = d.unavailableKey(s, h).Or(result)
+		}
 		result.Reason += counted
 		return s.withExits(h, result)
 	}))
 	g.Recovery = true
 	return g
+}
+
+// unavailableKey fails if a part of the data never recovers, while other requests succeed. The same read must have
+// succeeded before the last heal, never since, and all nodes must have failed it after the time of [giveUpAfter].
+func (d definition) unavailableKey(s settings, h *history.History) history.Result {
+	if slices.ContainsFunc(h.Windows, func(w history.Window) bool { return len(w.Permanent) > 0 }) {
+		return history.Result{} // those members may have the only copy
+	}
+	failedAt := map[string]map[string]bool{} // by request, then by node
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		overdue := isFinal(op) && op.Call >= h.Healed+giveUpAfter(s.RecoverWithin) && op.Return < h.End
+		if !overdue || op.Outcome == history.OK || isState(op) || d.class(op.In) != reads {
+			continue
+		}
+		function, args := d.request(op.In)
+		request := function + " " + string(args)
+		if failedAt[request] == nil {
+			failedAt[request] = map[string]bool{}
+		}
+		repeated := failedAt[request][op.Node]
+		failedAt[request][op.Node] = true
+		if repeated || len(failedAt[request]) != len(s.Nodes) {
+			continue
+		}
+		same := func(other *history.Op) bool { return reflect.DeepEqual(other.In, op.In) }
+		since := h.Ops[slices.IndexFunc(h.Ops, func(o history.Op) bool { return o.Call >= h.Healed && same(&o) })].Call
+		servedMeanwhile := func(o history.Op) bool { return o.Return > since && served(&o) && !isState(&o) }
+		r := recovery{request, same, s.RecoverWithin}.afterLastHeal(h)
+		if r.Verdict == history.Fail && slices.ContainsFunc(h.Ops, servedMeanwhile) {
+			return r
+		}
+	}
+	return history.Result{}
 }
 
 // giveUpAfter returns how long a system may serve no request after the last heal before it counts as failed. The result

@@ -77,3 +77,39 @@ func TestRecoveryBetweenFaultsStartsAfterBackoff(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoveryFailsIfOneKeyStaysUnavailableOnAllNodes(t *testing.T) {
+	const s = time.Second
+	for _, c := range []struct {
+		name     string
+		from, to time.Duration // in which reads of key 2 fail
+		end      time.Duration
+		asked    int // nodes
+		want     history.Verdict
+	}{
+		{"it never recovers", 5 * s, time.Hour, 50 * s, 2, history.Fail},
+		{"it recovers in the end", 5 * s, 48 * s, 50 * s, 2, history.Pass},
+		{"it never worked", 0, time.Hour, 50 * s, 2, history.Pass},
+		{"the run ends too early", 5 * s, time.Hour, 30 * s, 2, history.Pass},
+		{"another node may serve it", 5 * s, time.Hour, 50 * s, 1, history.Pass},
+	} {
+		h := &history.History{Windows: []history.Window{{Start: 5 * s, End: 10 * s, Took: true}}, Healed: 10 * s, End: c.end}
+		for at := time.Duration(0); at < h.End; at += s / 4 {
+			i := len(h.Ops)
+			op := history.Op{Index: i, Node: fmt.Sprint("n", i/2%c.asked), In: read{Key: int64(1 + i%2)}, Call: at, Return: at + 1,
+				Outcome: history.OK, Phase: history.Safety}
+			if at >= h.Healed {
+				op.Phase = history.Final
+			}
+			if i%2 == 1 && c.from <= at && at < c.to {
+				op.Outcome = history.Unknown
+			}
+			h.Ops = append(h.Ops, op)
+		}
+		d := linKV()
+		got := d.recovers(d.settings(Config{RecoverWithin: 10 * s, Nodes: []nodes.ID{"n0", "n1"}})).Checker.Check(h)
+		if got.Verdict != c.want || c.want == history.Fail && !strings.Contains(got.Reason, `no read {"key":2} succeeded`) {
+			t.Errorf("%s: %s: %s; want %s", c.name, got.Verdict, got.Reason, c.want)
+		}
+	}
+}
