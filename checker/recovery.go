@@ -162,8 +162,15 @@ func (c Recovery) check(h *history.History) history.Result {
 		}
 	}
 	r := c.judge(h, silent, total, served, unserved, whole)
+	for _, p := range silent {
+		if _, recovered := back[p]; r.Chance && !recovered {
+			r.Ops = append(r.Ops, examples(asked[p])...)
+		}
+	}
 	if r.Verdict == history.Pass && written.Verdict != history.Pass {
 		r = written
+	} else if r.Chance && written.Verdict != history.Pass {
+		r.Ops = append(r.Ops, written.Ops...)
 	}
 	r.Evidence = map[string]any{"asked": total, "served": served, "pairs": len(pairs), "back_ms": max(0, whole-h.Healed).Milliseconds()}
 	return r
@@ -203,6 +210,11 @@ func (c Recovery) written(h *history.History, kinds []*writeKind) history.Result
 		default:
 			r = history.Doubted("%s: none of %s was acknowledged after the last heal (%s), but the run ended less than %s after it%s",
 				k.name, plural(len(k.ops), "write"), seconds(h.Healed), seconds(c.Within), errorsOf(k.ops, never))
+		}
+	}
+	for _, k := range kinds {
+		if r.Verdict != history.Pass && !k.acked {
+			r.Ops = append(r.Ops, k.examples()...)
 		}
 	}
 	return r

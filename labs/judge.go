@@ -12,9 +12,10 @@ import (
 )
 
 // Judge judges a run by its schedule and history alone, so that a run loaded from disk gets its original verdicts. It
-// sets the fields Judged, Verdict, Whole, Reason and Chance. Of these, advisory results affect only Judged.
+// sets the fields Judged, Verdict, Whole, Reason, Chance and Ineffective. Advisory results affect only Judged.
 func (run *Run) Judge(lab Lab) {
 	run.Judged, run.Verdict, run.Whole, run.Chance = nil, history.NotJudged, history.NotJudged, false
+	run.Ineffective = ""
 	if run.abort != "" {
 		why, _, _ := strings.Cut(run.abort, "\n")
 		run.unjudgedAs(lab, "the run ended with an error: "+why, "aborted")
@@ -175,15 +176,11 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 		}
 	}()
 	r = run.confirmed(g, h)
-	if r.Chance && g.Once && run.Options.inSet {
-		r.Verdict, r.Chance = history.NotJudged, false
-	}
-	if r.Chance { // if most requests did not succeed, the nodes are to blame for the lack of samples
-		served := run.operations()
-		r.Chance = 2*served.OK >= served.Asked
+	if r.Chance && r.Verdict == history.Undetermined {
+		r = run.applyChanceRule(g, r)
 	}
 	// A partial load lacks samples and final reads by design.
-	if r.Verdict == history.Undetermined && (r.Chance && !run.Options.requires(g) || run.Options.load.partial() && !r.Doubt) {
+	if r.Verdict == history.Undetermined && run.Options.load.partial() && !r.Doubt {
 		r.Verdict, r.Chance = history.NotJudged, false
 	}
 	return r, ""

@@ -24,7 +24,7 @@ func TestSetPassesIfSomeRunsMissGuaranteeByChance(t *testing.T) {
 	}
 	passed := Line{Verdict: history.Pass, verdicts: []history.Verdict{history.Pass}, could: []bool{true}, faults: map[string]bool{"kill": true}}
 	missed := Line{Verdict: history.Undetermined, Whole: history.Undetermined, Reason: "kill never took effect", chance: true,
-		verdicts: []history.Verdict{history.Pass}, could: []bool{true}, faults: map[string]bool{"kill": false}}
+		verdicts: []history.Verdict{history.Pass}, could: []bool{true}, faults: map[string]bool{"kill": false}, missed: []string{"kill"}}
 	broken := missed
 	broken.chance = false
 	struck, idle := passed, missed // at steps
@@ -50,7 +50,7 @@ func TestSetPassesIfSomeRunsMissGuaranteeByChance(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			s := &Set{Nemesis: "kill", Runs: append(slices.Repeat([]Line{passed}, test.passed), test.others...), Guarantees: []Count{{ID: "X1", Name: "x"}}}
 			s.Seeds = len(s.Runs)
-			s.judge([]Guarantee{guarantee(history.Pass, "kill")}, nil, false)
+			s.judge([]Guarantee{guarantee(history.Pass, "kill")}, false)
 			if s.Verdict != test.want || len(s.Excused()) != test.excused || (s.Reason == "") != (s.Verdict == history.Pass) {
 				t.Errorf("%s (%s), with %d excused", s.Verdict, s.Reason, len(s.Excused()))
 			}

@@ -93,7 +93,7 @@ func TestSetAddsUpSamplesOfSafetyGuarantees(t *testing.T) {
 		run, lab := judgedBy(g)
 		setOf := func(runs int) *Set {
 			s := &Set{Seeds: runs, Runs: slices.Repeat([]Line{run.line(lab, Options{}, false)}, runs), Guarantees: []Count{countOf(g)}}
-			s.judge([]Guarantee{g}, nil, false)
+			s.judge([]Guarantee{g}, false)
 			return s
 		}
 		var parts Sum

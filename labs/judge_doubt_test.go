@@ -104,7 +104,7 @@ func TestSumCountsDoubtedFailuresUnlessKnown(t *testing.T) {
 	var sum Sum
 	for seed := range uint64(2) {
 		set := &Set{Seeds: 1, Guarantees: []Count{{ID: "S1"}}, Runs: []Line{run.line(lab, Options{Seed: seed}, false)}}
-		set.judge(nil, nil, false)
+		set.judge(nil, false)
 		if err := sum.Add(set.Sum); err != nil || set.Doubted != 1 {
 			t.Fatalf("the set has %d doubted runs; error %v", set.Doubted, err)
 		}

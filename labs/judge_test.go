@@ -112,10 +112,8 @@ func TestSetVerdictCombinesRunVerdicts(t *testing.T) {
 		{"one exercising seed of twenty is enough", "kill", everything, append(times(19, line(history.NotJudged, false)), line(history.Pass, true)), 20, history.Pass},
 		{"one of twenty-one is not", "kill", everything, append(times(20, line(history.NotJudged, false)), line(history.Pass, true)), 21, history.Undetermined},
 		{"what no schedule of named faults could exercise does no harm", "kill", everything, times(30, line(history.NotJudged, false)), 30, history.Pass},
-		{"what all of the lab's faults could exercise should be", "all", everything, times(40, line(history.NotJudged, false)), 40, history.Undetermined},
-		{"but not in few runs", "all", everything, times(4, line(history.NotJudged, false)), 4, history.Pass},
-		{"unless they could", "all", everything, times(4, line(history.NotJudged, true)), 4, history.Undetermined},
-		{"what is not promised under one of them need not be", "all", guarantee(history.Pass, "kill"), times(30, line(history.NotJudged, false)), 30, history.Pass},
+		{"nor does what no schedule of a preset could", "all", everything, times(40, line(history.NotJudged, false)), 40, history.Pass},
+		{"a required guarantee that they could exercise must be judged", "all", everything, times(4, line(history.NotJudged, true)), 4, history.Undetermined},
 		{"a checker that never judges what the schedule allows makes the set unknown", "none", everything, times(30, line(history.NotJudged, true)), 30, history.Undetermined},
 		{"one failure fails the set", "kill", everything, append(times(30, line(history.Pass, true)), line(history.Fail, true), line(history.Undetermined, true)), 32, history.Fail},
 		{"one unknown makes the set unknown", "kill", everything, append(times(30, line(history.Pass, true)), line(history.Undetermined, true)), 31, history.Undetermined},
@@ -124,7 +122,7 @@ func TestSetVerdictCombinesRunVerdicts(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := &Set{Nemesis: test.nemesis, Seeds: test.seeds, Runs: test.runs, Guarantees: []Count{{ID: "X1", Name: "x"}}}
-			s.judge([]Guarantee{test.under}, []string{"kill", "pause:one"}, false)
+			s.judge([]Guarantee{test.under}, false)
 			if s.Verdict != test.want {
 				t.Errorf("verdict %s (%s), want %s", s.Verdict, s.Reason, test.want)
 			}

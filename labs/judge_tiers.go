@@ -44,8 +44,8 @@ func (t *Tier) UnmarshalText(text []byte) error {
 
 // These values of Options.Check each select whole tiers of checks; see [Tier].
 const (
-	// CheckDefault selects the guarantees and, for a lab's built-in nodes, the implementation checks. An implementation
-	// check with too few samples is then reported as not judged instead of unknown.
+	// CheckDefault selects the guarantees and, for a lab's built-in nodes, the implementation checks. Unlike the other
+	// values, it lets a run pass although a check lacks samples by chance; but see Guarantee.Required.
 	CheckDefault        = "default"
 	CheckGuarantees     = "guarantees"
 	CheckImplementation = "implementation"
@@ -60,11 +60,11 @@ func (o Options) checks() []string {
 	return o.Check
 }
 
-// requires reports whether a run can only pass if it had enough samples for g.
-func (o Options) requires(g Guarantee) bool {
+// names reports whether Options.Check has the id or the tier of g.
+func (o Options) names(g Guarantee) bool {
 	return g.Tier != TierAdvisory && slices.ContainsFunc(o.checks(), func(word string) bool {
 		switch word {
-		case CheckDefault, CheckGuarantees:
+		case CheckGuarantees:
 			return g.Tier == TierGuarantee
 		case CheckImplementation:
 			return g.Tier == TierImplementation
@@ -75,7 +75,7 @@ func (o Options) requires(g Guarantee) bool {
 
 // Tier returns the tier that g has in a run with these options: its own if Options.Check selects it, else TierAdvisory.
 func (o Options) Tier(g Guarantee) Tier {
-	if o.requires(g) || slices.Contains(o.checks(), CheckDefault) && !o.thirdParty() {
+	if o.names(g) || slices.Contains(o.checks(), CheckDefault) && (g.Tier == TierGuarantee || !o.thirdParty()) {
 		return g.Tier
 	}
 	return TierAdvisory
@@ -87,6 +87,7 @@ func (run *Run) guarantees(lab Lab) []Guarantee {
 	if lab.Assertions != nil && run.History != nil {
 		all = append(all, lab.Assertions.In(run.History)...)
 	}
+	run.Options.requireMain(all)
 	for i, g := range all {
 		all[i].Tier = run.Options.Tier(g)
 		all[i].Liveness = g.Liveness || g.Class == ClassLiveness

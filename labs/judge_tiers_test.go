@@ -48,7 +48,7 @@ func TestTheTierAndTheSelectionDecideWhetherAResultCounts(t *testing.T) {
 		{"a guarantee that is not selected does not count", TierGuarantee, failed, "X1", false, pass},
 		{"an advisory failure never counts", TierAdvisory, failed, "all X2", false, pass},
 		{"nor does an advisory unknown", TierAdvisory, spent, "all", false, pass},
-		{"too few samples for a guarantee are unknown", TierGuarantee, scarce, "", false, unknown},
+		{"too few samples for a selected guarantee are unknown", TierGuarantee, scarce, "guarantees", false, unknown},
 		{"too few samples for a check are not", TierImplementation, scarce, "", false, pass},
 		{"unless the check was selected", TierImplementation, scarce, "all", false, unknown},
 		{"a check that ran out of budget is unknown", TierImplementation, spent, "", false, unknown},
@@ -92,7 +92,7 @@ func TestASetMayLeaveAnImplementationCheckUnjudgedUnlessItIsSelected(t *testing.
 	line := Line{Verdict: history.Pass, verdicts: []history.Verdict{history.Pass, history.NotJudged}, could: []bool{true, true}}
 	for check, want := range map[string]history.Verdict{"": history.Pass, "all": history.Undetermined} {
 		s := &Set{Seeds: 3, Runs: []Line{line, line, line}}
-		s.judge(s.describe(lab, &Run{Options: Options{Check: strings.Fields(check)}}), nil, false)
+		s.judge(s.describe(lab, &Run{Options: Options{Check: strings.Fields(check)}}), false)
 		if summed, _ := s.Sum.Judge(3); s.Verdict != want || summed != want {
 			t.Errorf("--check %q: the set is %s (%s) and its sum %s, want %s", check, s.Verdict, s.Reason, summed, want)
 		}

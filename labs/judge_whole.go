@@ -53,6 +53,7 @@ func (j *judgment) judgeWhole() {
 	if run.Verdict == history.NotJudged {
 		j.inconclusive("the faults of this run exercise none of the selected guarantees")
 	}
+	j.judgeRequired()
 	var texts []string
 	run.Chance = len(j.objections) > 0
 	for _, o := range j.objections {
@@ -60,6 +61,21 @@ func (j *judgment) judgeWhole() {
 		run.Chance = run.Chance && o.chance
 	}
 	run.Reason = strings.Join(texts, "; ")
+}
+
+// judgeRequired objects to a pass that lacks a verdict that it needs. A set does that for all of its runs together; see
+// [Sum.coverageGaps].
+func (j *judgment) judgeRequired() {
+	run := j.run
+	if run.Verdict != history.Pass || run.Options.inSet || run.Options.load.partial() {
+		return
+	}
+	for _, g := range run.Judged {
+		if g.Verdict == history.NotJudged && run.needsVerdict(g) {
+			text := fmt.Sprintf("%s %s is required, but was not judged: %s", g.ID, g.Name, g.Reason)
+			j.object(objection{verdict: history.Undetermined, text: text, chance: true})
+		}
+	}
 }
 
 // judgeCompletion objects if the run ended early, or did not test its schedule.
@@ -99,6 +115,10 @@ func (j *judgment) judgeFaults() {
 		required, windows = systemFaults(required), slices.DeleteFunc(slices.Clone(windows), isClientFault)
 	}
 	why := run.withMissedSteps(ineffectiveFaults(required, windows, plan, run.drawsSteps()))
+	if len(why) > 0 && run.mayMissFaults(j.lab) {
+		run.Ineffective = strings.Join(why, "; ")
+		why = nil
+	}
 	if run.missedFaults() {
 		why = append(why, noFaults)
 	} else if missed := run.missedCues(); missed != "" {

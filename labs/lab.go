@@ -124,6 +124,9 @@ type Lab struct {
 	Faults   []string // the faults of --nemesis all: kinds, or kinds with a form such as "power-loss:all"
 	Defaults Defaults
 
+	// FaultsListed means that the user wrote the list Faults, so that its faults count as named; see Run.Ineffective.
+	FaultsListed bool
+
 	// Scale limits the faults of [Options.Long] to those that the system tolerates. The defaults are 20 minutes and 10 days.
 	Scale nemesis.Scale
 
@@ -254,6 +257,9 @@ type Guarantee struct {
 	// Timed means that the guarantee has time limits of its own. It is not judged in real-time runs, where a busy
 	// machine cannot be told apart from a bug.
 	Timed bool
+	// Required means that a run with too few samples for the guarantee is unknown. Any other guarantee that lacks
+	// samples by chance is not judged. If a lab marks no safety guarantee, its first one without Exercised is required.
+	Required bool
 	// Asserted means that the guarantee is an assertion in the code of the system under test; see [Assertions].
 	Asserted bool
 	// Once means that the guarantee needs to hold for only one seed of a multi-seed run. If it holds for none, the

@@ -147,8 +147,12 @@ type Run struct {
 	Verdict  history.Verdict // the worst of Whole and of the results in Judged that are not advisory
 	Whole    history.Verdict // the verdict that belongs to Reason; NotJudged if Reason is empty
 	Reason   string          // problems of the run as a whole: a node broke, a fault never took effect
-	Chance   bool            // Reason says only that generated faults never took effect; see history.Result.Chance
+	Chance   bool            // Reason has only gaps that another seed may not have; see history.Result.Chance
 	Unfit    []string        // ids of the guarantees whose checkers panicked on the nodes' replies or events
+
+	// Ineffective says which faults of a preset had no effect, if the run would be unknown had the user named them. It
+	// does not affect Verdict, but grades and regressions do not count such a run.
+	Ineffective string
 
 	// EndedEarly says why Options.FailFast, Options.Fits or an error after a failure ended the run early, or is "". Such
 	// a run never passes. Unless it is Stopped or had an error, it had its recovery phase and final reads, and

@@ -144,13 +144,9 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if count == 0 || stopped {
 		set.Seeds = len(set.Runs)
 	}
-	faults := lab.Faults
-	if o.thirdParty() { // third-party nodes seldom support all faults, so only the schedules decide what should be exercised
-		faults = nil
-	}
 	set.known = o.Known
 	set.addAssertions()
-	set.judge(guarantees, faults, stopped)
+	set.judge(guarantees, stopped)
 	set.Sum.Activity.Untried = set.untriedFaults(lab, o)
 	if o.Plan == nil && slices.Equal(o.Nemesis, []string{"all"}) {
 		specs, _ := o.presetFaults(lab.Faults)

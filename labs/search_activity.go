@@ -232,7 +232,9 @@ func (s *Set) untriedFaults(lab Lab, o Options) (untried []string) {
 		if struck && len(faults) > 0 && s.mostDown(faults[0].Kind) >= len(faults[0].Nodes) {
 			continue
 		}
-		judges := func(g Guarantee) bool { return o.requires(g) && slices.ContainsFunc(faults, g.appliesUnder) }
+		judges := func(g Guarantee) bool {
+			return (o.names(g) || o.Tier(g) == TierGuarantee) && slices.ContainsFunc(faults, g.appliesUnder)
+		}
 		if err == nil && len(faults) > 0 && (lab.Assertions != nil || slices.ContainsFunc(guarantees, judges)) {
 			untried = append(untried, name)
 		}

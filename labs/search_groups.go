@@ -195,7 +195,7 @@ func (s *Set) Groups() (groups []Group, of []int) {
 			continue
 		}
 		k := *l.kind()
-		k.Chance, k.Missed, k.MissedSteps = l.Excused, nil, false
+		k.Chance, k.Missed, k.MissedSteps, k.NoLeader = l.Excused, nil, false, false
 		one := k
 		own[i] = &one
 		kinds.add(&k)

@@ -77,6 +77,7 @@ func TestASmallSetJudgesEveryGuaranteeFromAnySeed(t *testing.T) {
 			}
 		}
 		o.Set.Cover = false
+		o.Check = []string{labs.CheckAll}
 		if plain, _ := setAndSchedules(t, o, 10); plain.Verdict == history.Undetermined {
 			unknownWithout++
 		}
@@ -114,6 +115,7 @@ func TestPlannedRunsPreferNeededFaultsAndStillMustJudge(t *testing.T) {
 	always := lab.Guarantees(nodes.Topology{})[0]
 	never := always
 	never.ID, never.Needs = "P3", []string{"loss"}
+	never.Required = true
 	never.Checker = checker.Func(func(*history.History) history.Result { return history.Skipped("never") })
 	lab.Guarantees = func(nodes.Topology) []labs.Guarantee { return []labs.Guarantee{always, never} }
 	set, err := labs.DoSet(t.Context(), lab, covering(1), 4, func(run *labs.Run) (string, error) {

@@ -87,6 +87,8 @@ type Count struct {
 	Asserted  bool   `json:"asserted,omitempty"`          // see Guarantee
 	Once      bool   `json:"once,omitempty"`              // see Guarantee
 	Pooled    int    `json:"pooled,omitempty"`            // see Part
+
+	WhyNotJudged string `json:"why_not_judged,omitempty"` // the reason of one of the NotJudged runs
 }
 
 // Judged returns the number of runs that judged the guarantee.
@@ -146,7 +148,10 @@ type Line struct {
 	interrupted   bool                         // see Run.Stopped
 	chance        bool                         // Reason says only that generated faults never took effect
 	faults        map[string]bool              // by scheduled kind and form: whether such a fault took effect
-	leaderless    []string                     // see Run.leaderlessFaults
+	missed        []string                     // see Run.missedRequiredFaults
+	ineffective   bool                         // see Run.Ineffective
+	needed        []string                     // the ids for which Run.needsVerdict holds
+	whyNotJudged  map[string]string            // by id
 	verdicts      []history.Verdict            // by guarantee
 	could         []bool                       // by guarantee: the run's schedule could exercise it
 	samples       map[string][]history.Samples // by id; see Sum.Samples
@@ -164,7 +169,9 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		Signatures: run.Signatures(), Faults: len(run.Schedule), interrupted: run.Stopped,
 		Doubted: run.Doubted(), unsupported: run.Unsupported(), skipped: run.Skipped, warnings: run.warnings(),
 	}
-	line.leaderless = run.leaderlessFaults()
+	line.missed = run.missedRequiredFaults(lab)
+	line.ineffective = run.Ineffective != ""
+	line.whyNotJudged = map[string]string{}
 	line.activity = run.activity()
 	line.Errors = run.errorCounts()
 	line.Known = o.Known.Covers(line.Signatures)
@@ -181,6 +188,12 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 			line.exempt[j.ID] = j.Exempt
 		}
 		line.samples[j.ID] = soften.Poolable(j.Result)
+		if j.Verdict == history.NotJudged {
+			line.whyNotJudged[j.ID] = j.Reason
+		}
+		if !j.Once && run.needsVerdict(j) {
+			line.needed = append(line.needed, j.ID)
+		}
 		if j.Asserted {
 			line.asserted[j.ID] = asserted{countOf(j.Guarantee), j.Verdict}
 		} else {

@@ -3,6 +3,7 @@ package labs
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"reflect"
 	"slices"
@@ -28,6 +29,7 @@ func randomLines(r *rand.Rand) []Line {
 		if !took {
 			l.Verdict, l.Whole = history.Undetermined, history.Undetermined
 			l.Reason, l.chance = "a fault never took effect", true
+			l.missed = slices.Collect(maps.Keys(l.faults))
 		}
 		for g := range 2 {
 			f := Finding{ID: fmt.Sprint("X", g), Verdict: history.Pass, Reason: fmt.Sprint("seed ", i)}
@@ -58,7 +60,7 @@ func TestEverySplitOfRunsGivesTheSameVerdict(t *testing.T) {
 	judged := func(lines []Line) *Set {
 		s := &Set{Nemesis: "all", Seeds: len(lines), Runs: slices.Clone(lines), Guarantees: []Count{{ID: "X0"}, {ID: "X1"}}}
 		s.known = Known{{Signature: "X0/*"}, {Signature: "X1/0"}}
-		s.judge([]Guarantee{{Under: []string{"kill"}}, {}}, []string{"kill"}, false)
+		s.judge([]Guarantee{{Under: []string{"kill"}}, {}}, false)
 		return s
 	}
 	seen := map[string]int{}
@@ -111,7 +113,7 @@ func TestKnownFailureExcusesNoMissingVerdict(t *testing.T) {
 			Verdict: history.Fail, Signatures: []string{"crash/exit"}, Known: true,
 			interrupted: c.interrupted, verdicts: []history.Verdict{c.other}, could: []bool{true},
 		}}}
-		s.judge(nil, nil, false)
+		s.judge(nil, false)
 		var sum Sum
 		if err := sum.Add(s.Sum); err != nil {
 			t.Fatal(err)

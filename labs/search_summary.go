@@ -45,7 +45,7 @@ type Sum struct {
 }
 
 // A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also
-// records whether the runs should have exercised the guarantee.
+// records whether the runs are required to judge the guarantee.
 type Part struct {
 	ID        string `json:"id"`
 	Pass      int    `json:"pass,omitempty"`
@@ -57,6 +57,8 @@ type Part struct {
 	Could     bool   `json:"could,omitempty"` // the schedule of some run could exercise it
 	Tier      Tier   `json:"tier,omitempty"`
 	Once      bool   `json:"once,omitempty"` // see Guarantee
+
+	WhyNotJudged string `json:"why_not_judged,omitempty"` // see Count
 
 	// Pools means that the guarantee is about safety, where each sample is judged alone, and that some runs had too few.
 	// Pooled then says how many times the samples of all runs together reach the minimum.
@@ -75,7 +77,7 @@ func (p Part) Enough(runs int) bool { return p.counted(Guarantee{}).Enough(runs)
 func (c Count) part(should, could bool) Part {
 	p := Part{
 		ID: c.ID, Pass: c.Pass, Fail: c.Fail, Unknown: c.Unknown, NotJudged: c.NotJudged, Chance: c.Chance,
-		Should: should, Could: could, Tier: c.Tier, Once: c.Once, Asserted: c.Asserted,
+		Should: should, Could: could, Tier: c.Tier, Once: c.Once, Asserted: c.Asserted, WhyNotJudged: c.WhyNotJudged,
 	}
 	if c.Asserted {
 		p.Name, p.Statement = c.Name, c.Statement
@@ -86,7 +88,7 @@ func (c Count) part(should, could bool) Part {
 func (p Part) counted(g Guarantee) Count {
 	return Count{
 		ID: p.ID, Name: cmp.Or(p.Name, g.Name), Statement: cmp.Or(p.Statement, g.Statement),
-		Tier: p.Tier, Asserted: p.Asserted, Once: p.Once, Pooled: p.Pooled,
+		Tier: p.Tier, Asserted: p.Asserted, Once: p.Once, Pooled: p.Pooled, WhyNotJudged: p.WhyNotJudged,
 		Pass: p.Pass, Fail: p.Fail, Unknown: p.Unknown, NotJudged: p.NotJudged, Chance: p.Chance,
 	}
 }
@@ -117,14 +119,14 @@ type Kind struct {
 	Whole   string          `json:"whole,omitempty"`  // Run.Reason of the first run
 	Shape   string          `json:"shape,omitempty"`  // Whole without the parts that differ between runs
 	Chance  bool            `json:"chance,omitempty"` // the runs are unknown only by chance
-	Missed  []string        `json:"missed,omitempty"` // faults that were scheduled and never took effect
+	Missed  []string        `json:"missed,omitempty"` // required faults that never took effect
 	Runs    int             `json:"runs"`
 	Seeds   []uint64        `json:"seeds"`             // the lowest seeds
 	Vary    []uint64        `json:"vary,omitempty"`    // of the first run; see Options
 	Command string          `json:"command,omitempty"` // the command that reproduces the first run
 
 	MissedSteps bool `json:"missed_steps,omitempty"` // step-triggered faults did not take effect; Missed is then empty
-	NoLeader    bool `json:"no_leader,omitempty"`    // faults of a preset found no leader; Missed omits them
+	NoLeader    bool `json:"no_leader,omitempty"`    // no fault took effect, as when none found a leader
 
 	Signatures []string `json:"signatures,omitempty"` // sorted; see Run.Signatures
 	Cheapest   *Example `json:"cheapest,omitempty"`   // set if Signatures is
@@ -149,7 +151,7 @@ func (k *Kind) key() string {
 	return strings.Join(append(words, k.Signatures...), "\x00")
 }
 
-// sum aggregates the per-run results of a judged multi-seed run. should[i] says whether the runs should have exercised
+// sum aggregates the per-run results of a judged multi-seed run. should[i] says whether the runs are required to judge
 // guarantee i, and could[i] whether the fault schedule of some run could exercise it.
 func (s *Set) sum(should, could []bool) *Sum {
 	sum := &Sum{Runs: len(s.Runs), Faults: map[string]Hit{}, Reached: map[string]int{}, Activity: &Activity{}}
@@ -297,15 +299,11 @@ func (l *Line) kind() *Kind {
 		k.Cheapest = &Example{Seed: l.Seed, Vary: l.Vary, Faults: l.Faults, Operations: l.Operations.Asked}
 	}
 	if k.Chance && l.chance {
-		k.Shape, k.MissedSteps = "", l.stepTriggered
-		for _, spec := range slices.Sorted(maps.Keys(l.faults)) {
-			switch {
-			case l.faults[spec], l.stepTriggered:
-			case slices.Contains(l.leaderless, spec):
-				k.NoLeader = true
-			default:
-				k.Missed = append(k.Missed, spec)
-			}
+		k.Shape = ""
+		k.NoLeader = !slices.Contains(slices.Collect(maps.Values(l.faults)), true)
+		k.MissedSteps = l.stepTriggered && len(l.missed) > 0
+		if !k.MissedSteps {
+			k.Missed = l.missed
 		}
 	}
 	return k
@@ -384,6 +382,7 @@ func (s *Sum) Add(other *Sum) error {
 			a, b := &ours[i], &theirs[i]
 			a.Pass, a.Fail, a.Unknown, a.NotJudged, a.Chance = a.Pass+b.Pass, a.Fail+b.Fail, a.Unknown+b.Unknown, a.NotJudged+b.NotJudged, a.Chance+b.Chance
 			a.Should, a.Could = a.Should || b.Should, a.Could || b.Could
+			a.WhyNotJudged = max(a.WhyNotJudged, b.WhyNotJudged)
 			a.Pools = a.Pools || b.Pools
 		}
 	}

@@ -14,25 +14,14 @@ import (
 
 // SetRule states the condition that a multi-seed run must meet to pass. In addition, each run must pass or be excused;
 // see Line.Excused.
-const SetRule = "each guarantee that the faults should exercise must be judged in at least 5% of the runs, " +
+const SetRule = "each required guarantee must be judged in at least 5% of the runs, " +
 	"not counting runs with step-triggered faults"
 
 // judge counts the verdicts of the lines, builds the set's [Sum], and gives the set the verdict of that sum.
 //
-// A set should exercise a guarantee if one of its schedules could, or if it picks from all of the lab's faults and the
-// guarantee applies under each of them. Optional checks are exempt.
-//
 // stopped means that the set ended early at its first failure.
-func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
+func (s *Set) judge(guarantees []Guarantee, stopped bool) {
 	should, could := make([]bool, len(s.Guarantees)), make([]bool, len(s.Guarantees))
-	if len(faults) > 0 && (s.Nemesis == "all" || s.Nemesis == "swarm") {
-		for i, g := range guarantees {
-			should[i] = !slices.ContainsFunc(faults, func(spec string) bool {
-				kind, _, _ := strings.Cut(spec, ":")
-				return !slices.Contains(g.Under, spec) && !slices.Contains(g.Under, kind)
-			})
-		}
-	}
 	for _, line := range s.Runs {
 		for _, f := range line.Findings {
 			if i := slices.IndexFunc(s.Guarantees, func(c Count) bool { return c.ID == f.ID }); f.Chance && i >= 0 {
@@ -41,8 +30,10 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 		}
 		for i, v := range line.verdicts {
 			c := &s.Guarantees[i]
-			could[i] = could[i] || line.could[i]
-			should[i] = (should[i] || could[i]) && !s.optional[c.ID]
+			needed := slices.Contains(line.needed, c.ID)
+			undecided := v == history.Undetermined && c.Tier == TierGuarantee // a known failure can hide that
+			could[i] = could[i] || needed || line.could[i]
+			should[i] = should[i] || needed || line.could[i] && (undecided || !s.optional[c.ID])
 			switch v {
 			case history.Pass:
 				c.Pass++
@@ -52,6 +43,7 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 				c.Unknown++
 			default:
 				c.NotJudged++
+				c.WhyNotJudged = max(c.WhyNotJudged, line.whyNotJudged[c.ID]) // the same in any order
 			}
 		}
 	}
@@ -80,7 +72,7 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 // Judge returns the verdict of the runs together, and its reason. The parameter seeds is the number of planned runs.
 //
 // The verdict is that of the worst run that is neither excused nor a known failure. It is at best unknown if runs are
-// missing, or if a guarantee that the runs should exercise was judged in under 5% of them.
+// missing, or if a required guarantee was judged in under 5% of them.
 func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
 	failures := s.causes(history.Fail, false)
 	reasons := slices.Concat(failures, s.causes(history.Undetermined, true), s.causes(history.Undetermined, false))
@@ -115,7 +107,8 @@ func (s *Set) Upheld(id string) (runs int) {
 	}
 	for _, l := range s.Runs {
 		scarce := slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == id && f.Chance })
-		if l.Whole == history.NotJudged && (id == "" || at >= 0 && l.verdicts[at] == history.Pass || scarce) {
+		effective := l.Whole == history.NotJudged && !l.ineffective
+		if effective && (id == "" || at >= 0 && l.verdicts[at] == history.Pass || scarce) {
 			runs++
 		}
 	}
@@ -124,9 +117,9 @@ func (s *Set) Upheld(id string) (runs int) {
 
 // excuses reports whether the runs in k are unknown only by chance, and the other runs make up for them. That requires:
 //   - Enough runs judged each guarantee that these runs left unknown.
-//   - Each fault that never took effect in these runs did so in most runs that scheduled it. For step-triggered faults,
+//   - Each required fault that never took effect in these runs did so in most runs that scheduled it. For step-triggered faults,
 //     whose steps may not occur in a short run, it suffices that some fault took effect in most such runs.
-//     For a fault of a preset that found no leader or no traffic, it suffices that any fault took effect in any run.
+//   - If no fault took effect in these runs, one did in another run.
 func (s *Sum) excuses(k *Kind) bool {
 	if !k.Chance || k.MissedSteps && 2*s.StepsHit <= s.Drilled {
 		return false
@@ -156,22 +149,9 @@ func (run *Run) faultEffects() map[string]bool {
 	return took
 }
 
-// leaderlessFaults returns the kinds and forms of the faults that a preset picked, and that never found a node in their
-// role or traffic to hit. It returns nil if the user named the run's faults.
-func (run *Run) leaderlessFaults() (specs []string) {
-	if run.Options.named() || len(run.Options.Nemesis) > 1 {
-		return nil
-	}
-	var others []string
-	for _, w := range run.History.Windows {
-		needsTraffic := w.Kind == "http" || w.Kind == "half-open"
-		if spec := faultName(w.Kind, w.Form); !w.Took && (needsTraffic || w.Role != "" && len(w.Nodes) == 0) {
-			specs = appendNew(specs, spec)
-		} else {
-			others = appendNew(others, spec)
-		}
-	}
-	return slices.DeleteFunc(specs, func(spec string) bool { return slices.Contains(others, spec) })
+// MissedFaults returns the sorted kinds and forms of the scheduled faults that took effect in no run.
+func (s *Sum) MissedFaults() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Faults)), func(spec string) bool { return s.Faults[spec].Took > 0 })
 }
 
 // causes returns clauses that name the guarantees and seeds of the runs with verdict v that have, or do not have,
@@ -214,23 +194,20 @@ func (s *Sum) causes(v history.Verdict, doubted bool) (clauses []string) {
 	return clauses
 }
 
-// smallSet is the number of runs below which the random choice among all of a lab's faults may miss a guarantee entirely.
-const smallSet = 40
-
 // coverageGaps returns the reasons why a multi-seed run is unknown although no individual run is. They name the
-// guarantees that were judged too rarely, and those that had to hold at least once but never did.
+// required guarantees that were judged too rarely, and those that had to hold at least once but never did.
 func (s *Sum) coverageGaps() (reasons []string) {
 	var rare []string
 	for _, p := range s.Guarantees {
 		if len(s.Known) > 0 { // a known failure hides that its run left other guarantees undecided
 			p.Chance = p.Unknown
 		}
-		if p.Should && !p.Enough(s.Runs-s.Drilled) && (p.Could || s.Runs >= smallSet) {
+		if p.Should && p.Could && !p.Enough(max(1, s.Runs-s.Drilled)) {
 			rare = append(rare, p.ID)
 		}
 	}
 	if len(rare) > 0 {
-		reasons = append(reasons, strings.Join(rare, ", ")+" judged in under 5% of the runs (use more --seeds or a longer --time)")
+		reasons = append(reasons, strings.Join(rare, ", ")+" required, but judged in under 5% of the runs (use more --seeds or a longer --time)")
 	}
 	if why := unmet(s.Guarantees); why != "" {
 		reasons = append(reasons, why)

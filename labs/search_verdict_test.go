@@ -1,38 +1,120 @@
 package labs
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/nemesis"
+	"faultlab/nodes"
 )
 
-func TestOnlyADrawnFaultThatFindsNoLeaderIsExcused(t *testing.T) {
+// expectAloneAndInSets requires the same verdict for a run, and for sets of its copies. It returns the largest set.
+func expectAloneAndInSets(t *testing.T, name string, lab Lab, run *Run, want history.Verdict) (s *Set) {
+	t.Helper()
+	run.Judge(lab)
+	if run.Verdict != want {
+		t.Errorf("%s: the run is %s (%s), want %s", name, run.Verdict, run.Reason, want)
+	}
+	run.Options.inSet = true
+	run.Judge(lab)
+	for _, n := range []int{1, 3, 50} {
+		s = &Set{Seeds: n, Runs: slices.Repeat([]Line{run.line(lab, run.Options, false)}, n)}
+		s.judge(s.describe(lab, run), false)
+		if s.Verdict != want {
+			t.Errorf("%s: a set of %d is %s (%s), want %s", name, n, s.Verdict, s.Reason, want)
+		}
+	}
+	return s
+}
+
+func TestRunsAndSetsTreatMissingSamplesAlike(t *testing.T) {
+	const pass, unknown = history.Pass, history.Undetermined
+	held, scarce, skipped := history.Passed("fine"), history.Scarce("too few"), history.Skipped("too few")
+	for _, c := range []struct {
+		name           string
+		main, other    history.Result
+		check          string
+		required, once bool
+		unserved       int // requests of another type, beside 10 successful ones
+		want           history.Verdict
+	}{
+		{name: "by chance", main: held, other: scarce, unserved: 1, want: pass},
+		{name: "because of faults", main: held, other: skipped, want: pass},
+		{name: "the main guarantee", main: scarce, other: held, want: unknown},
+		{name: "the main guarantee, because of faults", main: skipped, other: held, want: unknown},
+		{name: "the lab marks another as main", main: scarce, other: held, required: true, want: pass},
+		{name: "required by the lab", main: held, other: scarce, required: true, want: unknown},
+		{name: "a user's assertion", main: held, other: scarce, once: true, want: unknown},
+		{name: "named", main: held, other: scarce, check: "default X2", want: unknown},
+		{name: "named, because of faults", main: held, other: skipped, check: "default X2", want: unknown},
+		{name: "as in a grade", main: held, other: scarce, check: "all", want: unknown},
+		{name: "one type is not served", main: held, other: scarce, unserved: 5, want: unknown},
+		{name: "most requests are not served", main: held, other: scarce, unserved: 11, want: unknown},
+	} {
+		other := fixed("X2", TierGuarantee, c.other)
+		other.Required, other.Once = c.required, c.once
+		lab := Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{fixed("X1", TierGuarantee, c.main), other} }}
+		ops := slices.Concat(slices.Repeat([]history.Op{{In: 1, Outcome: history.OK}}, 10),
+			slices.Repeat([]history.Op{{In: "x", Outcome: history.Failed}}, c.unserved))
+		run := &Run{Options: Options{Check: strings.Fields(c.check)}, History: &history.History{Ops: ops}}
+		s := expectAloneAndInSets(t, c.name, lab, run, c.want)
+		if why := s.Guarantees[0].WhyNotJudged + s.Guarantees[1].WhyNotJudged; c.want == pass && why != "too few" {
+			t.Errorf("%s: the listed reason is %q", c.name, why)
+		}
+	}
+}
+
+func TestRecoveryThatLacksSamplesAfterAFailedRequestStaysUnknown(t *testing.T) {
+	writes := func(op *history.Op) []string { return []string{op.Node} }
+	for name, c := range map[string]checker.Recovery{"region": {}, "write": {Writes: writes}} {
+		lab := Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{guarantee(history.Pass), {ID: "R1", Checker: c}} }}
+		for outcome, want := range map[history.Outcome]history.Verdict{history.OK: history.Pass, history.Failed: history.Undetermined} {
+			ops := []history.Op{{Region: "A", Outcome: history.OK}, {Index: 1, Region: "B", Outcome: outcome}}
+			if c.Writes != nil { // no write is acknowledged, although the region is served
+				ops[1].Region = "A"
+				c.Writes = func(op *history.Op) []string { return writes(op)[:op.Index] }
+			}
+			expectAloneAndInSets(t, name, lab, &Run{History: &history.History{Ops: ops}}, want)
+		}
+	}
+}
+
+func TestOnlyAFaultThatAPresetChoseMayHitNothing(t *testing.T) {
 	pause := history.Window{Kind: "pause", Nodes: []string{"a"}, Took: true}
 	leaderless := history.Window{Kind: "kill", Form: "leader", Role: nemesis.Leader}
-	refused := history.Window{Kind: "kill", Form: "leader", Role: nemesis.Leader, Nodes: []string{"a"}}
+	missed := history.Window{Kind: "kill", Form: "leader", Role: nemesis.Leader, Nodes: []string{"a"}}
+	lab := Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{guarantee(history.Pass, "pause", "kill")} }}
 	for _, c := range []struct {
 		nemesis string
+		listed  bool
 		windows []history.Window
 		want    history.Verdict
 	}{
-		{"all", []history.Window{pause, leaderless}, history.Pass},
-		{"all", []history.Window{leaderless}, history.Undetermined},
-		{"all", []history.Window{pause, leaderless, refused}, history.Undetermined},
-		{"pause,kill:leader", []history.Window{pause, leaderless}, history.Undetermined},
-		{"scenarios,pause,kill:leader", []history.Window{pause, leaderless}, history.Undetermined},
+		{"all", false, []history.Window{pause, missed}, history.Pass},
+		{"all", false, []history.Window{leaderless}, history.Pass},
+		{"all", true, []history.Window{pause, leaderless}, history.Pass},
+		{"all", true, []history.Window{leaderless}, history.Undetermined},
+		{"all", true, []history.Window{pause, leaderless, missed}, history.Undetermined},
+		{"pause,kill:leader", false, []history.Window{pause, leaderless}, history.Undetermined},
+		{"scenarios,pause,kill:leader", false, []history.Window{pause, leaderless}, history.Undetermined},
+		{"plan", false, []history.Window{pause, leaderless}, history.Undetermined},
 	} {
-		run := &Run{
-			Options: Options{Nemesis: strings.Split(c.nemesis, ",")}, History: &history.History{Windows: c.windows},
-			Verdict: history.Undetermined, Whole: history.Undetermined, Reason: "kill never took effect", Chance: true,
-		}
+		lab.FaultsListed = c.listed
+		h := &history.History{Windows: c.windows, Ops: []history.Op{{Outcome: history.OK}}}
+		run := &Run{Options: Options{Nemesis: strings.Split(c.nemesis, ",")}, History: h}
 		for _, w := range c.windows {
 			run.Schedule = append(run.Schedule, nemesis.Fault{Kind: w.Kind, Form: w.Form, Role: w.Role})
 		}
-		s := &Set{Seeds: 1, Runs: []Line{run.line(Lab{}, run.Options, false)}}
-		if s.judge(nil, nil, false); s.Verdict != c.want {
-			t.Errorf("%s with %d faults: %s (%s), want %s", c.nemesis, len(c.windows), s.Verdict, s.Reason, c.want)
+		s := expectAloneAndInSets(t, c.nemesis, lab, run, c.want)
+		want := []string{"kill:leader"}
+		if !slices.Equal(run.Results().MissedFaults, want) || !slices.Equal(s.Sum.MissedFaults(), want) {
+			t.Errorf("%s: the run lists %q, and the set %q", c.nemesis, run.MissedFaults(), s.Sum.MissedFaults())
+		}
+		if s.Upheld("X1") > 0 {
+			t.Errorf("%s: the runs count for a regression", c.nemesis)
 		}
 	}
 }

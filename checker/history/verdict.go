@@ -62,7 +62,8 @@ type Result struct {
 	Inapplicable bool `json:"inapplicable,omitempty"`
 
 	// Chance means that an Undetermined verdict is due only to randomness: there were too few samples, or a fault came too
-	// late, so another seed may reach a verdict. It is false if a budget ran out or if something was not examined.
+	// late, so another seed may reach a verdict. It is false if a budget ran out or if something was not examined. Ops
+	// may cite unsuccessful requests that would have been samples. Chance stays set if the engine reports NotJudged instead.
 	Chance bool `json:"by_chance,omitempty"`
 
 	// Doubt means that an Undetermined result is a violation that the test itself could have caused, as by a stall or

@@ -76,6 +76,8 @@ type Campaign struct {
 	Unsupported []string `json:"unsupported,omitempty"` // see labs.Sum
 	Skipped     []string `json:"skipped,omitempty"`     // see labs.Sum
 
+	MissedFaults []string `json:"missed_faults,omitempty"` // see labs.Sum.MissedFaults
+
 	Warnings map[string]int `json:"warnings,omitempty"` // see labs.Sum
 }
 
@@ -94,6 +96,7 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	c.Activity = sum.Activity
 	c.Doubted, c.Unsupported = sum.Doubted(), sum.Unsupported
 	c.Skipped = sum.Skipped
+	c.MissedFaults = sum.MissedFaults()
 	c.Warnings = maps.Clone(sum.Warnings)
 	known := c.Groups
 	c.Groups = []labs.Group{}

@@ -76,7 +76,7 @@ func (d description) addCommand(lab *labs.Lab) {
 	lab.System.Bodies = append(lab.System.Bodies, commandExit{})
 	lab.Guarantees = func(nodes.Topology) []labs.Guarantee {
 		return []labs.Guarantee{{
-			ID: "C1", Name: "command-succeeds", Statement: "The command exits with status 0 while faults are injected.",
+			ID: "C1", Name: "command-succeeds", Required: true, Statement: "The command exits with status 0 while faults are injected.",
 			Under: sdk.AllFaults(), Checker: checker.Func(judgeCommand),
 		}}
 	}

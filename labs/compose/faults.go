@@ -86,6 +86,7 @@ func (s *System) checkListed(g nemesis.Ground, specs []string) error {
 func (d description) addFaults(lab *labs.Lab) {
 	lab.Ground = func(nodes.Topology) nemesis.Ground { return d.ground() }
 	lab.Faults = d.defaultFaults()
+	lab.FaultsListed = len(d.Settings.Nemesis) > 0
 	ofWorkload := lab.Untested
 	lab.Untested = func(run *labs.Run) (why string) {
 		if ofWorkload != nil {

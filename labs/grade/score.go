@@ -120,9 +120,10 @@ func (g *Grader) findInRun(run *labs.Run, id string) finding {
 	case len(run.Broken) > 0:
 		const kind = "the machine was too busy, or a node reached a limit of the runtime"
 		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, chance: true}
-	case run.Whole == history.Undetermined:
+	case run.Whole == history.Undetermined, run.Ineffective != "":
 		const kind = "a fault did not take effect, or the run was incomplete"
-		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, chance: run.Chance}
+		chance := run.Chance || run.Reason == ""
+		return finding{id: id, verdict: history.Undetermined, why: cmp.Or(run.Reason, run.Ineffective), kind: kind, chance: chance}
 	}
 	f := finding{id: id, verdict: j.Verdict, why: j.Reason, chance: j.Chance || j.Verdict == history.NotJudged}
 	f.kind = fmt.Sprintf("replies that %s %s needs, such as the final reads, were missing or inconclusive", id, j.Name)

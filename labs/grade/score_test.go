@@ -148,6 +148,15 @@ func TestUnsupportedCallDoesNotHideViolationOfNeededGuarantee(t *testing.T) {
 	}
 }
 
+func TestRunWhoseFaultHitNothingEarnsAndCostsNoPoints(t *testing.T) {
+	run := judgedRun(history.Passed("held"), history.Passed("held"))
+	run.Ineffective = "kill never took effect"
+	f := (&Grader{Assignment: &Assignment{}}).findInRun(run, "S1")
+	if f.verdict != history.Undetermined || !f.chance || f.why != run.Ineffective {
+		t.Errorf("%+v", f)
+	}
+}
+
 func TestStallIsNotBlamedOnUnsupportedCall(t *testing.T) {
 	run := judgedRun(history.Refuted(nil, "a write was lost"), history.Doubted("too late"))
 	run.Judged[1].Doubt = true

@@ -81,12 +81,12 @@ func (x Trial) examine(t *testing.T, c Case, always func(id string, c Case) bool
 			defects = append(defects, fmt.Sprintf(format, args...))
 		}
 	}
-	run := x.Do(t, labs.Options{Seed: c.Seed, Nemesis: []string{c.Nemesis}, Time: c.Time, Check: []string{labs.CheckAll}})
+	run := x.Do(t, labs.Options{Seed: c.Seed, Nemesis: []string{c.Nemesis}, Time: c.Time})
 	if run.Verdict == history.NotJudged || run.Whole > history.Pass {
 		add(run.Whole == history.Undetermined && run.Chance, "%v %s", run.Verdict, run.Reason)
 	}
 	for _, j := range run.Judged {
-		if !acceptable(j, c, always(j.ID, c)) {
+		if !acceptable(j, always(j.ID, c)) {
 			add(unsuspicious(j), "%s %v: %s", j.ID, j.Verdict, j.Reason)
 		}
 	}
@@ -94,8 +94,8 @@ func (x Trial) examine(t *testing.T, c Case, always func(id string, c Case) bool
 		return defects, gaps
 	}
 	for i, j := range x.blind(run) {
-		if j.Verdict == history.Pass && run.Judged[i].Verdict == history.NotJudged && c.Time < fullLength {
-			continue // a short run may lack a kind of sample that only events reveal
+		if j.Verdict == history.Pass && run.Judged[i].Verdict == history.NotJudged && (c.Time < fullLength || run.Judged[i].Chance) {
+			continue // a run may lack a kind of sample that only events reveal
 		}
 		if j.Tier == labs.TierGuarantee && !j.Inside && j.Verdict != run.Judged[i].Verdict {
 			// Events can add samples, or require more of them.
@@ -115,23 +115,19 @@ func unsuspicious(j labs.Judged) bool {
 func (x Trial) complain(t *testing.T, c Case, problems []string) {
 	t.Helper()
 	if len(problems) > 0 {
-		t.Errorf("%s\nrepeat with: lab run %s --seed %d --nemesis %s --time %s --check all",
+		t.Errorf("%s\nrepeat with: lab run %s --seed %d --nemesis %s --time %s",
 			strings.Join(problems, "\n"), x.Lab.Name, c.Seed, c.Nemesis, c.Time)
 	}
 }
 
-// acceptable reports whether a correct system may get this result in case c.
-// required says that the lab expects the guarantee to be judged in that case.
-func acceptable(j labs.Judged, c Case, required bool) bool {
+// acceptable reports whether a correct system may get this result.
+// required says that the lab expects the guarantee to be judged in this run.
+func acceptable(j labs.Judged, required bool) bool {
 	if j.Tier == labs.TierAdvisory {
 		return true
 	}
-	switch j.Verdict {
-	case history.NotJudged:
+	if j.Verdict == history.NotJudged {
 		return !required || j.Inapplicable
-	case history.Undetermined:
-		// A shorter run may have too few samples.
-		return !required && j.Chance && c.Time < fullLength
 	}
 	return j.Verdict == history.Pass
 }

@@ -93,6 +93,7 @@ func TestOnlyResultsOfChanceAreGaps(t *testing.T) {
 	} {
 		x := recordingTrial(t, "", new([]uint64))
 		keeps := x.Lab.Guarantees(nodes.Topology{})[0]
+		keeps.Class = labs.ClassSafety // the main guarantee
 		x.Lab.Guarantees = func(nodes.Topology) []labs.Guarantee {
 			check := checker.Func(func(*history.History) history.Result { return c.result })
 			return []labs.Guarantee{keeps, {ID: "X1", Checker: check}}

@@ -253,12 +253,12 @@ func available(share float64) []labs.Guarantee {
 	}
 	return []labs.Guarantee{
 		{
-			ID: "D1", Name: "availability", Liveness: true,
+			ID: "D1", Name: "availability", Required: true, Liveness: true,
 			Statement: fmt.Sprintf("%.4g%% of all operations in the run are served.", share*100),
 			Checker:   servesShare(share, served),
 			Under:     under,
 		}, {
-			ID: "D2", Name: "availability-in-calm", Liveness: true,
+			ID: "D2", Name: "availability-in-calm", Required: true, Liveness: true,
 			Statement: fmt.Sprintf("Once no fault has been active for 3 s, %.4g%% of operations are served "+
 				"within 1 s, and no outage lasts more than 2 s.", share*100),
 			Checker: checker.Availability{

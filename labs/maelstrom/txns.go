@@ -55,7 +55,7 @@ func transactions(name, about, letter string, write JSON) labs.Lab {
 				o.LinearizableKeys, o.WFRKeys = orders(model)
 			}
 			return []labs.Guarantee{{
-				ID: letter + "1", Name: "consistency",
+				ID: letter + "1", Name: "consistency", Required: true,
 				Statement: fmt.Sprintf("Committed transactions satisfy the consistency model %s.", model),
 				Checker:   checker.Isolation{Of: &checker.Transactions{View: view}, Options: o, AtLeast: 20},
 				Under:     under,

@@ -29,7 +29,7 @@ func succeedsShare(share float64) []labs.Guarantee {
 		return nil
 	}
 	return []labs.Guarantee{{
-		ID: "D3", Name: "ok-fraction", Liveness: true,
+		ID: "D3", Name: "ok-fraction", Required: true, Liveness: true,
 		Statement: fmt.Sprintf("%.4g%% of all operations get a reply that is not an error.", share*100),
 		Checker:   servesShare(share, succeeded), Under: under,
 	}}

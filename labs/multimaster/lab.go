@@ -14,6 +14,7 @@ import (
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 	"faultlab/nodes/replicated"
+	"faultlab/nodes/wire"
 )
 
 //go:embed README.md
@@ -45,6 +46,7 @@ func Lab() labs.Lab {
 		ActionOf:   actionOf,
 		Resolve:    labs.Leader,
 		Guarantees: guarantees,
+		Untested:   standard.EachTypeServed(needNotSucceed),
 		Audits:     []labs.Audit{replays()},
 		// The cut of a region is listed separately because A2 to A6 need it. A5 starts after failover and needs a long cut,
 		// the longer one under the longest election timeout.
@@ -94,4 +96,11 @@ func outcome(in, out any) history.Outcome {
 		}
 	}
 	return history.Unknown
+}
+
+// needNotSucceed selects invalid requests, and the admin requests that a third-party node does not implement.
+func needNotSucceed(run *labs.Run, op *history.Op) bool {
+	e, _ := op.Out.(wire.Error)
+	action, _ := actionOf(op.In)
+	return impossible(op.In) || action != "" && e.Code == wire.NotSupported && run.Traits().Foreign
 }

@@ -45,6 +45,7 @@ func Lab() labs.Lab {
 		Operations: operations,
 		Resolve:    labs.Leader,
 		Guarantees: guarantees,
+		Untested:   standard.EachTypeServed(needNotSucceed),
 		Faults:     drawn,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 120, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
@@ -99,4 +100,13 @@ func outcome(in, out any) history.Outcome {
 		return history.Failed
 	}
 	return history.Unknown
+}
+
+// needNotSucceed selects invalid requests, and the reply "not_yet" to the requests that the operator may not repeat.
+// A transfer of leadership is then under way, or the record to corrupt is about to expire.
+func needNotSucceed(_ *labs.Run, op *history.Op) bool {
+	_, transfer := op.In.(q.Lead)
+	_, flip := op.In.(q.Flip)
+	_, notYet := op.Out.(q.NotYet)
+	return isInvalid(op.In) || notYet && (transfer || flip)
 }

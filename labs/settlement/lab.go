@@ -46,6 +46,7 @@ func Lab() labs.Lab {
 		ActionOf:   newActionOf(),
 		Resolve:    resolve,
 		Guarantees: guarantees,
+		Untested:   standard.EachTypeServed(needNotSucceed),
 		Audits:     []labs.Audit{saved()},
 		Faults:     faults,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 90, WarmUp: 6 * time.Second, Calm: 15 * time.Second},
@@ -128,4 +129,9 @@ func outcome(in, out any) history.Outcome {
 		return history.Failed
 	}
 	return history.Unknown
+}
+
+// needNotSucceed selects invalid requests.
+func needNotSucceed(run *labs.Run, op *history.Op) bool {
+	return (&judge{layout: newLayout(run.Topology)}).invalid(op.In) != ""
 }

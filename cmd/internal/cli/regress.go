@@ -313,6 +313,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		if run.Failed() {
 			failures[run.Options.Seed] = r.Failure(run, lab)
 		}
+		unjudged[run.Options.Seed] = run.Ineffective
 		for _, j := range run.Judged {
 			if j.ID == r.ID() && j.Verdict != history.Pass {
 				unjudged[run.Options.Seed] = j.Reason
@@ -328,6 +329,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		return st.Save(run, lab)
 	}
 	o.Brief = true
+	o.Check = requiringGuarantees(o.Check)
 	set, err := labs.DoSet(ctx, lab, o, f.Seeds, keep, first.Prune)
 	if err != nil {
 		err = abortedError(st, lab, fmt.Errorf("%s: %w", name, err))

@@ -18,16 +18,16 @@ func isDecided(r *regression.File, lab labs.Lab, set *labs.Set, l labs.Line) boo
 	assertion, asserted := lab.Assertion(id)
 	unreported := asserted && !assertion.Once // a program does not report an assertion that it never reaches
 	aboutAll := id == "" && len(r.Signature) == 0 && !r.LoadHasFailed()
-	if unreported || aboutAll {
-		return l.Verdict == history.Pass || l.Excused
-	}
 	alone := labs.Set{Guarantees: set.Guarantees, Runs: []labs.Line{l}}
+	if unreported || aboutAll {
+		return l.Verdict == history.Pass && alone.Upheld("") > 0 || l.Excused
+	}
 	scarce := l.Of(id, history.Undetermined) != ""
 	return alone.Upheld(id) > 0 && (!scarce || r.LoadHasFailed())
 }
 
 // countRuns counts the decided runs of a set, and says why the first other run was undecided. unjudged has, by seed,
-// the reasons of the file's guarantee in the runs in which it did not pass.
+// the reasons of the file's guarantee in the runs in which it did not pass, or else the faults that had no effect.
 func countRuns(r *regression.File, lab labs.Lab, set *labs.Set, unjudged map[uint64]string) regression.Runs {
 	runs := regression.Runs{Done: len(set.Runs)}
 	for _, l := range set.Runs {
@@ -56,4 +56,16 @@ func advisoryFailures(set *labs.Set, id string) (runs int) {
 		}
 	}
 	return runs
+}
+
+// requiringGuarantees returns a value of --check that selects the same checks, but with which a run that lacks samples
+// for a guarantee is unknown. Such a run may be unable to show the bug.
+func requiringGuarantees(check []string) []string {
+	if len(check) == 0 {
+		check = []string{labs.CheckDefault}
+	}
+	if slices.Contains(check, labs.CheckDefault) && !slices.Contains(check, labs.CheckGuarantees) {
+		return append(slices.Clip(check), labs.CheckGuarantees)
+	}
+	return check
 }

@@ -161,6 +161,25 @@ func TestUnknownRunNamesUndecidedChecks(t *testing.T) {
 	}
 }
 
+func TestPassListsAGuaranteeThatLacksSamples(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := tiered(labs.TierGuarantee, history.Scarce("only 3 replies"))
+	own := l.Guarantees
+	l.Guarantees = func(t nodes.Topology) []labs.Guarantee {
+		all := own(t)
+		all[1].Tier, all[1].Required = labs.TierGuarantee, true // X2 is the main guarantee
+		return all
+	}
+	for _, run := range []string{shortRun, shortRun + "--seeds 2 "} {
+		for _, format := range []string{"text", "json", "junit", "github", "markdown"} {
+			expect(t, l, run+"--format "+format, Held, "X1", "only 3 replies")
+		}
+		expect(t, l, run+"--check default,X1", Unknown, "X1 undecided")
+	}
+	put(t, "r.yaml", "format: 1\nlab: register\nrun: {seed: 1, time: 5s, check: default}\nfaults: []\n")
+	expect(t, l, "regress r.yaml", Unknown, "only 3 replies")
+}
+
 func TestEighteenGuaranteesWithLongReasonsFitOnOneScreen(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l := tiered(labs.TierImplementation, history.Passed("fine"))

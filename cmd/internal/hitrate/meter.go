@@ -103,7 +103,7 @@ func (m *Meter) run(ctx context.Context, stage string, lab labs.Lab, o labs.Opti
 		s := &all[run.Options.Seed-o.Seed]
 		s.cost = cost(run)
 		m.spent += s.cost
-		if run.Whole == history.Undetermined {
+		if run.Whole == history.Undetermined || run.Ineffective != "" {
 			s.ineffective = 1
 		}
 		if m.Hit(run) {

@@ -33,6 +33,7 @@ func githubRun(w io.Writer, _ terminal.Screen, r Run) error {
 	for _, note := range advisoriesOfRun(r.Run) {
 		p.Line(where + ": note: " + escape.Line(note.String()))
 	}
+	p.logGaps(where, r.gaps())
 	p.caveat(unsupportedOf(r.Run), false)
 	if held := heldSummary(runRows(r.Run)); held != "" {
 		p.Line(where + ": " + held)
@@ -66,6 +67,7 @@ func githubSet(w io.Writer, _ terminal.Screen, r Set) error {
 	for _, note := range r.Notes {
 		p.Line(set.Lab + ": " + note)
 	}
+	p.logGaps(set.Lab, r.gaps())
 	p.caveat(r.unsupported(), false)
 	if held := heldSummary(countedRows(set.Guarantees, len(set.Runs))); held != "" {
 		p.Line(fmt.Sprintf("%s: %s in %s", set.Lab, held, phrase.Seeds(set.Seed, set.Seeds)))
@@ -117,6 +119,7 @@ func githubCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 	if why := r.unknownReason(); why != "" {
 		p.annotate(history.Undetermined, r.title(), why)
 	}
+	p.logGaps(r.title(), r.gaps())
 	p.Line(fmt.Sprintf("%s: %d of %s passed", r.title(), r.Passed, phrase.Count(r.Runs, "run")))
 	return p.Err
 }

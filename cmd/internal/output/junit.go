@@ -46,6 +46,7 @@ func junitRun(w io.Writer, _ terminal.Screen, r Run) error {
 	if r.Run.Reason != "" {
 		s.Add(r.Run.Lab, "the run as a whole", r.Run.Whole, r.Run.Reason, stackOf(r.Run)+"repeat it: "+r.Command)
 	}
+	addMissedFaults(s, r.Run.Lab, r.gaps())
 	var took time.Duration
 	if r.RealTime { // the report of a simulated run stays reproducible
 		took = r.Run.History.End
@@ -83,6 +84,7 @@ func junitSet(w io.Writer, _ terminal.Screen, r Set) error {
 			s.Add(set.Lab, fmt.Sprintf("seed %d as a whole", l.Seed), v, l.Reason, "repeat it: "+r.Command(l.Seed))
 		}
 	}
+	addMissedFaults(s, set.Lab, r.gaps())
 	addKnown(s, set.Lab, groups, len(set.Runs))
 	if unknownOrIncomplete(set) {
 		s.Add(set.Lab, "the set as a whole", history.Undetermined, set.Reason, labs.SetRule)
@@ -107,6 +109,7 @@ func junitCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 			s.Add(r.Lab, groupTitle(g), g.Verdict, describeGroup(g, r.Runs), "repeat it: "+g.Command)
 		}
 	}
+	addMissedFaults(s, r.Lab, r.gaps())
 	addKnown(s, r.Lab, r.Groups, r.Runs)
 	if why := r.unknownReason(); why != "" {
 		s.Add(r.Lab, "the campaign as a whole", history.Undetermined, why, "")

@@ -29,6 +29,7 @@ func markdownRun(w io.Writer, _ terminal.Screen, r Run) error {
 	if r.Run.Reason != "" {
 		p.item(r.Run.Whole, "the run as a whole", r.Run.Reason)
 	}
+	p.gaps(r.gaps())
 	p.caveat(unsupportedOf(r.Run), r.Run.Failed())
 	p.end(runRows(r.Run), advisoriesOfRun(r.Run), r.Command, r.Run.Failed())
 	return p.Err
@@ -49,6 +50,7 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 			p.item(history.Undetermined, title(c.ID, c.Name, c.Tier), verdictCounts(c))
 		}
 	}
+	p.gaps(r.gaps())
 	if set.Sum != nil {
 		p.activity(set.Verdict, set.Sum.Activity)
 		p.setNotes(set.Sum.Skipped, set.Sum.Warnings)
@@ -117,6 +119,7 @@ func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 			p.group(g, r.Guarantees, r.Runs)
 		}
 	}
+	p.gaps(r.gaps())
 	p.activity(r.Verdict, r.Activity)
 	p.setNotes(r.Skipped, r.Warnings)
 	p.caveat(r.Unsupported, r.Failed+r.Doubted > 0)

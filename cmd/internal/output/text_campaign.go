@@ -22,7 +22,7 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	}
 	p.Text(head)
 	p.Line("")
-	p.results(countedRows(r.Guarantees, r.Runs), r.verbose, false)
+	p.countedResults(countedRows(r.Guarantees, r.Runs), r.gaps(), r.verbose)
 	p.Line("")
 	for _, g := range r.Groups {
 		p.group(g, r.Runs)

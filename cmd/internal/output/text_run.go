@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	screenLines  = 30 // a passing run prints no more, if its lab has at most 18 guarantees
+	screenLines  = 30 // a passing run without gaps prints no more, if its lab has at most 18 guarantees
 	frameLines   = 5  // the line about the runtime, and the last lines: a blank, the verdict, the folder and the report
 	maxExplained = 3  // undecided checks, advisory notes or groups of seeds whose reasons are printed without --verbose
 )
@@ -59,7 +59,7 @@ func textRun(w io.Writer, s terminal.Screen, r Run) error {
 		}
 		lastLine = room()
 	}
-	p.body(runRows(run), results.Availability, r.verbose, lastLine)
+	p.body(runRows(run), r.gaps(), results.Availability, r.verbose, lastLine)
 	p.ending(r)
 	return p.Err
 }
@@ -126,10 +126,13 @@ func (p *printer) diagnostics(d *labs.Diagnostics) {
 }
 
 // body prints the results in the most detailed layout that does not go past lastLine. The layouts are: full reasons
-// plus the availability table, full reasons only, and one line per guarantee.
-func (p *printer) body(rows []row, cells []labs.Availability, verbose bool, lastLine int) {
+// plus the availability table, full reasons only, and one line per guarantee. The reasons of gaps are always printed.
+func (p *printer) body(rows []row, g gaps, cells []labs.Availability, verbose bool, lastLine int) {
 	fits := func(print func(*printer)) bool { return p.Lines+p.measure(print) <= lastLine }
-	whole := func(p *printer) { p.results(rows, verbose, false) }
+	whole := func(p *printer) {
+		p.results(rows, verbose, false)
+		p.gaps(gaps{faults: g.faults})
+	}
 	withAvailability := func(p *printer) {
 		if whole(p); len(cells) > 0 {
 			p.Line("")
@@ -142,7 +145,8 @@ func (p *printer) body(rows []row, cells []labs.Availability, verbose bool, last
 	case fits(whole):
 		whole(p)
 	default:
-		p.results(rows, false, true)
+		p.results(g.others(rows), false, true)
+		p.gaps(g)
 	}
 }
 

@@ -35,7 +35,7 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 		set.Lab, seeds, set.Nemesis, bugNote(set.Bug), phrase.Count(len(set.Runs), "run"), counts))
 	p.settings(r.Lab, r.Options)
 	p.Line("")
-	p.results(countedRows(set.Guarantees, len(set.Runs)), r.verbose, false)
+	p.countedResults(countedRows(set.Guarantees, len(set.Runs)), r.gaps(), r.verbose)
 	p.Line("")
 	if r.verbose && set.Sum != nil {
 		p.setExemptions(set)
@@ -197,6 +197,15 @@ func advisoriesOf(set *labs.Set) (notes []advisoryNote) {
 	return notes
 }
 
+// countedResults prints the results table and the gaps of a multi-seed run or a campaign.
+func (p *printer) countedResults(rows []row, g gaps, verbose bool) {
+	if verbose {
+		g.unjudged = nil // their rows have the reasons
+	}
+	p.results(g.others(rows), verbose, false)
+	p.gaps(g)
+}
+
 // countedRows returns the rows of the results table for a multi-seed run or a campaign. The parameter runs is the total
 // number of runs.
 func countedRows(counts []labs.Count, runs int) (rows []row) {
@@ -220,6 +229,9 @@ func verdictCounts(c labs.Count) string {
 		if part.n > 0 {
 			words = append(words, fmt.Sprint(part.n, " ", part.word))
 		}
+	}
+	if c.Judged() == 0 {
+		return strings.Join(words, ", ") + phrase.Colon(c.WhyNotJudged)
 	}
 	return strings.Join(words, ", ")
 }

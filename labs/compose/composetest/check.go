@@ -63,6 +63,7 @@ func (c *Cluster) CheckWith(model string, q checker.Question) {
 		c.t.Errorf("composetest: model %s cannot judge the operations: %v\n%s", m.Name, misread, c.save())
 	case c.run.Verdict == history.Pass:
 		c.t.Logf("composetest: pass by model %s: %s", m.Name, result.Reason)
+		logMissedFaults(c.t, c.run.MissedFaults())
 	default:
 		if result.Verdict == history.Pass {
 			result.Reason = c.run.Reason
@@ -98,7 +99,7 @@ func findModel(name string) (checker.Model, error) {
 // judged returns the lab with a single guarantee, which [Cluster.Check] fills in later.
 func (c *Cluster) judged(lab labs.Lab) labs.Lab {
 	g := labs.Guarantee{
-		ID: "M1", Name: "model", Statement: "The operations that the test recorded satisfy its model.",
+		ID: "M1", Name: "model", Required: true, Statement: "The operations that the test recorded satisfy its model.",
 		Checker: checker.Func(func(h *history.History) history.Result {
 			if c.judge == nil {
 				return history.Doubted("the test ended without a call of Check")

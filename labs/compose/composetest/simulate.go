@@ -68,6 +68,12 @@ func runSet(t testing.TB, lab labs.Lab, o labs.Options, seeds int, store string)
 	switch {
 	case set.Verdict == history.Pass:
 		t.Logf("composetest: %d of %d seeds passed, and none failed", len(set.With(history.Pass)), seeds)
+		for _, c := range set.Guarantees {
+			if c.Tier == labs.TierGuarantee && c.Judged() == 0 {
+				t.Logf("composetest: %s not judged: %s", c.ID, c.WhyNotJudged)
+			}
+		}
+		logMissedFaults(t, set.Sum.MissedFaults())
 	case at < 0:
 		t.Errorf("composetest: %s: %s", set.Verdict, set.Reason)
 	default:
@@ -78,5 +84,12 @@ func runSet(t testing.TB, lab labs.Lab, o labs.Options, seeds int, store string)
 			t.Fatalf("composetest: seed %d: %v", line.Seed, err)
 		}
 		t.Errorf("composetest: %s with seed %d: %s\n%s", line.Verdict, line.Seed, line.Why(), save(t, run, lab, store))
+	}
+}
+
+func logMissedFaults(t testing.TB, names []string) {
+	t.Helper()
+	for _, name := range names {
+		t.Logf("composetest: the fault %s hit nothing", name)
 	}
 }

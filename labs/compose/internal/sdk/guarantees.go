@@ -175,7 +175,7 @@ func When(e history.Event) history.Phrase {
 // then reports nothing.
 func Reported() labs.Guarantee {
 	return labs.Guarantee{
-		ID: "H1", Name: "assertions-reported", Under: AllFaults(), Checker: checker.Func(judgeReported),
+		ID: "H1", Name: "assertions-reported", Required: true, Under: AllFaults(), Checker: checker.Func(judgeReported),
 		Statement: "The programs evaluate at least one assertion, and lab can parse all output of the Antithesis SDK.",
 	}
 }

@@ -266,6 +266,7 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 			all[i].Checker = d.attributed(all[i].Checker)
 		}
 		all[0].Checker = uncorrupted(all[0].Checker)
+		all[0].Required = true
 		if stores {
 			all = append(all, guarantee("W1", "no-lost-writes", "No acknowledged write is lost.",
 				checker.Func(func(h *history.History) history.Result { return d.judgeAudit(s, h, audits.In(h)) })))

@@ -1,0 +1,43 @@
+package standard
+
+import (
+	"fmt"
+	"slices"
+
+	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes/replicated"
+	"faultlab/nodes/wire"
+)
+
+// EachTypeServed returns a function for labs.Lab.Untested. It keeps a run from passing if the system refused or ignored
+// all valid requests of one type, because the guarantees about that type then hold vacuously. exempt selects the
+// operations that need not succeed, such as invalid requests.
+//
+// A third-party node may implement a part of a design if --check or a grade selects the guarantees that count.
+func EachTypeServed(exempt func(*labs.Run, *history.Op) bool) func(*labs.Run) string {
+	return func(run *labs.Run) string {
+		if run.Verdict == history.Fail || run.Traits().Foreign && len(run.Options.Check) > 0 {
+			return ""
+		}
+		h := run.History
+		faultFree := judging.FaultFree{Of: judging.Harmful, Grace: judging.Failover(run.Topology)}
+		unexplained := func(op *history.Op) bool {
+			e, isError := op.Out.(wire.Error)
+			_, refused := op.Out.(replicated.Refused)
+			if refused || isError && e.Code.Definite() {
+				return true
+			}
+			return faultFree.During(h, op) && op.Return < h.End
+		}
+		for _, ops := range judging.UnservedTypes(h, 0) {
+			ops = slices.DeleteFunc(ops, func(op *history.Op) bool { return exempt(run, op) })
+			if slices.ContainsFunc(ops, unexplained) {
+				return fmt.Sprintf("no %q request succeeded (%d sent)%s", judging.RequestType(ops[0]), len(ops), errorcount.Clause(ops))
+			}
+		}
+		return ""
+	}
+}

@@ -1,0 +1,145 @@
+package labs
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
+)
+
+// This file has the rule for gaps: guarantees that lack samples, and faults that hit nothing. A gap is listed and does
+// not change the verdict, unless the system may have caused it, or the guarantee or fault is required.
+
+// requireMain marks the main safety guarantee as required, unless the lab has marked one. It is the first that needs
+// no particular faults and that the subject can be judged by. A lab without such a guarantee gets one of another class.
+func (o Options) requireMain(all []Guarantee) {
+	if slices.ContainsFunc(all, func(g Guarantee) bool { return g.Required && g.Safety() }) {
+		return
+	}
+	eligible := func(g Guarantee) bool {
+		return g.Tier == TierGuarantee && g.Exercised == nil && !g.Once && o.whyUnjudgeable(g) == ""
+	}
+	main := slices.IndexFunc(all, func(g Guarantee) bool { return eligible(g) && g.Safety() })
+	if main < 0 {
+		main = slices.IndexFunc(all, eligible)
+	}
+	if main >= 0 {
+		all[main].Required = true
+	}
+}
+
+// requires reports whether a run can only pass if it had enough samples for g.
+func (o Options) requires(g Guarantee) bool {
+	return g.Tier != TierAdvisory && (g.Required || g.Once || g.Asserted || o.names(g))
+}
+
+// applyChanceRule returns the final result of a guarantee that lacks samples.
+func (run *Run) applyChanceRule(g Guarantee, r history.Result) history.Result {
+	if g.Once && run.Options.inSet { // see Count.Unmet
+		r.Verdict, r.Chance = history.NotJudged, false
+		return r
+	}
+	if !run.mostlyServed() {
+		r.Chance = false
+		r.Reason += systemMayBeCause + "most requests did not succeed"
+		return r
+	}
+	if run.Options.requires(g) {
+		return r
+	}
+	if g.Tier == TierGuarantee {
+		if why := run.unservedRequests(r); why != "" {
+			r.Reason += systemMayBeCause + why
+			return r
+		}
+	}
+	r.Verdict = history.NotJudged
+	return r
+}
+
+const systemMayBeCause = "; the system may be the cause, because "
+
+// mostlyServed reports whether at least half of the operations succeeded.
+func (run *Run) mostlyServed() bool {
+	ops := run.operations()
+	return 2*ops.OK >= ops.Asked
+}
+
+// unservedRequests describes the unsuccessful requests that may explain why r lacks samples, or returns "".
+func (run *Run) unservedRequests(r history.Result) string {
+	const least = 5 // fewer requests may all be invalid on purpose, or meet a fault
+	h := run.History
+	if len(r.Ops) > 0 {
+		return "requests that the check needs did not succeed"
+	}
+	for _, ops := range slices.Concat(judging.UnservedTypes(h, 0), judging.UnservedTypes(h, h.Healed)) {
+		if len(ops) >= least {
+			return fmt.Sprintf("none of %d %q requests from %s on succeeded",
+				len(ops), judging.RequestType(ops[0]), judging.Seconds(ops[0].Call))
+		}
+	}
+	return ""
+}
+
+// needsVerdict reports whether a pass needs a verdict for the guarantee, even if faults prevented its samples. That holds
+// if --check has its id, and otherwise for the main safety guarantee. If that makes no claim about the run's faults,
+// another safety guarantee can stand in.
+func (run *Run) needsVerdict(j Judged) bool {
+	switch {
+	case j.Tier == TierAdvisory:
+		return false
+	case slices.Contains(run.Options.Check, j.ID):
+		return true
+	case !j.Required || !j.Safety() || !slices.Contains(run.Options.checks(), CheckDefault):
+		return false
+	}
+	standsIn := func(other Judged) bool {
+		return other.Safety() && other.Tier == TierGuarantee && other.Verdict == history.Pass
+	}
+	return !j.Inapplicable && j.Unexercised(run.Schedule) == "" || !slices.ContainsFunc(run.Judged, standsIn)
+}
+
+// presetChoosesFaults reports whether Options.Nemesis is a preset without a list of faults.
+func (o Options) presetChoosesFaults() bool { return !o.named() && len(o.Nemesis) == 1 }
+
+// MissedFaults returns the sorted kinds and forms of the scheduled faults that never took effect.
+func (run *Run) MissedFaults() []string {
+	if run.History == nil {
+		return nil
+	}
+	took := run.faultEffects()
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(took)), func(spec string) bool { return took[spec] })
+}
+
+// missedRequiredFaults returns those of [Run.MissedFaults] that the user named or defined. If a preset picked such a
+// fault, it may still miss its trigger, its role or the traffic.
+func (run *Run) missedRequiredFaults(lab Lab) []string {
+	missed := run.MissedFaults()
+	if len(missed) == 0 || !run.Options.presetChoosesFaults() {
+		return missed
+	}
+	ground := lab.ground(run.Topology, run.Options)
+	required := map[string]bool{}
+	for _, w := range run.History.Windows {
+		callsUser := policyOf(ground).OwnFaults && ground.Administrative(nemesis.Fault{Kind: w.Kind, Form: w.Form})
+		named := lab.FaultsListed || w.Kind == nemesis.Custom || callsUser
+		needsTraffic := w.Kind == "http" || w.Kind == "half-open"
+		noTarget := len(w.Nodes) == 0 && (w.Role != "" || stepTriggered(run.Schedule))
+		if named && !needsTraffic && !noTarget && !isClientFault(w) {
+			required[faultName(w.Kind, w.Form)] = true
+		}
+	}
+	return slices.DeleteFunc(missed, func(spec string) bool { return !required[spec] })
+}
+
+// mayMissFaults reports whether the run can pass although some of its faults had no effect.
+func (run *Run) mayMissFaults(lab Lab) bool {
+	took := func(w history.Window) bool { return w.Took && !isClientFault(w) }
+	if lab.FaultsListed && !slices.ContainsFunc(run.History.Windows, took) {
+		return false
+	}
+	return run.Options.presetChoosesFaults() && run.mostlyServed() && len(run.missedRequiredFaults(lab)) == 0
+}
