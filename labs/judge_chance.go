@@ -76,7 +76,9 @@ func (run *Run) unservedRequests(r history.Result) string {
 		return "requests that the check needs did not succeed"
 	}
 	for _, ops := range slices.Concat(judging.UnservedTypes(h, 0), judging.UnservedTypes(h, h.Healed)) {
-		if len(ops) >= least {
+		// The workloads of designs send some types only as invalid requests, to test that the nodes refuse them.
+		intended := !run.Options.thirdParty() && slices.ContainsFunc(ops, Answered)
+		if len(ops) >= least && !intended {
 			return fmt.Sprintf("none of %d %q requests from %s on succeeded",
 				len(ops), judging.RequestType(ops[0]), judging.Seconds(ops[0].Call))
 		}

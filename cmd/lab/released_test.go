@@ -164,6 +164,13 @@ func openRun(t *testing.T, dir string) {
 		was[g.ID] = g.Verdict
 	}
 	want := saved.Verdict
+	stillUnknown := func(g labs.GuaranteeResult) bool {
+		isGap := func(n labs.GuaranteeResult) bool { return n.ID == g.ID && n.Verdict == history.NotJudged }
+		return g.Verdict == history.Undetermined && !(g.Chance && slices.ContainsFunc(now.Guarantees, isGap))
+	}
+	if want == history.Undetermined && saved.Reason == "" && !slices.ContainsFunc(saved.Guarantees, stillUnknown) {
+		want = history.Pass // a corrected verdict: the run only lacked samples by chance
+	}
 	for _, g := range now.Guarantees {
 		before, existed := was[g.ID]
 		switch {

@@ -94,12 +94,13 @@ func (x Trial) examine(t *testing.T, c Case, always func(id string, c Case) bool
 		return defects, gaps
 	}
 	for i, j := range x.blind(run) {
-		if j.Verdict == history.Pass && run.Judged[i].Verdict == history.NotJudged && (c.Time < fullLength || run.Judged[i].Chance) {
-			continue // a run may lack a kind of sample that only events reveal
+		// Events can add samples, or require more of them.
+		byChance := unsuspicious(j) && unsuspicious(run.Judged[i])
+		required := c.Nemesis == "none" || j.Required || always(j.ID, c)
+		if byChance && !required {
+			continue
 		}
 		if j.Tier == labs.TierGuarantee && !j.Inside && j.Verdict != run.Judged[i].Verdict {
-			// Events can add samples, or require more of them.
-			byChance := unsuspicious(j) && unsuspicious(run.Judged[i])
 			add(byChance, "%s is %v, but %v without events: %s", j.ID, run.Judged[i].Verdict, j.Verdict, j.Reason)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/nodes/replicated"
+	"faultlab/nodes/wire"
 )
 
 // NoValidReply returns the unknown verdict for a history that has no replies other than errors.
@@ -20,3 +22,10 @@ func NoValidReply(h *history.History) history.Result {
 // Unreceived reports whether the result of op is a late reply, which its client never saw. Such a result is not part of
 // the client's session. See labs.Lab.ChecksLateReplies.
 func Unreceived(op *history.Op) bool { return op.Late != nil && op.Late.Out == nil }
+
+// Refused reports whether the reply to op is a definite error, or rejects the request as invalid.
+func Refused(op *history.Op) bool {
+	e, isError := op.Out.(wire.Error)
+	_, refused := op.Out.(replicated.Refused)
+	return refused || isError && e.Code.Definite()
+}

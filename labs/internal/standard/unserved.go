@@ -8,8 +8,6 @@ import (
 	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
-	"faultlab/nodes/replicated"
-	"faultlab/nodes/wire"
 )
 
 // EachTypeServed returns a function for labs.Lab.Untested. It keeps a run from passing if the system refused or ignored
@@ -25,12 +23,7 @@ func EachTypeServed(exempt func(*labs.Run, *history.Op) bool) func(*labs.Run) st
 		h := run.History
 		faultFree := judging.FaultFree{Of: judging.Harmful, Grace: judging.Failover(run.Topology)}
 		unexplained := func(op *history.Op) bool {
-			e, isError := op.Out.(wire.Error)
-			_, refused := op.Out.(replicated.Refused)
-			if refused || isError && e.Code.Definite() {
-				return true
-			}
-			return faultFree.During(h, op) && op.Return < h.End
+			return judging.Refused(op) || faultFree.During(h, op) && op.Return < h.End
 		}
 		for _, ops := range judging.UnservedTypes(h, 0) {
 			ops = slices.DeleteFunc(ops, func(op *history.Op) bool { return exempt(run, op) })
