@@ -92,6 +92,7 @@ func (j *judgment) judgeCompletion() {
 		j.inconclusive(cmp.Or(run.EndedEarly, "the run was interrupted before recovery and the final reads"))
 	default:
 		j.judgeFaults()
+		j.inconclusive(run.missedConflicts())
 		j.inconclusive(run.incomplete())
 		if j.lab.Untested != nil {
 			j.inconclusive(j.lab.Untested(run))
@@ -114,7 +115,7 @@ func (j *judgment) judgeFaults() {
 	if !plan && !slices.ContainsFunc(run.Options.Nemesis, namesClientFault) { // they only accompany other faults
 		required, windows = systemFaults(required), slices.DeleteFunc(slices.Clone(windows), isClientFault)
 	}
-	why := run.withMissedSteps(ineffectiveFaults(required, windows, plan, run.drawsSteps()))
+	why := run.withMissedSteps(ineffectiveFaults(run.Options.withoutSamples(required), windows, plan, run.drawsSteps()))
 	if len(why) > 0 && run.mayMissFaults(j.lab) {
 		run.Ineffective = strings.Join(why, "; ")
 		why = nil

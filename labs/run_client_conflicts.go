@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -39,6 +40,15 @@ func (f clientFaults) contend(targets []nodes.ID) (who []nodes.ID, heal func()) 
 		c.contending++
 	}
 	return who, f.undo(chosen, func(c *client) { c.contending-- })
+}
+
+// missedConflicts returns a reason if the user chose the preset "conflicts" and no clients contended, and otherwise "".
+func (run *Run) missedConflicts() string {
+	name := faultName(nemesis.Client, nemesis.Conflict)
+	if !slices.Contains(run.Options.Nemesis, "conflicts") || !slices.Contains(run.MissedFaults(), name) {
+		return ""
+	}
+	return name + " never took effect: it needs at least 2 clients"
 }
 
 // round returns the number of the current round.

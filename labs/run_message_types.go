@@ -5,6 +5,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
@@ -96,9 +97,20 @@ func (e *engine) messageTyper() func(nodes.Link, any) nemesis.MessageType {
 	}
 }
 
-// blockedByTypes reports whether w is an admin operation that ran into a fault on message types. It has then tested the
-// system, even if it never completed.
+// blockedByTypes reports whether w is an admin operation that overlaps a fault that hit some types of message. The
+// operation then need not complete.
 func blockedByTypes(w history.Window, windows []history.Window) bool {
 	blocks := func(v history.Window) bool { return len(v.Types) > 0 && v.Took && v.Start < w.End && w.Start < v.End }
 	return (judging.Administers | judging.Reconfigures).Has(w.Kind) && slices.ContainsFunc(windows, blocks)
+}
+
+// withoutSamples returns s without the faults whose message types the preset "all" chose. They need not take effect,
+// even if the user listed their kind, because correct nodes may send each other no messages. [Run.MissedFaults] still
+// lists them.
+func (o Options) withoutSamples(s nemesis.Schedule) nemesis.Schedule {
+	namesTypes := func(spec string) bool { return strings.Contains(spec, ":types=") }
+	if !slices.Contains(o.Nemesis, "all") || slices.ContainsFunc(o.Nemesis, namesTypes) {
+		return s
+	}
+	return slices.DeleteFunc(slices.Clone(s), func(f nemesis.Fault) bool { return len(f.Types) > 0 })
 }

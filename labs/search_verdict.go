@@ -135,15 +135,24 @@ func (s *Sum) excuses(k *Kind) bool {
 	return !slices.ContainsFunc(k.Missed, func(spec string) bool { return 2*s.Faults[spec].Took <= s.Faults[spec].Had })
 }
 
-// faultEffects reports, for each kind and form of fault in the schedule, whether such a fault took effect.
+// faultEffects reports, for each kind and form of fault in the schedule, whether such a fault took effect. It omits
+// an admin operation if each attempt was [blockedByTypes], because the run does not show whether it can succeed.
 func (run *Run) faultEffects() map[string]bool {
 	took := map[string]bool{}
 	for _, f := range run.Schedule {
 		took[faultName(f.Kind, f.Form)] = false
 	}
-	for _, w := range run.History.Windows {
-		if w.Took || shadowed(w, run.History.Windows) || blockedByTypes(w, run.History.Windows) {
-			took[faultName(w.Kind, w.Form)] = true
+	windows, unblocked := run.History.Windows, map[string]bool{}
+	for _, w := range windows {
+		name := faultName(w.Kind, w.Form)
+		if w.Took || shadowed(w, windows) {
+			took[name] = true
+		}
+		unblocked[name] = unblocked[name] || !blockedByTypes(w, windows)
+	}
+	for name, some := range unblocked {
+		if !some && !took[name] {
+			delete(took, name)
 		}
 	}
 	return took
