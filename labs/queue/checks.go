@@ -222,10 +222,11 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 		}, {
 			ID: "Q28", Name: "changes-hands-at-once", Since: 2, Timed: true, Inside: true,
 			Statement: statement("After recovery, a shard created by a split or merge is served within %s after the "+
-				"old shard ends. A failover to another region completes within %s. That region serves the new shards "+
+				"old shard ends, plus %s for each change of leader in either shard's Raft group meanwhile. "+
+				"A failover to another region completes within %s. That region serves the new shards "+
 				"within %s of learning of the failover, or one retry later if the old shard was empty. Leaders change "+
 				"only on request.",
-				handedWithin, j.MirrorLag, servedWithin),
+				handedWithin, j.Tick, j.MirrorLag, servedWithin),
 			Assumptions: exempt.Assuming(singleChange),
 			Checker:     checker.Func(j.changes),
 		}, {

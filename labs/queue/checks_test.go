@@ -246,6 +246,14 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 		s.h.Events[len(s.h.Events)-1].At += late
 		s.h.End = 16 * time.Second
 	}
+	// transferred is like split, but a group gets a new leader at the given time after the seal.
+	transferred := func(group string, after, late time.Duration) func(*story) {
+		return func(s *story) {
+			s.event("a3", raftlog.Leads{Group: group})
+			split(s, late)
+			s.h.Events[0].At += after
+		}
+	}
 	continued := func(s *story, end uint64) {
 		promotion(s, 1, 8*time.Second, q.Cursor{Shard: first, Seq: end})
 		s.h.Events = append(s.h.Events,
@@ -351,6 +359,11 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 
 		{"Q28", "both children are there at once", history.Pass, func(s *story) { split(s, 2*time.Millisecond) }},
 		{"Q28", "a child has to wait", history.Fail, func(s *story) { split(s, 200*time.Millisecond) }},
+		{"Q28", "a new leader costs a tick", history.Pass, transferred("A2", 6*time.Millisecond, 54*time.Millisecond)},
+		{"Q28", "a new leader costs two ticks", history.Fail, transferred("A2", 6*time.Millisecond, 104*time.Millisecond)},
+		{"Q28", "a third group has a new leader", history.Fail, transferred("A3", 6*time.Millisecond, 54*time.Millisecond)},
+		{"Q28", "the leader changed before the seal", history.Fail, transferred("A2", -time.Second, 54*time.Millisecond)},
+		{"Q28", "the leader changed after the limit", history.Fail, transferred("A2", 52*time.Millisecond, 54*time.Millisecond)},
 		{"Q28", "a promoted region serves late", history.Fail, func(s *story) { continued(s, 5) }},
 		{"Q28", "the shard before had to be handed over", history.Pass, func(s *story) { continued(s, 0) }},
 		{"Q28", "a leader is replaced in calm", history.Fail, func(s *story) {

@@ -165,9 +165,10 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration, tall
 			continue
 		}
 		for _, c := range end.children {
-			if at, is := begun[c]; !is || at > end.at+handedWithin {
+			within := j.handoverLimit(h, end, c)
+			if at, is := begun[c]; !is || at > end.at+within {
 				return n, history.Phrasef("shard %s was sealed at %s, and its child shard %s was not served within %s",
-					s, judging.Seconds(end.at), c, judging.Seconds(handedWithin))
+					s, judging.Seconds(end.at), c, judging.Seconds(within))
 			}
 			n++
 		}
@@ -208,6 +209,31 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration, tall
 		}
 	}
 	return n, history.Phrase{}
+}
+
+// handoverLimit returns the time from a seal in which a child must be served. A request that meets a change of leader is
+// repeated at the next tick, so each new leader of the parent's or the child's group in that time adds one tick.
+func (j *judge) handoverLimit(h *history.History, end seal, child q.Shard) time.Duration {
+	var leads []*history.Event
+	var childGroup string
+	for i := 0; i < len(h.Events) && childGroup == ""; i++ {
+		switch b := h.Events[i].Event.(type) {
+		case raftlog.Leads:
+			leads = append(leads, &h.Events[i])
+		case q.Serves:
+			if b.Shard == child {
+				childGroup = b.Group
+			}
+		}
+	}
+	limit := handedWithin
+	for _, e := range leads {
+		group := e.Event.(raftlog.Leads).Group
+		if (group == end.group || group == childGroup) && end.at <= e.At && e.At <= end.at+limit {
+			limit += j.Tick
+		}
+	}
+	return limit
 }
 
 // unheld reports whether the last shard that a promotion declared for a range is empty. The promoted region may have known that
