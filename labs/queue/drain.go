@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -15,12 +16,39 @@ const (
 	drainTime = 30 * time.Second      // for the final reads, if every poll can return pollMax records
 	drainPace = 10 * time.Millisecond // the minimum time between two requests of a consumer in the final phase
 	lookEvery = 10                    // requests of a busy consumer between two Describe requests
+
+	// shardRequests is the number of sequential requests with which a consumer finishes a short shard: a join, a poll and a
+	// commit for each of its two groups, and one delivery.
+	shardRequests = 7
 )
 
 // FinalTime returns how long the consumers may need for their backlog. They read one reply at a time, so the time grows
-// when the knob reply-records makes replies smaller than a poll requests.
+// when the knob reply-records makes replies smaller than a poll requests. A child is assigned only after its parents are
+// committed, so each step from a parent to a child adds an assignment and the requests to the serving region.
 func (w *workload) FinalTime() time.Duration {
-	return drainTime * pollMax / time.Duration(min(pollMax, w.ReplyRecords))
+	var lineage time.Duration
+	for home, d := range w.latest {
+		step := w.AssignInterval + shardRequests*w.way(home, d.Served)
+		lineage = max(lineage, time.Duration(backlogDepth(d.Shards))*step)
+	}
+	return drainTime*pollMax/time.Duration(min(pollMax, w.ReplyRecords)) + lineage
+}
+
+// backlogDepth returns the greatest number of steps from a shard with uncommitted records to one of its descendants.
+func backlogDepth(shards []q.State) (depth int) {
+	parentsFirst := func(a, b q.State) int { return cmp.Compare(a.Shard.Epoch, b.Shard.Epoch) }
+	chain := map[q.Shard]int{} // the length of the longest chain of unfinished shards that ends with this one
+	for _, s := range slices.SortedFunc(slices.Values(shards), parentsFirst) {
+		steps := 0
+		for _, parent := range s.Parents {
+			steps = max(steps, chain[parent])
+		}
+		if steps > 0 || min(cursorOf(s, plainGroup), cursorOf(s, sinkGroup)) < s.End {
+			chain[s.Shard] = steps + 1
+		}
+		depth = max(depth, steps)
+	}
+	return depth
 }
 
 // drain generates a consumer's next request in the final phase. Each consumer continues until both groups have committed the

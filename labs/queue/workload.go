@@ -72,6 +72,7 @@ type workload struct {
 	away     map[string]bool          // the keyspaces that another region serves, as their own regions last described them
 	led      map[string]time.Duration // by Raft group: when an operator last requested another leader
 	shards   map[view][]q.State       // as last described
+	latest   map[string]q.Described   // by keyspace: the last description from any region; empty for third-party nodes
 	appended map[q.Shard][]ack        // the last few sends to each shard, with the time at which each was issued
 	strayed  map[progress]uint64      // the newest generation under which a member has polled a shard early
 	busy     map[string]int           // consumers of a region that are not done with draining
@@ -95,7 +96,7 @@ type progress struct {
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
 		bounds: newBounds(t), dormant: map[string][]issued{}, strayed: map[progress]uint64{},
-		seen: seenRecords{}, away: map[string]bool{}, led: map[string]time.Duration{},
+		seen: seenRecords{}, away: map[string]bool{}, led: map[string]time.Duration{}, latest: map[string]q.Described{},
 		resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
 		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{},
 
@@ -274,6 +275,9 @@ func precedesHeal(op *history.Op) bool {
 func (w *workload) described(d q.Described, op *history.Op) {
 	v := view{op.Region, op.In.(q.Describe).Home}
 	w.shards[v] = d.Shards
+	if !w.foreign {
+		w.latest[v.home] = d
+	}
 	if v.home == v.region && !w.foreign {
 		w.away[v.home] = d.Served != v.home
 	}
