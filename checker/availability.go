@@ -340,7 +340,7 @@ func (g gap) about() string {
 // thinnedTime returns the longest overlap of a period with a fault that thinned the load.
 func thinnedTime(h *history.History, from, to time.Duration) (longest time.Duration) {
 	for _, w := range h.Windows {
-		if w.Thin && w.Took {
+		if w.Thin && (w.Took || len(w.Types) > 0) { // the load is thin even if no message of these types was sent
 			longest = max(longest, min(to, w.End)-max(from, w.Start))
 		}
 	}

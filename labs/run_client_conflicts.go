@@ -48,7 +48,7 @@ func (run *Run) missedConflicts() string {
 	if !slices.Contains(run.Options.Nemesis, "conflicts") || !slices.Contains(run.MissedFaults(), name) {
 		return ""
 	}
-	return name + " never took effect: it needs at least 2 clients"
+	return name + " never took effect: it needs at least two clients"
 }
 
 // round returns the number of the current round.

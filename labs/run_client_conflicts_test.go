@@ -3,6 +3,7 @@ package labs_test
 import (
 	"errors"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -95,4 +96,15 @@ func TestPresetConflictsNeedsAWorkloadThatSupportsIt(t *testing.T) {
 		}
 	}
 	t.Errorf("no fault hit all clients: %+v", run.History.Windows)
+}
+
+func TestPresetConflictsIsUnknownWithOneClient(t *testing.T) {
+	o := labs.Options{Seed: 1, Start: simulated, Nemesis: []string{"conflicts"}, Clients: 1}
+	run, err := labs.Do(t.Context(), labWithClientForms(nil), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if run.Whole != history.Undetermined || run.Chance || !strings.Contains(run.Reason, "two clients") {
+		t.Errorf("got %s (%s), by chance: %t", run.Whole, run.Reason, run.Chance)
+	}
 }

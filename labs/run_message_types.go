@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -25,7 +26,8 @@ func (lab Lab) messageTypes(stepNames []string) []string {
 		return slices.Contains(lab.System.Probes, name) || slices.Contains(nodes.Writes, nodes.Write(name))
 	})
 	if slices.Contains(names, relayed) {
-		for _, reply := range append(lab.codec().Names(), replicated.Relayed{}.Sort(), replicated.Relayed{Held: true}.Sort()) {
+		redirect, held := replicated.Relayed{}, replicated.Relayed{Held: true}
+		for _, reply := range append(lab.codec().Names(), redirect.ResultType(), held.ResultType()) {
 			names = append(names, relayed+"."+reply)
 		}
 	}
@@ -91,7 +93,7 @@ func (e *engine) messageTyper() func(nodes.Link, any) nemesis.MessageType {
 			body = decoded
 		}
 		if reply, ok := body.(replicated.Relayed); ok {
-			return nemesis.MessageType{Name: relayed + "." + reply.Sort()}
+			return nemesis.MessageType{Name: relayed + "." + reply.ResultType()}
 		}
 		return nemesis.MessageType{Name: s.markOf(body).name, Consensus: reflect.TypeOf(body).PkgPath() == consensus}
 	}
@@ -108,9 +110,25 @@ func blockedByTypes(w history.Window, windows []history.Window) bool {
 // even if the user listed their kind, because correct nodes may send each other no messages. [Run.MissedFaults] still
 // lists them.
 func (o Options) withoutSamples(s nemesis.Schedule) nemesis.Schedule {
-	namesTypes := func(spec string) bool { return strings.Contains(spec, ":types=") }
-	if !slices.Contains(o.Nemesis, "all") || slices.ContainsFunc(o.Nemesis, namesTypes) {
+	if !slices.Contains(o.Nemesis, "all") || o.namesTypes() {
 		return s
 	}
 	return slices.DeleteFunc(slices.Clone(s), func(f nemesis.Fault) bool { return len(f.Types) > 0 })
+}
+
+func (o Options) namesTypes() bool {
+	return slices.ContainsFunc(o.Nemesis, func(spec string) bool { return strings.Contains(spec, ":types=") })
+}
+
+// delayServices extends the generated delays in s to the replies of services, but only under the preset "message-types".
+// Under the other presets, a program may assume that no fault affects a service.
+func (o Options) delayServices(s nemesis.Schedule, g nemesis.Ground) {
+	if o.Nemesis[0] != "message-types" || len(g.Helpers) == 0 || o.namesTypes() {
+		return
+	}
+	for i, f := range s {
+		if f.Is("slow") {
+			s[i].Types = []string{f.Types[0], spelling.ServiceSample + f.Types[0]}
+		}
+	}
 }

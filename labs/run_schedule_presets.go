@@ -158,6 +158,7 @@ func presetSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesi
 	switch {
 	case len(t.rows) > 0 && t.rows[turn.Row].Family != situations.Timed:
 		s, skipped = t.situations[turn.Row].Draw(generator(o.Seed, t.rows[turn.Row].Family), turn.Number)
+		o.delayServices(s, g)
 	case presetNeeds[preset] != "": // no row is possible, perhaps because the faults are unsupported
 		_, skipped = nemesis.Draw(generator(o.Seed, preset), g, specs, 0, cluster)
 	}

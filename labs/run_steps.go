@@ -68,6 +68,8 @@ type mark struct {
 	name  string
 	count int
 	last  time.Duration
+
+	neverRare bool // wildcards such as rare-event skip the messages of services
 }
 
 // A shape describes how to derive the step name, which fault triggers match, from a message body of one Go type.
@@ -93,7 +95,9 @@ func (e *engine) watch(t *nemesis.Target) {
 		link := nodes.Link{From: from, To: to}
 		if service, node := e.serviceOn(link); service != "" { // a step of the node alone, because no fault targets a service
 			if e.lab.ExposesServices {
-				s.take(e.cluster.Now(), s.named("message="+e.programType(link, what)), node, node)
+				m := s.named("message=" + e.programType(link, what))
+				m.neverRare = true
+				s.take(e.cluster.Now(), m, node, node)
 			}
 			return
 		}
@@ -128,7 +132,8 @@ func (e *engine) reportStep(what any, node nodes.ID) {
 }
 
 func (s *steps) take(at time.Duration, m *mark, from, to nodes.ID) {
-	t := nemesis.Taken{Name: m.name, From: from, To: to, Rare: m.count == 0 || at-m.last >= nemesis.Rarely}
+	rare := m.count == 0 || at-m.last >= nemesis.Rarely
+	t := nemesis.Taken{Name: m.name, From: from, To: to, Rare: rare && !m.neverRare}
 	if m.count == 0 {
 		s.seen = append(s.seen, m)
 	}

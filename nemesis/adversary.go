@@ -137,6 +137,14 @@ func (a *adversary) cast() {
 // assume makes the main target stand for the leader or the actor, from the next fault on.
 func (a *adversary) assume(role string) { a.assumes = role + "=" + string(a.group[0]) }
 
+// messageCue returns the event that counts all messages of the system.
+func (a *adversary) messageCue() string {
+	if len(a.g.Helpers) > 0 {
+		return cueAnyMessage
+	}
+	return cueMessage
+}
+
 // upTo returns the cue that waits for n events, or until the timeout if that is not 0.
 func upTo(n int, event string, timeout time.Duration) string {
 	if n > 1 {

@@ -39,7 +39,7 @@ func (a *adversary) depose() {
 		if quiet && a.chance(60) { // the new leader has time to repair the logs
 			a.sleep(a.duration(100*time.Millisecond, 400*time.Millisecond))
 		} else if a.chance(85) {
-			a.wait(upTo(within(a.r, 1, 2*len(a.group)), cueMessage, 500*time.Millisecond))
+			a.wait(upTo(within(a.r, 1, 2*len(a.group)), a.messageCue(), 500*time.Millisecond))
 		}
 		a.stop(faults...)
 	}
@@ -49,7 +49,7 @@ func (a *adversary) depose() {
 // overtake delays a few messages, and lets later ones pass. The delayed messages arrive during the next fault.
 func (a *adversary) overtake() {
 	if delayed := a.block(slow.Name, inside(a.g, a.group)); delayed >= 0 {
-		a.wait(upTo(within(a.r, 2, 2*len(a.group)), cueMessage, time.Second))
+		a.wait(upTo(within(a.r, 2, 2*len(a.group)), a.messageCue(), time.Second))
 		a.stop(delayed)
 		a.wait(upTo(a.count(4), cueAck, time.Millisecond+a.s[delayed].Quality.Delay.Truncate(time.Millisecond)))
 	}
@@ -66,7 +66,7 @@ func (a *adversary) splitVote() {
 	a.wait(upTo(2, cueCandidate, a.patience))
 	a.stop(early)
 	if a.chance(70) {
-		a.wait(cueNewLeader + " or " + upTo(a.count(16), cueMessage, 100*time.Millisecond))
+		a.wait(cueNewLeader + " or " + upTo(a.count(16), a.messageCue(), 100*time.Millisecond))
 	}
 	if a.chance(80) {
 		a.restart(a.row.crash, voter...)

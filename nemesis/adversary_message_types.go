@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -48,13 +49,17 @@ func (a *adversary) typeRound(kind string, length time.Duration) {
 	}
 	f.Quality = &nodes.Quality{LossPerMille: 1000}
 	if kind == slow.Name {
-		f.Quality = &nodes.Quality{Jitter: a.duration(300*time.Millisecond, 3*time.Second)}
+		longest := 3 * time.Second
+		if a.g.Stdio {
+			longest = jumbleJitter
+		}
+		f.Quality = &nodes.Quality{Jitter: a.duration(300*time.Millisecond, longest)}
 	}
 	percents := []int{25, 25, 50, 75}
 	if length > mediumOutage { // such a round is too costly to miss most steps
 		percents = []int{75, 100}
 	}
-	f.Types = []string{typeSample{oneOf(a.r, percents), a.r.IntN(1000)}.String()}
+	f.Types = []string{fmt.Sprintf("%d%%/%d", oneOf(a.r, percents), a.r.IntN(1000))}
 	f.Thin = length > loadAfter+loadBefore
 	a.operateAround()
 	a.stopAfter(a.start(f.from.kind.set.absolute().apply(f)), length)

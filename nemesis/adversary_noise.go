@@ -29,9 +29,12 @@ func (a *adversary) degradeAll(jitter time.Duration) {
 	}
 }
 
+// jumbleJitter stays below the delay of two seconds that the course tells students to expect.
+const jumbleJitter = 1600 * time.Millisecond
+
 // jumble delays messages by about as long as timeouts, so that they arrive in a later phase of their protocol.
 func (a *adversary) jumble() {
-	a.degradeAll(1600 * time.Millisecond)
+	a.degradeAll(jumbleJitter)
 	a.sleep(a.duration(2*time.Second, 4*time.Second))
 	a.recover(4)
 }

@@ -22,7 +22,7 @@ func (a *adversary) crashKind(percent int) string {
 func (a *adversary) awaitActor() {
 	events := []string{cueAck, cueAck, cueFsync, cueFsync, rareEvent}
 	if len(a.g.Topology.Members) > 1 {
-		events = append(events, cueMessage, cueMessage)
+		events = append(events, a.messageCue(), a.messageCue())
 	}
 	if has[sited](a.cluster) {
 		events = append(events, cueSite, cueSite)
@@ -133,7 +133,7 @@ func (a *adversary) shuffleLinks() {
 		faults = append(faults, a.block(a.kind(a.row.kind, clog.Name), links))
 		a.sleep(a.duration(longest/8, longest))
 		if a.chance(50) {
-			a.wait(upTo(a.count(4), cueMessage, longest))
+			a.wait(upTo(a.count(4), a.messageCue(), longest))
 		}
 		if a.chance(20) {
 			a.restart(a.row.crash, oneOf(a.r, a.group))

@@ -226,6 +226,8 @@ func (k Kind) aimedAt(t target, form string) (Kind, error) {
 func (k Kind) drawAny(r *rand.Rand, g Ground, form string) Fault {
 	atEvent := k.waits() && k.Name != restartAll.Name && k.Name != upgrade.Name && !k.operates()
 	switch ids := g.Topology.IDs(); {
+	case len(ids) == 1 && k.reachesHelpers(g) && slices.Contains([]string{"", formOne, formAll}, form):
+		return k.drawAt(r, g, form, target{word: string(ids[0]), ids: ids})
 	case !g.policy().Servers:
 	case len(ids) == 0 || g.lacksForm(form), len(ids) == 1 && k.Name == partition.Name:
 		return Fault{}
@@ -293,7 +295,8 @@ func (k Kind) drawAt(r *rand.Rand, g Ground, form string, t target) Fault {
 			f.Links, f.Aim = between(rest, f.Nodes), "to "+join(f.Nodes)
 		}
 	}
-	if len(f.Nodes) == 0 && f.Role == "" || k.Links != nil && len(f.Links) == 0 {
+	lacksLinks := k.Links != nil && len(f.Links) == 0 && !k.reachesHelpers(g)
+	if len(f.Nodes) == 0 && f.Role == "" || lacksLinks {
 		return Fault{}
 	}
 	return f

@@ -19,18 +19,23 @@ const (
 	cueAck       = "ack"        // a node that is not cut off acknowledges a write that was sent during the wait
 	cueRead      = "read"       // a client sends a read to a node that is cut off, or to any node if none is
 	cueCaughtUp  = "caught-up"  // no node is behind the highest position that was known when the wait began
-	cueMessage   = "message"    // a node sends a message that can arrive, or a helper replies to a node
+	cueMessage   = "message"    // a node sends a message that can arrive
 	cueCandidate = "candidate"  // one more node other than the leader broadcasts
 	cueNewLeader = "new-leader" // see [traffic]
 	cueFsync     = "fsync"      // an fsync is about to start
 	cueSite      = "site"       // a call at one of the least tried sites; also the event of a sites.Pattern
+
+	cueAnyMessage = "any-message" // like cueMessage, but also a message to or from a helper
 )
 
 // atTarget follows an event that counts only at the nodes of the faults that it starts or ends.
 const atTarget = " at target"
 
 func cueEvents() []string {
-	return []string{cueAck, cueRead, cueCaughtUp, cueMessage, cueCandidate, cueNewLeader, cueFsync, cueSite, rareEvent, RareFile}
+	return []string{
+		cueAck, cueRead, cueCaughtUp, cueMessage, cueAnyMessage, cueCandidate, cueNewLeader, cueFsync, cueSite,
+		rareEvent, RareFile,
+	}
 }
 
 // The values of [Fault.Assume], besides [Leader].

@@ -25,7 +25,10 @@ type messageSelector interface {
 	DegradeSelected(context.Context, []nodes.Link, nodes.Quality, func(nodes.Link, any) bool) (func(context.Context) error, error)
 }
 
-const nameTypes = "types"
+const (
+	nameTypes  = "types"
+	emptyTypes = `"types" needs a message type, such as vote; omit the field to hit all messages`
+)
 
 var optionTypes = Option{nameTypes, "message types joined by +, such as vote+resolve", func(f *Fault, text string) bool {
 	f.Types = strings.Split(text, "+")
@@ -44,16 +47,18 @@ func allIfTypes(set settings) (form string, only bool) {
 }
 
 // A typeSample selects each type of message with a probability. It needs no list of the types, which lab lacks for a
-// user's program. Its text is "25%/7".
-type typeSample struct{ percent, number int }
-
-func (s typeSample) String() string { return fmt.Sprintf("%d%%/%d", s.percent, s.number) }
+// user's program. Its text is "25%/7", or "services.25%/7" for a sample of the replies of helpers.
+type typeSample struct {
+	percent, number int
+	ofHelpers       bool
+}
 
 func parseTypeSample(text string) (s typeSample, ok bool) {
+	text, ofHelpers := strings.CutPrefix(text, spelling.ServiceSample)
 	before, after, _ := strings.Cut(text, "%/")
 	percent, isPercent := number(before, 1, 100)
 	n, isNumber := number(after, 0, 1<<30)
-	return typeSample{percent, n}, isPercent && isNumber
+	return typeSample{percent, n, ofHelpers}, isPercent && isNumber
 }
 
 func (s typeSample) has(name string) bool {
@@ -65,13 +70,13 @@ func isOfType(name, general string) bool {
 	return name == general || strings.HasPrefix(name, general+".")
 }
 
-// selects reports whether f hits a type of message. A sample spares consensus, so that leaders stay in office. It only
-// delays the replies of helpers, because a program may assume that a helper executes and answers every request in order.
+// selects reports whether f hits a type of message. A sample spares consensus, so that leaders stay in office. It also
+// spares requests to helpers, because a program may assume that a helper executes every request in order.
 func (f Fault) selects(m MessageType, toHelper, fromHelper bool) bool {
-	spared := m.Name == "" || m.Consensus || toHelper || fromHelper && f.Quality.LossPerMille > 0
+	spared := m.Name == "" || m.Consensus || toHelper
 	return slices.ContainsFunc(f.Types, func(entry string) bool {
 		if s, ok := parseTypeSample(entry); ok {
-			return !spared && s.has(m.Name)
+			return !spared && s.ofHelpers == fromHelper && s.has(m.Name)
 		}
 		return isOfType(m.Name, entry)
 	})
@@ -99,8 +104,10 @@ func nearestTypes(name string, names []string) string {
 // checkTypes returns an error if f.Types is invalid.
 func (g Ground) checkTypes(f Fault) error {
 	switch q := f.Quality; {
-	case len(f.Types) == 0:
+	case f.Types == nil:
 		return nil
+	case len(f.Types) == 0:
+		return errors.New(emptyTypes)
 	case f.Kind != loss.Name && f.Kind != slow.Name:
 		return errors.New(`only loss and slow take "types"`)
 	case q != nil && *q != nodes.Quality{LossPerMille: q.LossPerMille, Delay: q.Delay, Jitter: q.Jitter, Spread: q.Spread}:
@@ -128,8 +135,11 @@ func (g Ground) showsTypes(cluster any) bool {
 	return has[messageSelector](cluster) && !g.policy().Servers
 }
 
-// degradeTypes is like [degrade] for a fault with types. It also hits the messages between its nodes and the helpers. A
-// fault that names types has taken effect only once it has hit a message.
+// reachesHelpers reports whether the faults of k can hit messages even without a link between two nodes.
+func (k Kind) reachesHelpers(g Ground) bool { return k.set.has(nameTypes) && len(g.Helpers) > 0 }
+
+// degradeTypes is like [degrade] for a fault with types. It also hits the messages between its nodes and the helpers.
+// The fault has taken effect only once it has hit a message.
 func degradeTypes(ctx context.Context, t Target, f Fault, ids []nodes.ID, links []nodes.Link) (func(context.Context) error, Strike, error) {
 	if t.TypeOf == nil || !t.Ground.showsTypes(t.Cluster) {
 		return noHeal, Strike{Why: noMessageTypes}, nil
@@ -148,10 +158,10 @@ func degradeTypes(ctx context.Context, t Target, f Fault, ids []nodes.ID, links 
 		sent := slices.Sorted(maps.Keys(hit))
 		if types := only(sent, func(name string) bool { return hit[name] }); len(types) > 0 {
 			w.Types = types
-		} else if w.Took && len(f.missingTypes(nil)) == len(f.Types) {
+		} else if w.Took {
 			w.Took, w.Why = false, "no message of type "+strings.Join(f.Types, " or ")+" was sent on its links"
-			if len(sent) > 0 {
-				w.Why += "; nearest observed: " + nearestTypes(f.Types[0], sent)
+			if named := f.missingTypes(nil); len(named) > 0 && len(sent) > 0 {
+				w.Why += "; nearest observed: " + nearestTypes(named[0], sent)
 			}
 		}
 	}

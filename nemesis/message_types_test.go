@@ -14,6 +14,9 @@ func TestInvalidMessageTypesAreRejected(t *testing.T) {
 	const lost = "kind: loss, quality: {loss_per_mille: 1000}, "
 	for fields, want := range map[string]string{
 		lost + "types: [relay, vote, 5%/1]":                           "<nil>",
+		lost + "types: []":                                            emptyTypes,
+		lost + "types: null":                                          emptyTypes,
+		lost + "types: [vote, ~]":                                     emptyTypes,
 		lost + "types: [adopt]":                                       "the nearest are relay.adopt, vote",
 		lost + "types: [0%/1]":                                        "nor a sample",
 		lost + "types: [vote], form: requests":                        "clients",
@@ -28,8 +31,10 @@ func TestInvalidMessageTypesAreRejected(t *testing.T) {
 			t.Errorf("%s: %v, want %q", fields, err, want)
 		}
 	}
-	if _, _, err := g.Parse("slow:types=vot"); err == nil {
-		t.Error("a spec with a mistyped type was accepted")
+	for _, spec := range []string{"slow:types=vot", "loss:types=vote:hard=50"} {
+		if _, _, err := g.Parse(spec); err == nil {
+			t.Errorf("%s was accepted", spec)
+		}
 	}
 }
 

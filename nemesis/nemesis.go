@@ -37,7 +37,8 @@ type Fault struct {
 	Image    string         `json:"image,omitempty"`     // upgrade of Services: the other image; "" for Services.Upgrades
 
 	// Types limits a loss or a delay to these types of message. "relay" includes its subtypes, such as "relay.adopt".
-	// "25%/7" is the seventh random sample of 25% of the types.
+	// "25%/7" is the seventh random sample of 25% of the types between nodes, and "services.25%/7" of the replies of
+	// [Ground.Helpers].
 	Types []string `json:"types,omitempty"`
 
 	Starvation *nodes.Starvation `json:"starvation,omitempty"` // starve: its intensity

@@ -211,6 +211,9 @@ func (k Kind) settings(words []string) (settings, error) {
 		}
 		set = append(set, setting{all[i], text})
 	}
+	if k.Name == "loss" && set.has(nameTypes) && set.has(nameHard) && !set.has("per-mille") {
+		return nil, fmt.Errorf("%s: with types, hard has no random share of messages to scale: use per-mille", k.Name)
+	}
 	rank := map[string]int{nameHard: -2, nameTypes: -1, optionJitter.Name: 1}
 	slices.SortStableFunc(set, func(a, b setting) int { return rank[a.Name] - rank[b.Name] })
 	return set, nil

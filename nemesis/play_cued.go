@@ -294,9 +294,10 @@ func (c *cuePlayer) observe(t Taken) (enough bool) {
 		if delay, open := c.latency(nodes.Link{From: t.From, To: t.To}); open {
 			c.traffic.heard[t.To] = now + delay
 			c.count(w, cueMessage, t.From)
+			c.count(w, cueAnyMessage, t.From)
 		}
 	case strings.HasPrefix(t.Name, "message="): // between the node and a helper
-		c.count(w, cueMessage, t.From)
+		c.count(w, cueAnyMessage, t.From)
 	case t.Name == string(nodes.Syncing):
 		c.count(w, cueFsync, t.From)
 	case t.Rare && strings.HasPrefix(t.Name, "call="):

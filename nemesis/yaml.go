@@ -71,6 +71,10 @@ var faultFields = []field[Fault]{
 		return readFields(f.Quality, n, "a quality", qualityFields)
 	}, func(f *Fault) any { return writeFields(f.Quality, qualityFields) }},
 	{"types", func(f *Fault, n *yaml.Node) error {
+		isNull := func(n *yaml.Node) bool { return n.Tag == "!!null" }
+		if isNull(n) || slices.ContainsFunc(n.Content, isNull) || n.Kind == yaml.SequenceNode && len(n.Content) == 0 {
+			return errorAt(n, emptyTypes)
+		}
 		return eachText(&f.Types, n, "expected a message type, such as vote")
 	}, func(f *Fault) any { return orNil(f.Types) }},
 	duration("every", func(f *Fault) *time.Duration { return &f.Every }),

@@ -17,3 +17,6 @@ func OnlyTypes(types []string) string {
 	}
 	return clause
 }
+
+// ServiceSample precedes a sample of message types that selects replies of services, as in "services.25%/7".
+const ServiceSample = "services."

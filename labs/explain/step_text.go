@@ -10,6 +10,7 @@ import (
 	"faultlab/internal/spelling"
 	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -274,7 +275,9 @@ func (s *slice) faultSteps(w history.Window) []Step {
 		start.Text = "Admin request: " + w.Why
 		return []Step{start}
 	}
-	if len(w.Nodes) > 0 {
+	if len(w.Nodes) > 0 && w.Kind == nemesis.Client {
+		start.Text += " on " + spelling.Clients(w.Nodes)
+	} else if len(w.Nodes) > 0 {
 		start.Text += " on " + s.list(w.Nodes)
 	}
 	if w.End > w.Start {

@@ -55,7 +55,7 @@ func TestMessageTypesOfSimulatedPrograms(t *testing.T) {
 			t.Errorf("loss of %s: served is not %t", name, want)
 		}
 	}
-	late := nemesis.Fault{Kind: "slow", For: 2 * time.Second, Quality: &nodes.Quality{Delay: 2 * time.Second}, Types: []string{"100%/1"}}
+	late := nemesis.Fault{Kind: "slow", For: 2 * time.Second, Quality: &nodes.Quality{Delay: 2 * time.Second}, Types: []string{"services.100%/1"}}
 	run, w := underFault(t, GCounter(), o, late, program, "counter")
 	if servedDuring(run, w) || !slices.Contains(w.Types, "seq-kv.read_ok") || slices.Contains(w.Types, "seq-kv.read") {
 		t.Errorf("the sample did not delay exactly the replies: %v", w.Types)
@@ -67,11 +67,68 @@ func TestMessageTypesOfSimulatedPrograms(t *testing.T) {
 	}
 
 	for _, f := range []nemesis.Fault{ // these nodes send no messages to each other
-		{Kind: "kill", For: time.Second, Nodes: run.Topology.IDs()[:1], When: []string{"3 messages"}},
+		{Kind: "kill", For: time.Second, Nodes: run.Topology.IDs()[:1], When: []string{"3 any-messages"}},
 		{Kind: "kill", For: time.Second, Step: &nemesis.Step{Name: "message=seq-kv.cas_ok"}},
 	} {
 		if _, w := underFault(t, GCounter(), o, f, program, "counter"); len(w.Down) != 1 {
 			t.Errorf("%s: %+v", f, w)
+		}
+	}
+}
+
+// The nodes of this counter exchange messages only with a service.
+func TestServicesAreAffectedOnlyOnRequest(t *testing.T) {
+	base := labs.Options{
+		Seed: 1, Nodes: 2, Rate: 20, Time: 6 * time.Second, Program: []string{builtFor(t, wasm, glomers...), "counter"},
+		On: "sim", DiskModel: "strict", Start: func(s nodes.Spec) (labs.Cluster, error) { return guest.Start(s) },
+	}
+	do := func(o labs.Options) (run *labs.Run, hit bool) {
+		t.Helper()
+		run, err := labs.Do(t.Context(), GCounter(), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return run, slices.ContainsFunc(run.History.Windows, func(w history.Window) bool { return w.Took })
+	}
+
+	o := base
+	o.Nemesis = []string{"all", "slow"}
+	var sampled []uint64
+	for o.Seed = 1; o.Seed <= 100; o.Seed++ {
+		s, _, err := labs.Plan(GCounter(), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(s) > 0 && len(s[0].Types) > 0 {
+			sampled = append(sampled, o.Seed)
+			if s[0].Quality.Jitter > 2*time.Second {
+				t.Errorf("seed %d: %s", o.Seed, s[0])
+			}
+		}
+	}
+	if len(sampled) == 0 {
+		t.Fatal("all,slow has no sample of message types")
+	}
+	o.Seed = sampled[0]
+	if run, hit := do(o); hit || run.Verdict != history.Pass || run.Ineffective != "" || len(run.MissedFaults()) != 1 {
+		t.Errorf("all,slow: %s (%s%s) with %+v", run.Verdict, run.Reason, run.Ineffective, run.History.Windows)
+	}
+
+	for specs, size := range map[string]int{"message-types,slow": 2, "slow:types=seq-kv": 1, "loss:types=seq-kv": 1} {
+		o := base
+		o.Nemesis = strings.Split(specs, ",")
+		o.Nodes = size
+		if run, hit := do(o); !hit {
+			t.Errorf("%s hit no message: %+v", specs, run.History.Windows)
+		}
+	}
+
+	for _, cue := range []string{"message", "rare-event"} {
+		o := base
+		o.Rate = 1 // some types of message then first occur late enough to be rare
+		o.Plan = nemesis.Schedule{{Kind: "kill", For: time.Second, Nodes: []nodes.ID{"n1"}, When: []string{cue}}}
+		if run, hit := do(o); hit {
+			t.Errorf("the cue %s counted a message of the service: %+v", cue, run.History.Windows)
 		}
 	}
 }

@@ -55,8 +55,8 @@ func (r Relay) Sorts() (all []string) {
 // String formats the request in a relay, as scripts print it.
 func (r Relay) String() string { return "to " + r.Group + ": " + r.Body.String() }
 
-// Sort returns the type of the result, or "held" or "redirect" if there is none.
-func (r Relayed) Sort() string {
+// ResultType returns the type of the result, or "held" or "redirect" if there is none.
+func (r Relayed) ResultType() string {
 	switch {
 	case !r.Body.empty():
 		return r.Body.sort()

@@ -17,6 +17,7 @@ import (
 
 	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/hitrate"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nemesis"
@@ -167,17 +168,20 @@ func flagText(n *yaml.Node) string {
 	if n.Tag == "!!null" {
 		return ""
 	}
-	var text strings.Builder
-	text.WriteString(n.Value)
-	for i, item := range n.Content {
-		if n.Kind == yaml.MappingNode && i%2 == 1 {
-			text.WriteString("=")
-		} else if i > 0 {
-			text.WriteString(",")
+	var items []string
+	switch n.Kind {
+	case yaml.MappingNode:
+		for pair := range slices.Chunk(n.Content, 2) {
+			items = append(items, pair[0].Value+"="+flagText(pair[1]))
 		}
-		text.WriteString(item.Value)
+		return runspec.Join(items)
+	case yaml.SequenceNode: // an item may itself be a comma-separated list
+		for _, item := range n.Content {
+			items = append(items, item.Value)
+		}
+		return strings.Join(items, ",")
 	}
-	return text.String()
+	return n.Value
 }
 
 // checkFlags returns an error for a value that [flagText] cannot convert.

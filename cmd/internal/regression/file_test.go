@@ -56,11 +56,11 @@ func TestOpenFalseExcusesNoFailure(t *testing.T) {
 
 func TestFlagValuesAreConvertedOrRefused(t *testing.T) {
 	const start = "format: 1\nlab: &lab queue\nrun: "
-	r, err := Parse("r.yaml", []byte(start+"{set: {a: 1, b: 2}, check: [Q1, Q2], bug: null}"))
+	r, err := Parse("r.yaml", []byte(start+`{set: {a: 1, b: "x,y", c: ~}, check: [Q1, "Q2,Q3"], bug: null}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := map[string]string{"set": "a=1,b=2", "check": "Q1,Q2", "bug": ""}
+	want := map[string]string{"set": `a=1,"b=x,y",c=`, "check": "Q1,Q2,Q3", "bug": ""}
 	if got := maps.Collect(r.Flags()); !maps.Equal(got, want) {
 		t.Errorf("got the flags %v, want %v", got, want)
 	}

@@ -87,8 +87,8 @@ func (s *Spec) fields(o *labs.Options) []field {
 		{"seeds", &s.Seeds, nil, Range, "run `N` consecutive seeds, starting at --seed"},
 		{"time", &s.Time, &o.Time, 0, "length of the fault phase; " +
 			"with a Maelstrom workload, the run ends at most 15s after that, not counting container start-up"},
-		{"long", &s.Long, &o.Long, 0, "let some simulated runs of --nemesis all exceed --time, for outages of up to " +
-			"20 minutes (default: true without --time)"},
+		{"long", &s.Long, &o.Long, 0, "let some simulated runs of --nemesis all or message-types exceed --time, " +
+			"for outages of up to 20 minutes (default: true without --time)"},
 		{"calm", &s.Calm, &o.Calm, 0, "maximum length of the recovery phase, even if that makes the run longer" + byLab},
 		{"rate", &s.Rate, &o.Rate, 0, "requests per second, over all clients" + byLab},
 		{"clients", &s.Clients, &o.Clients, 0, "number of clients, over all regions" + byLab},

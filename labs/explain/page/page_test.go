@@ -270,3 +270,12 @@ func TestPageInBrowser(t *testing.T) {
 		})
 	}
 }
+
+func TestFaultTextNamesClients(t *testing.T) {
+	for names, want := range map[string]string{"c1": "client c1", "c1 c2": "clients c1, c2", "a b c d e f": "6 clients"} {
+		got := FaultText(history.Window{Kind: "client", Form: "conflict", Nodes: strings.Fields(names)})
+		if got != "client:conflict on "+want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/labs/explain"
 	"faultlab/labs/report"
 	"faultlab/labs/trace"
@@ -153,6 +154,9 @@ func Faultless(x *explain.Explanation) string {
 func FaultText(w history.Window) string {
 	if len(w.Nodes) == 0 || len(w.Nodes) == 1 && w.Nodes[0] == w.Form {
 		return trace.FaultName(w)
+	}
+	if w.Kind == "client" { // its window names clients
+		return trace.FaultName(w) + " on " + spelling.Clients(w.Nodes)
 	}
 	return trace.FaultName(w) + " on " + laneNames(w.Nodes)
 }
