@@ -17,6 +17,7 @@ type leader struct {
 	drives    []*drive // in the order of their acceptance
 	forget    []string // payments that are resolved everywhere
 	closers   []*closer
+	lastClose uint64              // the highest window whose close closeThrough has proposed in order
 	remembers map[string]*payment // bug idemInMemory: the only record of keys
 	notices   []Notified          // bug notifyForEver: notifications to repeat
 	started   uint64
@@ -104,7 +105,7 @@ func (l *leader) Told(env nodes.Env, message any) {
 	case Query:
 		l.onQuery(env, b)
 	case CloseShard:
-		l.askClose(env, b.Window)
+		l.closeThrough(env, b.Window)
 	case ShardClosed:
 		l.partClosed(env, b)
 	case Screening:

@@ -134,6 +134,23 @@ func (l *leader) askShards(env nodes.Env, c *closer) {
 	}
 }
 
+// maxCloses is the number of windows that one request of the scheduler may close.
+const maxCloses = 64
+
+// closeThrough proposes to close a window, after the earlier windows whose requests are lost or late. A shard closes its
+// windows in order, so a backlog would otherwise wait for a retry at each request that arrives out of order.
+func (l *leader) closeThrough(env nodes.Env, window uint64) {
+	next := max(l.window, l.lastClose+1)
+	if window < next { // a retry
+		l.askClose(env, window)
+		return
+	}
+	l.lastClose = min(window, next+maxCloses-1)
+	for w := next; w <= l.lastClose; w++ {
+		l.askClose(env, w)
+	}
+}
+
 // askClose proposes the scheduler's request to close a window.
 func (l *leader) askClose(env nodes.Env, window uint64) {
 	l.propose(env, &command{Do: closing, Region: l.Region, Window: window})
