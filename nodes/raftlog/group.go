@@ -47,6 +47,7 @@ type Group struct {
 
 	followers []follower // tracked since this member won the election
 	ticks     int        // since it won the election
+	joining   uint64     `inspect:"-"` // the index that must be applied before join proposes again
 
 	lastSent uint64 `inspect:"-"` // the last [Raft.Seq] that this member used
 	newest   stamp  `inspect:"-"` // of the messages that leaders have sent to this member in this boot
@@ -317,6 +318,7 @@ func (g *Group) roles(env nodes.Env, s *raft.SoftState) {
 	switch leader := s.RaftState == raft.StateLeader; {
 	case leader:
 		g.leader, g.followers, g.ticks = true, nil, 0
+		g.joining = 0
 		env.Reached("raft: new leader")
 		env.Emit(Leads{Group: g.cfg.Name, Node: env.ID(), Term: g.hard.Term})
 		g.arm(env, g.cfg.Tick)

@@ -49,3 +49,23 @@ func TestAFastHeartbeatDoesNotShortenTheQuorumTimeout(t *testing.T) {
 		t.Errorf("elections: %v; want one transfer from %s to %s", c.leads, old, next)
 	}
 }
+
+func TestRejoinDuringSlowCommitAddsFewEntries(t *testing.T) {
+	c := start(t, 1, 3, 3, nil, false)
+	leader := c.leader()
+	c.fill(leader, "a", 5)
+	wiped, slow := others(leader)[0], others(leader)[1]
+	link := []nodes.Link{{From: leader, To: slow}}
+	if _, err := c.Degrade(t.Context(), link, nodes.Quality{Delay: 100 * time.Millisecond}); err != nil {
+		t.Fatal(err)
+	}
+	g := c.hosts[leader].group
+	before := g.LastIndex()
+	c.powerLoss(wiped)
+	c.lost[wiped]++
+	c.boot(wiped)
+	c.run(5 * time.Second)
+	if added := g.LastIndex() - before; added < 3 || added > 10 || len(g.Voters()) != 3 {
+		t.Errorf("the rejoin added %d entries and left the voters %v; want 3 to 10 entries and 3 voters", added, g.Voters())
+	}
+}

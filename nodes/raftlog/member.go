@@ -164,7 +164,13 @@ func (g *Group) mistaken(env nodes.Env, leader nodes.ID, m *raftpb.Message) {
 // join replaces a member's old Raft ids with a new one. A node that is not a member must be added to the group first.
 // If [Rejoin] messages are reordered, the result is corrected when the leader next sends to the wrong id. On a
 // follower, join does nothing.
+//
+// join waits for its previous proposal. Raft turns a change into an empty entry while another is in progress, and sends
+// that entry to the old id, which would cause the next Rejoin.
 func (g *Group) join(node nodes.ID, id uint64) {
+	if g.applied < g.joining {
+		return
+	}
 	var changes []raftpb.ConfChangeSingle
 	for _, old := range slices.Concat(g.conf.Voters, g.conf.Learners) {
 		if old == id {
@@ -174,8 +180,13 @@ func (g *Group) join(node nodes.ID, id uint64) {
 			changes = append(changes, raftpb.ConfChangeSingle{Type: raftpb.ConfChangeRemoveNode, NodeID: old})
 		}
 	}
-	if len(changes) > 0 {
-		_ = g.change(append(changes, raftpb.ConfChangeSingle{Type: raftpb.ConfChangeAddLearnerNode, NodeID: id})...)
+	if len(changes) == 0 {
+		return
+	}
+	changes = append(changes, raftpb.ConfChangeSingle{Type: raftpb.ConfChangeAddLearnerNode, NodeID: id})
+	if err := g.change(changes...); err == nil {
+		last, _ := g.storage.LastIndex()
+		g.joining = last + 1
 	}
 }
 
