@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"faultlab/checker/history"
 	"faultlab/labs/internal/exempt"
 	"faultlab/nodes"
@@ -46,7 +48,7 @@ func (m *LogMeter) Measure(h *history.History, now time.Duration, disk func(node
 			if len(log.Records) == 0 || !slices.Contains(m.groups, log.Name) {
 				continue
 			}
-			first, last := commitIndex(log.Records[0]), commitIndex(log.Records[len(log.Records)-1])
+			first, last := startIndex(log.Records[0]), commitIndex(log.Records[len(log.Records)-1])
 			if last-first <= LogLimit(0, 0) {
 				continue
 			}
@@ -61,6 +63,22 @@ func (m *LogMeter) Measure(h *history.History, now time.Duration, disk func(node
 			h.Logs = append(h.Logs, long)
 		}
 	}
+}
+
+// startIndex returns the index after which the entries of a log are counted, given its first record. The record's commit
+// index may be far below its first entry, and the log no longer holds the entries between the two.
+func startIndex(record []byte) int {
+	commit := commitIndex(record)
+	var length uint64
+	for range 4 { // the term, the vote, the commit index and the length of the first entry
+		value, size := binary.Uvarint(record)
+		length, record = value, record[max(size, 0):]
+	}
+	var entry raftpb.Entry
+	if length > uint64(len(record)) || entry.Unmarshal(record[:length]) != nil {
+		return commit
+	}
+	return max(commit, int(entry.Index)-1)
 }
 
 // commitIndex returns the commit index in a record of package raftlog, where it follows the term and the vote.

@@ -5,11 +5,27 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"faultlab/checker/history"
 	"faultlab/labs/internal/exempt"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 )
+
+func TestLogMeterCountsOnlyEntriesOnDisk(t *testing.T) {
+	record := func(commit, index uint64) []byte {
+		entry, _ := (&raftpb.Entry{Index: index}).Marshal()
+		head := binary.AppendUvarint([]byte{1, 1}, commit)
+		return append(binary.AppendUvarint(head, uint64(len(entry))), entry...)
+	}
+	log := nodes.StoredLog{Name: "A", Records: [][]byte{record(100, 1001), record(3500, 3501)}}
+	h := &history.History{Members: []history.Member{{ID: "a1"}}, Events: []history.Event{{Event: raftlog.Leads{Group: "A"}}}}
+	new(LogMeter).Measure(h, 0, func(nodes.ID) []nodes.StoredLog { return []nodes.StoredLog{log} })
+	if len(h.Logs) != 1 || h.Logs[0].Entries != 2500 {
+		t.Errorf("measured %+v, want the 2500 entries from 1001 to 3500", h.Logs)
+	}
+}
 
 func TestLongLogOnDiskMustBeCompacted(t *testing.T) {
 	for _, c := range []struct {
