@@ -1,9 +1,10 @@
 # Clients of a partitioned region reuse codes, and get through only after the signing key of those logins has been dropped.
 # The other clients wait meanwhile, which keeps their sessions active. Each reuse must still end its session.
+# Few seeds hit the bug, so the runs start at one that does. TestLateReuseOfCodeEndsSessionButLateRetryDoesNot always hits it.
 format: 1
 lab: identity
 promise: I2 one-live-refresh
-run: {seed: 1, seeds: 54, actions: none, check: "I1,I2", time: 330s, rate: 100, clients: 18}
+run: {seed: 4, seeds: 3, actions: none, check: "I1,I2", time: 330s, rate: 100, clients: 18}
 faults:
   - {kind: partition, form: region, at: 1s, for: 28s, nodes: [c1, c2, c3, c4], thin: true}
   - {kind: client, form: retry, at: 1s, for: 28.5s, nodes: [c1, c2, c3, c4]}
