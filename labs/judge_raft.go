@@ -165,7 +165,8 @@ func LedTerms(h *history.History) (result history.Result) {
 }
 
 // interruptedElections returns how many crashes hit a group's candidates between two victories, after the first victory's
-// leader had gone down. Each such crash can cost one term in any Raft implementation:
+// leader had crashed, or had paused long enough for an election. Each such crash can cost one term in any Raft
+// implementation:
 //
 //  1. A candidate stores its new term, and requests votes.
 //  2. The candidate or its voters crash before the votes arrive.
@@ -173,9 +174,12 @@ func LedTerms(h *history.History) (result history.Result) {
 //
 // The crash that deposes the leader does not count, because it precedes the election.
 func interruptedElections(h *history.History, leader string, candidates []string, from, to time.Duration) (crashes int) {
+	// A follower's election timeout runs from the last heartbeat. This bound holds for all settings of the two knobs.
+	survivablePause := time.Duration(replicated.ElectionTimeout.Min - replicated.Heartbeat.Max)
 	deposed := to
 	for _, w := range h.Windows {
-		if w.Took && w.Surely().Start >= from && slices.Contains(w.Down, leader) {
+		deposes := judging.Crashes.Has(w.Kind) || w.End-w.Start > survivablePause
+		if deposes && w.Took && w.Surely().Start >= from && slices.Contains(w.Down, leader) {
 			deposed = min(deposed, w.Start)
 		}
 	}
@@ -269,12 +273,17 @@ func Succeeded(h *history.History, within time.Duration) history.Result {
 	return soften.Check(h, func(h *history.History) history.Result { return succeeded(h, within) })
 }
 
-func succeeded(h *history.History, within time.Duration) history.Result {
+func succeeded(h *history.History, within time.Duration) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	const back = 10 * time.Second // for a wiped or removed node to become a voter again
 	judged := 0
 	for i, w := range h.Windows {
 		deadline := soften.Deadline(h, w.Surely().Start, within)
-		alone := slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind) && len(w.Down) == 1 && w.Took && deadline < h.End
+		if !w.Took || !slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind) {
+			continue
+		}
+		alone := len(w.Down) == 1 && deadline < h.End
 		for k, o := range h.Windows {
 			end := o.End
 			if judging.Unseats.Has(o.Kind) {
@@ -282,9 +291,6 @@ func succeeded(h *history.History, within time.Duration) history.Result {
 			}
 			harmless := !o.Took || !(judging.Any &^ (judging.Administers | judging.Repeats | judging.HitsClients)).Has(o.Kind)
 			alone = alone && (k == i || harmless || o.Start > deadline || end < w.Start)
-		}
-		if !alone {
-			continue
 		}
 		before, after := map[string]raftlog.Leads{}, map[string]bool{}
 		for _, e := range h.Events {
@@ -295,7 +301,7 @@ func succeeded(h *history.History, within time.Duration) history.Result {
 			}
 		}
 		for _, group := range slices.Sorted(maps.Keys(before)) {
-			if string(before[group].Node) != w.Down[0] {
+			if !slices.Contains(w.Down, string(before[group].Node)) || tally.Case(judging.IsolatedCrash, !alone) {
 				continue
 			}
 			if judged++; !after[group] {

@@ -75,6 +75,8 @@ func TestCrashedLeaderMustBeReplaced(t *testing.T) {
 		h := &history.History{Events: []history.Event{led(0, "a1", 2), led(c.next, "a2", 3)}, Windows: c.windows, End: time.Minute}
 		if r := labs.Succeeded(h, 3*time.Second); r.Verdict != c.want {
 			t.Errorf("%s: %v (%s), want %v", c.name, r.Verdict, r.Reason, c.want)
+		} else if r.Exempt["isolated-crash"] != len(c.windows)-1 {
+			t.Errorf("%s: exempt %v", c.name, r.Exempt)
 		}
 	}
 }
@@ -148,6 +150,24 @@ func TestCrashDuringElectionExcusesOneFailedElection(t *testing.T) {
 		}
 		if r := labs.LedTerms(h); r.Verdict != c.want {
 			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestBriefPauseDoesNotDeposeALeader(t *testing.T) {
+	for pause, want := range map[time.Duration]history.Verdict{100 * time.Millisecond: history.Fail, time.Second: history.Pass} {
+		h := &history.History{
+			Windows: []history.Window{
+				{Kind: "pause", Start: time.Second, End: time.Second + pause, Down: []string{"n1"}, Took: true},
+				{Kind: "kill", Start: 3 * time.Second, End: 19 * time.Second, Down: []string{"n2"}, Took: true},
+			},
+			Events: []history.Event{
+				{Event: raftlog.Leads{Group: "g", Node: "n1", Term: 2}},
+				{At: 20 * time.Second, Event: raftlog.Leads{Group: "g", Node: "n2", Term: 7}},
+			},
+		}
+		if r := labs.LedTerms(h); r.Verdict != want {
+			t.Errorf("a pause of %s: %v: %s", pause, r.Verdict, r.Reason)
 		}
 	}
 }

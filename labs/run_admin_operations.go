@@ -53,13 +53,16 @@ func (e *engine) amendAdminWindows(windows []history.Window) {
 			if w.End != s.healed || w.Kind != s.fault.Kind || w.Form != s.fault.Form || !slices.Equal(w.Nodes, names(s.fault.Nodes)) {
 				continue
 			}
+			if w.UndoUntil > 0 { // the window belongs to a simultaneous operation on another group
+				continue
+			}
 			if s.done > 0 && !w.Took {
 				w.Took, w.Why, w.End, w.Healing = true, "", s.done, 0
 			}
 			if undone := cmp.Or(s.undone, e.cluster.Now()); w.Kind == "membership" && undone > w.End {
 				w.Undone = undone
 			} else if undone > w.End+adminGrace {
-				w.UndoUntil = undone
+				w.UndoUntil, w.UndoGroup = undone, s.fault.Group
 			}
 			break
 		}

@@ -105,6 +105,8 @@ type Window struct {
 
 	// UndoUntil is when lab stopped requesting the undo of this admin operation, if that was over a second after End.
 	UndoUntil time.Duration `json:"undo_until_ns,omitempty"`
+	// UndoGroup is the group or range that the undo targeted. It is set only together with UndoUntil.
+	UndoGroup string `json:"undo_group,omitempty"`
 
 	// FsyncDelay is the time that a slow disk added to every fsync. It is 0 for other faults, and in runs that did not record it.
 	FsyncDelay time.Duration `json:"fsync_delay_ns,omitempty"`

@@ -12,6 +12,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/merkle"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
@@ -46,6 +47,10 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		"a query's result appears on every node's dashboard within %s. The result is also there after recovery, "+
 		"unless a disk loss or power loss destroyed its only copy.", judging.Limit(spread)), dashboardsConverge)
 	dashboards.Tier = labs.TierImplementation
+	counts := claim("P3", "people-plus-noise", "A query returns the true number of people per histogram bucket, "+
+		"plus random noise of the scale that its ε requires. Each person counts once, "+
+		"despite retries and invalid reports.", peoplePlusNoise)
+	counts.Assumptions = exempt.Assuming(currentKeys)
 	groups := a.Groups(t)
 	return slices.Concat([]labs.Guarantee{
 		claim("P1", "budget-holds", fmt.Sprintf("No data consumer exceeds its privacy budget (ε = %d) "+
@@ -53,9 +58,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			"Answers state the remaining budget correctly.", a.Budget), budgetHolds),
 		claim("P2", "one-answer", "A valid query has exactly one result, "+
 			"which every retry and every dashboard returns. The query is not rejected without cause.", oneAnswer),
-		claim("P3", "people-plus-noise", "A query returns the true number of people per histogram bucket, "+
-			"plus random noise of the scale that its ε requires. Each person counts once, "+
-			"despite retries and invalid reports.", peoplePlusNoise),
+		counts,
 		claim("P4", "small-cohorts", fmt.Sprintf("A query is rejected as too_few if it covers fewer than %d people "+
 			"in one of its regions. This never happens with at least %d people per region.",
 			few, many), smallCohorts),
@@ -216,7 +219,9 @@ func (f *facts) due(why string, b *answer, op int) bool {
 	return why == a.WhyTooFew && f.openAtLeast(b.Regions[0], b.call) < b.Window+a.Keeps
 }
 
-func peoplePlusNoise(f *facts) history.Result {
+func peoplePlusNoise(f *facts) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	in := map[string]int{}
 	for _, b := range f.batches {
 		in[b.ID] = b.Window
@@ -234,7 +239,8 @@ func peoplePlusNoise(f *facts) history.Result {
 		if refused && in[batchID(op.In)] > 0 && !abroad(op) {
 			return history.Refuted([]int{i}, "%s was rejected with the error %q, but was counted in window %d", describe(op), no.Why, in[batchID(op.In)])
 		}
-		if refused && batchID(op.In) != "" && !isInvalid(op.In) && !(no.Why == a.WhyOldKey && f.rekeyed(op)) && !abroad(op) {
+		suspect := refused && batchID(op.In) != "" && !isInvalid(op.In) && !abroad(op)
+		if suspect && !tally.Request(op, currentKeys, no.Why == a.WhyOldKey && f.rekeyed(op)) {
 			return history.Refuted([]int{i}, "%s was valid, but was rejected with the error %q", describe(op), no.Why)
 		}
 	}
@@ -309,6 +315,13 @@ func peoplePlusNoise(f *facts) history.Result {
 	return r
 }
 
+var currentKeys = history.Assumption{
+	Name: "current-keys",
+	Text: "The client of an upload that is rejected as old_key fetched its keys at least " + judging.Limit(spread) +
+		" after the last change of keys or loss of data. That time starts again after each fault in the client's region, or " +
+		"after the failover if just one other node is down.",
+}
+
 // rekeyed says whether shares may have been sealed to a key that was not its node's newest any more: whether one has got another key
 // since clients were told the one that they used.
 func (f *facts) rekeyed(op *history.Op) bool {
@@ -321,17 +334,27 @@ func (f *facts) rekeyed(op *history.Op) bool {
 		}
 	}
 	return told < 0 || slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-		return (judging.LosesData.Has(w.Kind) || w.Form == "rekey") && w.Start < op.Return && f.announcedBy(op.Region, w.End) > told
+		return (judging.LosesData.Has(w.Kind) || w.Form == "rekey") && w.Start < op.Return && f.announcedBy(op.Region, w.Nodes, w.End) > told
 	})
 }
 
-// announcedBy returns when a region's log must have a key that a node created at the given time. The node needs its
-// region's leader for that, so the time limit starts again after each fault in the region.
-func (f *facts) announcedBy(region string, created time.Duration) time.Duration {
-	for _, w := range f.h.Windows {
-		delays := w.Took && (judging.Harmful &^ judging.HitsClients).Has(w.Kind) && hitsRegion(w, region)
-		if delays && w.Start < created+spread && w.End > created {
-			return f.announcedBy(region, w.End)
+// announcedBy returns when a region's log must have the keys that their owners created at the given time. An owner needs
+// its region's leader for that, so the time limit starts again after each fault in the region. If only one other node is
+// down, the region keeps its quorum, and the limit starts again after the failover.
+func (f *facts) announcedBy(region string, owners []string, created time.Duration) time.Duration {
+	faults := slices.DeleteFunc((judging.Harmful &^ judging.HitsClients).Windows(f.h.Windows), func(w history.Window) bool {
+		return !w.Took || !hitsRegion(w, region)
+	})
+	for i, w := range faults {
+		end := w.End
+		overlaps := func(o history.Window) bool { return o.Start <= w.End && w.Start <= o.Felt().End+judging.Recovery }
+		stopsOne := slices.Contains([]string{"kill", "power-loss", "pause"}, w.Kind) && len(w.Down) == 1 && w.Every == 0
+		if stopsOne && !slices.Contains(owners, w.Down[0]) &&
+			!slices.ContainsFunc(faults[:i], overlaps) && !slices.ContainsFunc(faults[i+1:], overlaps) {
+			end = min(end, w.Surely().Start+judging.Failover(f.t))
+		}
+		if w.Start < created+spread && end > created {
+			return f.announcedBy(region, owners, end)
 		}
 	}
 	return created + spread

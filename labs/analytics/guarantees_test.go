@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -280,6 +281,18 @@ func TestIsolatedNodeMayAnnounceItsKeyAfterTheHeal(t *testing.T) {
 		upload := &history.Op{Region: "A", In: a.Shared{}, Call: 2 * time.Minute, Return: 2 * time.Minute}
 		if got := f.rekeyed(upload); got != c.want {
 			t.Errorf("%+v: rekeyed is %v", c, got)
+		}
+	}
+}
+
+func TestCrashOfOneOtherNodeDelaysAKeyOnlyByAFailover(t *testing.T) {
+	for down, want := range map[string]time.Duration{"a1": time.Minute, "a2": 3 * time.Second, "a2 a3": time.Minute} {
+		f := &facts{h: &history.History{}}
+		for id := range strings.FieldsSeq(down) {
+			f.h.Windows = append(f.h.Windows, history.Window{Kind: "kill", Down: []string{id}, End: time.Minute, Took: true})
+		}
+		if got := f.announcedBy("A", []string{"a1"}, time.Second); got != want+spread {
+			t.Errorf("with %s down, the key is due at %s, want %s", down, got, want+spread)
 		}
 	}
 }

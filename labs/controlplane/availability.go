@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
@@ -134,15 +135,18 @@ func inEachRegion(t nodes.Topology, o standard.Outage, when func(region string, 
 	g := o.Guarantee()
 	g.Checker = checker.Func(func(h *history.History) history.Result {
 		var best history.Result // a failure in any region fails; otherwise one region with enough calls passes
+		var tally exempt.Tally
 		for i, c := range all {
 			r := c.Check(h)
-			if r.Verdict == history.Fail {
-				return r
+			tally.Take(&r)
+			if best.Verdict == history.Fail {
+				continue
 			}
-			if i == 0 || best.Verdict == history.NotJudged || r.Verdict == history.Pass {
+			if i == 0 || best.Verdict == history.NotJudged || r.Verdict == history.Pass || r.Verdict == history.Fail {
 				best = r
 			}
 		}
+		tally.AddTo(&best)
 		return best
 	})
 	return g

@@ -57,7 +57,7 @@ func TestCountedExemptionsAreListedAssumptions(t *testing.T) {
 func TestExemptShareIsLimited(t *testing.T) {
 	const usualLimit = 3
 	limits := map[string]map[string]int{
-		"multi-master": {"A7": 8},
+		"multi-master": {"A7": 8, "O11": 13},
 		"queue":        {"A7": 23, "R1": 7, "Q12": 5, "Q41": 6},
 		"settlement":   {"A8": 16, "R1": 19},
 	}

@@ -11,6 +11,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
@@ -155,7 +156,9 @@ func bankTotals(h *history.History) history.Result {
 }
 
 // fresh checks that a query in fault-free time shows every write that was acknowledged long enough before it.
-func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
+func (j *judge) fresh(h *history.History, looks [][]glimpse) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	type write struct {
 		op    *history.Op
 		value int64
@@ -169,12 +172,13 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
 			}
 		}
 	}
-	judged := 0
+	judged, queries := 0, 0
 	var late history.Result
 	for i, op := range undisturbed(h) {
 		if !isQuery(op) || op.Outcome != history.OK {
 			continue
 		}
+		queries++
 		seen := looks[i]
 		q, is := op.In.(mm.Aggregate)
 		if a, _ := op.Out.(mm.Aggregated); is && a.Count == 0 && len(q.Spans) > 0 {
@@ -195,6 +199,7 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
 			judged++
 		}
 	}
+	tally.Cases(recoveredReplica, answeredQueries(h)-queries)
 	return late.Or(history.Passed("%s in analytics replies lagged by at most %s",
 		judging.Count(judged, "list"), judging.Limit(j.stale)))
 }

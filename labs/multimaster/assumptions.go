@@ -18,8 +18,20 @@ var (
 			"multi-range transactions compete for the keys. A7 still requires some multi-range transactions of each kind to commit.",
 			judging.Limit(loadWindow), crossRegionRate),
 	}
+	noRival = history.Assumption{
+		Name: "no-rival",
+		Text: "An aborted transaction shares no key with a concurrent transaction, or with a multi-range transaction of the last " +
+			judging.Limit(heldFar) + ". Otherwise the abort counts only against its own kind of request.",
+	}
+	recoveredReplica = history.Assumption{
+		Name: "fault-free",
+		Text: "For the staleness bound, no fault is active during the query, or was healed in the last " +
+			judging.Limit(faultFree.Grace) + ".",
+	}
 	hasWork = history.Assumption{
-		Name: "has-work", Text: "The transaction's own conditions hold, or the query's spans must contain data.",
+		Name: "has-work",
+		Text: "The request has work to do: no condition of an aborted transaction may have failed, and the spans of a " +
+			"query with an empty reply are known to contain data.",
 	}
 	hasOwner = history.Assumption{
 		Name: "has-owner",
@@ -41,9 +53,9 @@ var (
 	}
 	canRelease = history.Assumption{
 		Name: "can-release", Unit: "lock",
-		Text: "Time counts only while the possible leaders of the lock's group, of its region's groups and of the status" +
-			" groups have healthy links to each other. It does not count during a failover, a flapping partition or a " +
-			"rolling upgrade.",
+		Text: "The possible leaders of the lock's group, of its region's groups and of the status groups have healthy " +
+			"links to each other, and no failover, flapping partition or rolling upgrade is in progress. Only such " +
+			"time counts towards the limit.",
 	}
 	singleRange = history.Assumption{
 		Name: "single-range",
@@ -83,6 +95,10 @@ var (
 		Name: "steady-hot-range", Unit: "hot range",
 		Text: "No leader changes once a range is overloaded, and the ordinary load is at most half of the split " +
 			"threshold.",
+	}
+	survivesCongestion = history.Assumption{
+		Name: "survives-congestion",
+		Text: "A congested multi-range transaction does not fail while others of its kind commit.",
 	}
 )
 

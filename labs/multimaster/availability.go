@@ -20,8 +20,7 @@ import (
 func (j *judge) availability() []labs.Guarantee {
 	txns := func(name string, atLeast int, of func(*history.History, *history.Op) bool) standard.Requests {
 		return standard.Requests{
-			Name: name, Writes: writeKinds, AtLeast: atLeast,
-			Of:     func(h *history.History, op *history.Op) bool { return of(h, op) || j.unowned(h, op) },
+			Name: name, Writes: writeKinds, AtLeast: atLeast, Of: of,
 			Exempt: exempt.Rules{{Assumption: hasOwner, Broken: j.unowned}, j.underCongestion(), j.leftLockedByCut()},
 		}
 	}
@@ -46,8 +45,17 @@ func (j *judge) availability() []labs.Guarantee {
 	a4 := standard.RegionCut(j.topology, "A4", "refused-across-cut",
 		"no transaction or fencing request succeeds if it needs "+
 			"nodes on both sides of the partition.",
-		standard.Requests{Name: "transactions and fences across the partition", AtLeast: 10}, j.acrossCut)
+		standard.Requests{Name: "transactions and fences across the partition", AtLeast: 10},
+		func(h *history.History, op *history.Op, cut string, _ checker.Faults) bool {
+			return acrossCut(op, cut, j.homes(h).lastKnown)
+		})
 	a4.Refuse = true
+	a4.Except = []standard.ScopedRule{{
+		Assumption: hasOwner,
+		Broken: func(h *history.History, op *history.Op, cut string, _ checker.Faults) bool {
+			return !acrossCut(op, cut, j.homes(h).at)
+		},
+	}}
 
 	a5 := standard.RegionCut(j.topology, "A5", "available-survive-region",
 		fmt.Sprintf("ranges replicated across regions fail over within %s. Other regions then answer 99%% of "+
@@ -106,11 +114,14 @@ func (j *judge) recovery() labs.Guarantee {
 // theCut returns the window of the cut. It must be the only harmful fault that is active.
 func theCut(f checker.Faults) history.Window { return labs.Harmful(f.Active)[0] }
 
-// host returns the group that owned all keys of an operation at its call, or nil if no single group did.
-func (j *judge) host(h *history.History, op *history.Op) *mm.Range {
+// An ownerFunc returns the group that owns a key at a time, or nil.
+type ownerFunc func(key string, at time.Duration) *mm.Range
+
+// hostOf returns the group that owned all keys of an operation at its call, or nil if no single group did.
+func hostOf(op *history.Op, owner ownerFunc) *mm.Range {
 	var host *mm.Range
 	for _, key := range keysOf(op) {
-		g := j.homes(h).at(key, op.Call)
+		g := owner(key, op.Call)
 		if g == nil || host != nil && host != g {
 			return nil
 		}
@@ -121,21 +132,21 @@ func (j *judge) host(h *history.History, op *history.Op) *mm.Range {
 
 // local reports whether an operation is a transaction on one range in its client's region.
 func (j *judge) local(h *history.History, op *history.Op) bool {
-	g := j.host(h, op)
+	g := hostOf(op, j.homes(h).lastKnown)
 	return isTxn(op) && g != nil && g.Region == op.Region && j.homes(h).spanned(op) == 1
 }
 
 // survives reports whether an operation is a transaction on one range that has a replica in every region.
 func (j *judge) survives(h *history.History, op *history.Op) bool {
-	g := j.host(h, op)
+	g := hostOf(op, j.homes(h).lastKnown)
 	return isTxn(op) && g != nil && g.Region == "" && j.homes(h).spanned(op) == 1
 }
 
 // acrossCut reports whether the cut separates a client from the owner of a key that it needs. A client inside the cut is
 // also separated from a range that has a replica in every region.
-func (j *judge) acrossCut(h *history.History, op *history.Op, cut string, _ checker.Faults) bool {
+func acrossCut(op *history.Op, cut string, owner ownerFunc) bool {
 	return slices.ContainsFunc(keysOf(op), func(key string) bool {
-		g := j.homes(h).at(key, op.Call)
+		g := owner(key, op.Call)
 		return g != nil && (g.Region == cut) != (op.Region == cut)
 	})
 }

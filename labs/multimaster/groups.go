@@ -11,6 +11,7 @@ import (
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 	"faultlab/nodes/raftlog"
+	"faultlab/nodes/replicated"
 )
 
 // This file holds the checks of the consensus groups.
@@ -58,7 +59,8 @@ func (j *judge) behind(group string) time.Duration {
 func (j *judge) keepUp(h *history.History) (result history.Result) {
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
-	if r := judging.UncompactedLog(h, j.snapshotEntries, &tally); r.Verdict == history.Fail {
+	partBytes := replicated.TransferBytes.Int(j.topology)
+	if r := judging.UncompactedLog(h, j.snapshotEntries, partBytes, &tally); r.Verdict == history.Fail {
 		return r
 	}
 	type place struct {

@@ -104,7 +104,8 @@ func (j *judge) safety() []labs.Guarantee {
 			Statement: fmt.Sprintf("An analytics query reads one consistent snapshot of all key ranges. A session's "+
 				"snapshots never go back in time. Without faults, a snapshot is at most %s stale.",
 				judging.Limit(j.stale)),
-			Checker: checker.Func(j.analytics),
+			Assumptions: exempt.Assuming(recoveredReplica),
+			Checker:     checker.Func(j.analytics),
 		}, {
 			ID: "O14", Name: "predicate-reads", Class: labs.ClassSafety,
 			Statement: "A predicate read (a search of keys by value) is linearizable: it returns exactly the matching " +
@@ -135,6 +136,7 @@ func (j *judge) checks() []labs.Guarantee {
 	elections := standard.Raft(j.topology, nil, standard.RaftIDs{Elections: "O26"})[0]
 	elections.Since = 4
 	elections.Statement += " A leader that crashes while no other fault is active is replaced within " + limit(j.failover) + "."
+	elections.Assumptions = append(elections.Assumptions, judging.IsolatedCrash)
 	elections.Checker = checker.All{
 		elections.Checker, checker.Func(func(h *history.History) history.Result { return labs.Succeeded(h, j.failover) }),
 	}
@@ -208,7 +210,7 @@ func (j *judge) checks() []labs.Guarantee {
 				"regions. Leaders change only on request. A replica compacts its log within 1 s once the log holds "+
 				"over %d entries.",
 				recovered, limit(nearBehind+j.heartbeat), limit(farBehind+j.heartbeat), judging.LogLimit(j.snapshotEntries, 0)),
-			Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot, stableMembers),
+			Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot, judging.NoDownload, stableMembers),
 			Checker:     checker.Func(j.keepUp),
 		}, {
 			ID: "O22", Name: "locks-are-brief", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,

@@ -162,6 +162,19 @@ func (o *owners) at(key string, at time.Duration) *mm.Range {
 	return o.layout.Group(last.group)
 }
 
+// lastKnown is like [owners.at], but returns the previous owner of a key that has no known owner.
+func (o *owners) lastKnown(key string, at time.Duration) *mm.Range {
+	if g := o.at(key, at); g != nil {
+		return g
+	}
+	for _, t := range slices.Backward(o.segment(key).current) {
+		if t.at <= at && t.group != "" {
+			return o.layout.Group(t.group)
+		}
+	}
+	return o.layout.Group(o.layout.Find(key).Group)
+}
+
 // under returns the tenure of a key that was in force at a time, or nil if no node had reported one.
 func (o *owners) under(key string, at time.Duration) *tenure {
 	s := o.segment(key)

@@ -16,11 +16,18 @@ import (
 
 // progress returns A7.
 func (j *judge) progress() labs.Guarantee {
-	var needs []groupSet // of the history that is being checked, like reach
+	var needs []groupSet // of the history that is being checked, like the next two
 	var reach standard.Reachability
+	var progressed func(*history.History, *history.Op) bool
 	p := standard.Progress{
 		ID: "A7", Name: "makes-progress", Requests: "requests", Work: "a transaction commits and a query returns data",
-		Kind: j.requestKind, Settle: j.failover, Conflict: conflicted,
+		Kind: j.requestKind, Settle: j.failover,
+		Conflicts: exempt.Rules{
+			{Assumption: survivesCongestion, Broken: func(h *history.History, op *history.Op) bool {
+				return !worked(op) && progressed(h, op)
+			}},
+			{Assumption: noRival, Broken: j.conflicted},
+		},
 		Needs: func(_ *history.History, op *history.Op) []standard.Group {
 			if byOperator(op) {
 				return nil
@@ -44,16 +51,31 @@ func (j *judge) progress() labs.Guarantee {
 	g.Since = 6
 	g.Checker = derived.Checker{From: p, Func: func(h *history.History) history.Result {
 		needs, reach = j.dependencies(h), p.Reachability(h)
-		p.Done = j.progressed(h)
+		progressed = j.progressed(h)
+		p.Done = progressed
 		return j.withLoadNote(h, p.Check(h))
 	}}
 	return g
 }
 
-// conflicted reports whether a transaction was aborted. O16 judges whether the abort had a cause.
-func conflicted(op *history.Op) bool {
-	_, aborted := op.Out.(mm.TxnAborted)
-	return aborted
+// conflicted reports whether a transaction was aborted while another one may have held one of its keys. A multi-range
+// transaction releases its locks after its reply.
+func (j *judge) conflicted(h *history.History, op *history.Op) bool {
+	if _, aborted := op.Out.(mm.TxnAborted); !aborted {
+		return false
+	}
+	keys, near := lockUnits(op), j.around(h, op.Call-heldFar, op.Return)
+	shared := func(key string) bool { return slices.Contains(keys, key) }
+	for i := range near {
+		rival := &near[i]
+		if rival.Index == op.Index || rival.Return+heldFar < op.Call || !slices.ContainsFunc(lockUnits(rival), shared) {
+			continue
+		}
+		if rival.Return >= op.Call || j.homes(h).spanned(rival) > 1 {
+			return true
+		}
+	}
+	return false
 }
 
 // unsupportedFence reports whether a third-party node has replied that it does not implement fences.

@@ -2,6 +2,7 @@ package multimaster
 
 import (
 	"testing"
+	"time"
 
 	"faultlab/checker/history"
 	mm "faultlab/nodes/multimaster"
@@ -62,5 +63,35 @@ func TestOnlyFencesMayBeUnsupported(t *testing.T) {
 		if r := judged(t, "A7", h); r.Verdict == history.Fail != c.fails {
 			t.Errorf("%+v: %v: %s", c, r.Verdict, r.Reason)
 		}
+	}
+}
+
+func TestOnlyARivalExcusesFrequentAborts(t *testing.T) {
+	write := func(key string) mm.Op { return mm.Op{F: mm.Append, Key: key} }
+	for otherKey, excused := range map[string]int{"A1/l1": 75, "A1/l2": 0} {
+		h := &history.History{}
+		for i := range time.Duration(250) {
+			var out any = mm.TxnOK{}
+			at := i*second/10 - 9*second
+			if i%10 < 3 {
+				out = mm.TxnAborted{Cause: mm.CauseConflict}
+				h.Ops = append(h.Ops, did(at, 1, program("c2", 1, write(otherKey), write("A2/l1")), mm.TxnOK{}))
+			}
+			h.Ops = append(h.Ops, did(at, 1, program("c1", 1, write("A1/l1")), out))
+		}
+		if r := judged(t, "A7", h); (r.Verdict == history.Fail) != (excused == 0) || r.Exempt[noRival.Name] != excused {
+			t.Errorf("others write %s: %v: %s; exempt %v", otherKey, r.Verdict, r.Reason, r.Exempt)
+		}
+	}
+}
+
+func TestFailedCongestedTransactionsAreExemptAndNotDone(t *testing.T) {
+	across := program("c1", 1, mm.Op{F: mm.Read, Key: "A1/l1"}, mm.Op{F: mm.Read, Key: "B1/l1"})
+	h := &history.History{}
+	for i := range time.Duration(300) {
+		h.Ops = append(h.Ops, did(i*second/30, 1, across, mm.TxnOK{}), did(i*second/30, second, across, nil))
+	}
+	if r := judged(t, "A7", h); r.Verdict != history.Pass || r.Evidence["done"] != 300 || r.Exempt[survivesCongestion.Name] != 300 {
+		t.Errorf("%v: %s; exempt %v", r.Verdict, r.Reason, r.Exempt)
 	}
 }

@@ -69,7 +69,7 @@ func (j *judge) waits(h *history.History) (result history.Result) {
 		if tally.Request(op, noSplit, split(h, keysOf(op), op.Call, op.Return)) {
 			continue
 		}
-		if g := j.host(h, op); g != nil {
+		if g := hostOf(op, j.homes(h).at); g != nil {
 			if tally.Request(op, notDiverged, diverged(h, g.Name, op.Call-contention, op.Return)) {
 				continue // O18 judges the recovery
 			}

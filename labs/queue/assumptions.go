@@ -16,8 +16,8 @@ var (
 	}
 	hasWork = history.Assumption{
 		Name: "has-work",
-		Text: "The request has work to do. A superseded send has none, nor has a poll or read for which no record is due, " +
-			"or a consumer whose shards belong to others.",
+		Text: "The request has work to do: a send is not superseded, a record is due for a poll or read, and a " +
+			"consumer's shards do not belong to others.",
 	}
 	servedAtHome = history.Assumption{
 		Name: "served-at-home",
@@ -45,8 +45,8 @@ var (
 	}
 	knownOutcome = history.Assumption{
 		Name: "known-outcome",
-		Text: "A gateway need not reply to a send, commit, delivery or injected corruption, whose outcome it may not " +
-			"know.",
+		Text: "The request is not a send, commit, delivery or injected corruption. A gateway may not know the outcome " +
+			"of those, and then does not reply.",
 	}
 	oneHandOver = history.Assumption{
 		Name: "one-hand-over",
@@ -71,7 +71,70 @@ var (
 	}
 	lastingCut = history.Assumption{
 		Name: "lasting-cut", Unit: "failover",
-		Text: "For the upper limit, the cut lasts from the request to the limit, and only clock faults accompany it.",
+		Text: "The old region stays cut off from the request until the upper limit, and no other fault except a clock " +
+			"fault is active. The lower limit holds regardless.",
+	}
+	automaticChange = history.Assumption{
+		Name: "unrequested", Unit: "shard change",
+		Text: "No client has just requested a split or merge in the keyspace, and no fault has just requested one in " +
+			"any keyspace.",
+	}
+	noPendingUndo = history.Assumption{
+		Name: "no-pending-undo", Unit: "shard change",
+		Text: "No undo of a requested split or merge in the keyspace is still being retried.",
+	}
+	knownLoad = history.Assumption{
+		Name: "known-load", Unit: "shard change",
+		Text: "The history shows the load that the leader measured. No resend, pause or delay shortly precedes a split." +
+			" No fault shortly precedes a merge, and the merge time is well over two load windows.",
+	}
+	steadyKeyspace = history.Assumption{
+		Name: "steady-keyspace", Unit: "keyspace",
+		Text: "No fault, failover, change of leader or resend falls into the time in which shards with low load must be" +
+			" merged.",
+	}
+	freeNeighbour = history.Assumption{
+		Name: "free-neighbour", Unit: "shard pair",
+		Text: "The right shard is not waiting to merge with its own right neighbour, which is neither new nor under low" +
+			" load.",
+	}
+	isolatedSplit = history.Assumption{
+		Name: "isolated-split", Unit: "split",
+		Text: "No fault, failover or other change of the keyspace's shards is close to the split, and both halves are " +
+			"served before the run ends.",
+	}
+	settledShard = history.Assumption{
+		Name: "settled-shard", Unit: "shard observation",
+		Text: "The keyspace has not just failed over. A mirror counts a record's age from its arrival.",
+	}
+	agedWithoutFaults = history.Assumption{
+		Name: "aged-without-faults", Unit: "shard observation",
+		Text: "The record is overdue even without the time under faults and the allowance for changes of leader.",
+	}
+	commitsKept = history.Assumption{
+		Name: "commits-kept", Unit: "shard observation",
+		Text: "No failover may have lost a consumer group's commit of the record.",
+	}
+	steadyLeader = history.Assumption{
+		Name: "steady-leader", Unit: "shard observation",
+		Text: "The shard's leader has been in office for one step of the replicated clock and one election.",
+	}
+	sameGeneration = history.Assumption{
+		Name: "same-generation", Unit: "shard observation",
+		Text: "The mirror and the region that dropped the record know of the same failovers.",
+	}
+	recentRecord = history.Assumption{
+		Name: "recent-record", Unit: "shard observation",
+		Text: "For the bound on the replicated clock, the shard's oldest record was acknowledged after recovery.",
+	}
+	noOtherFault = history.Assumption{
+		Name: "no-other-fault",
+		Text: "No fault outside the stated scenario is active during the send, or was healed in the last 3 s. Faults " +
+			"between regions and crashes of clients are separate scenarios.",
+	}
+	sendSucceeds = history.Assumption{
+		Name: "acknowledged",
+		Text: "The send is acknowledged. The guarantees of availability judge the other sends.",
 	}
 )
 

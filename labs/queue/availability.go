@@ -42,6 +42,7 @@ func (j *judge) availability() []labs.Guarantee {
 			"region are on opposite sides of the partition.",
 		requests("sends across the partition", 5, isSend), j.crossesCut)
 	across.Refuse = true
+	across.Except = []standard.ScopedRule{{Assumption: noPromotion, Broken: j.serverUnsettled}}
 	mirrors := standard.RegionCut(j.topology, "A5", "stale-reads-in-cut",
 		"every region serves 99% of reads from its mirrors of other regions' shards, with no gap over 2 s.",
 		requests("reads of mirrors", 5, func(op *history.Op) bool {
@@ -79,6 +80,17 @@ func reshards(w history.Window) bool {
 
 // crossesCut reports whether a cut separates the client of a send from the region that serves its keyspace.
 func (j *judge) crossesCut(h *history.History, op *history.Op, cut string, faults checker.Faults) bool {
+	region, _ := j.serverInCut(h, op, cut, faults)
+	return (region == cut) != (op.Region == cut)
+}
+
+func (j *judge) serverUnsettled(h *history.History, op *history.Op, cut string, faults checker.Faults) bool {
+	_, settled := j.serverInCut(h, op, cut, faults)
+	return !settled
+}
+
+// serverInCut returns the region that serves the keyspace of a send during a cut. settled is false around a promotion.
+func (j *judge) serverInCut(h *history.History, op *history.Op, cut string, faults checker.Faults) (region string, settled bool) {
 	f, home := j.facts(h), keyspaceOf(op.In)
 	from, to := op.Call, op.Return
 	if op.Region == cut { // that region learns of no promotion during the cut
@@ -86,8 +98,7 @@ func (j *judge) crossesCut(h *history.History, op *history.Op, cut string, fault
 		to = from
 	}
 	region, since := f.served(home, from)
-	settled := region != "" && from-since > promotionKnown && !f.changed(home, from, to)
-	return settled && (region == cut) != (op.Region == cut)
+	return region, region != "" && from-since > promotionKnown && !f.changed(home, from, to)
 }
 
 func isSend(op *history.Op) bool {

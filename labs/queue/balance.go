@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
 	q "faultlab/nodes/queue"
@@ -81,7 +82,7 @@ func atRate(perSecond int, d time.Duration) int {
 // requested reports whether an administrator may have caused a split or merge in a keyspace between two times.
 func (j *judge) requested(h *history.History, home string, from, to time.Duration) bool {
 	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-		return reshards(w) && w.Start <= to && from <= max(w.End, w.UndoUntil)+j.doneWithin()
+		return reshards(w) && w.Start <= to && from <= w.End+j.doneWithin()
 	}) || slices.ContainsFunc(j.facts(h).requests, func(op *history.Op) bool {
 		var target string
 		switch in := op.In.(type) {
@@ -91,6 +92,14 @@ func (j *judge) requested(h *history.History, home string, from, to time.Duratio
 			target = in.Left
 		}
 		return homeOf(q.Shard{Range: target}) == home && op.Call <= to && from <= op.Return+j.doneWithin()
+	})
+}
+
+// undoing reports whether lab was still retrying the undo of a split or merge in a keyspace between two times.
+func (j *judge) undoing(h *history.History, home string, from, to time.Duration) bool {
+	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
+		retried := w.UndoUntil > 0 && w.Start <= to && from <= w.UndoUntil+j.doneWithin()
+		return retried && reshards(w) && homeOf(q.Shard{Range: w.UndoGroup}) == home
 	})
 }
 
@@ -120,12 +129,19 @@ func (f *facts) resending(home string, from, to time.Duration) bool {
 }
 
 // balanced judges Q21: shards are split and merged for a reason, and cold neighbours do not stay apart.
-func (j *judge) balanced(h *history.History) history.Result {
+func (j *judge) balanced(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	f, automatic := j.facts(h), 0
 	var late history.Result
 	for _, s := range slices.SortedFunc(maps.Keys(f.seals), compareShards) {
 		end := f.seals[s]
-		if _, _, ok := s.Span(); !ok || j.requested(h, homeOf(s), f.proposedFrom(end), end.at) {
+		if _, _, ok := s.Span(); !ok {
+			continue
+		}
+		from := f.proposedFrom(end)
+		if tally.Case(automaticChange, j.requested(h, homeOf(s), from, end.at)) ||
+			tally.Case(noPendingUndo, j.undoing(h, homeOf(s), from, end.at)) {
 			continue
 		}
 		justify := j.wasHot
@@ -137,9 +153,11 @@ func (j *judge) balanced(h *history.History) history.Result {
 			late = late.Or(r)
 		case history.Pass:
 			automatic++
+		default:
+			tally.Cases(knownLoad, 1)
 		}
 	}
-	apart, looked := j.apart(h)
+	apart, looked := j.apart(h, &tally)
 	if late = late.Or(apart); late.Verdict == history.Fail {
 		return late
 	}
@@ -187,7 +205,7 @@ func (j *judge) wasCold(h *history.History, s q.Shard, at time.Duration) history
 
 // apart returns a violation if two neighbours from one initial shard stayed cold without being merged. looked is the
 // number of pairs that it examined.
-func (j *judge) apart(h *history.History) (late history.Result, looked int) {
+func (j *judge) apart(h *history.History, tally *exempt.Tally) (late history.Result, looked int) {
 	f := j.facts(h)
 	last := lastDescribed(h)
 	began := map[q.Shard]time.Duration{}
@@ -209,7 +227,7 @@ func (j *judge) apart(h *history.History) (late history.Result, looked int) {
 		from := op.Call - j.mergedBy()
 		// The left shard's leader inquires once per window, perhaps just before the right shard's window ends.
 		rightFrom := from - j.LoadWindow
-		if since > from || led[region] > from || h.Healed > from || f.resending(home, rightFrom, op.Call) {
+		if tally.Case(steadyKeyspace, max(since, led[region], h.Healed) > from || f.resending(home, rightFrom, op.Call)) {
 			continue
 		}
 		var open []q.Shard
@@ -226,8 +244,8 @@ func (j *judge) apart(h *history.History) (late history.Result, looked int) {
 			if int(middle)+1 != int(next) || int(begin)*q.GroupsPerRegion>>16 != int(end)*q.GroupsPerRegion>>16 || max(began[a], began[b]) > from {
 				continue
 			}
-			if i+2 < len(open) && (began[open[i+2]] > from || j.cold(h, open[i+2], from, op.Call)) {
-				continue // the second may be waiting to merge with its own right neighbour first
+			if i+2 < len(open) && tally.Case(freeNeighbour, began[open[i+2]] > from || j.cold(h, open[i+2], from, op.Call)) {
+				continue
 			}
 			looked++
 			if j.cold(h, a, from, op.Call) && j.cold(h, b, rightFrom, op.Call) {
@@ -252,7 +270,9 @@ func (j *judge) cold(h *history.History, s q.Shard, from, to time.Duration) bool
 }
 
 // halved judges Q38.
-func (j *judge) halved(h *history.History) history.Result {
+func (j *judge) halved(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	f := j.facts(h)
 	type turn struct {
 		at    time.Duration
@@ -285,11 +305,12 @@ func (j *judge) halved(h *history.History) history.Result {
 				"shard %s was split after hash %04x at %s, which is not the middle of the shard or of a requested range",
 				t.shard, at, t.at)
 		}
-		if t.group != "" || len(end.children) != 2 || generationOf(t.shard) != f.generation(home, t.at) {
+		if t.group != "" || len(end.children) != 2 || tally.Case(isolatedSplit, generationOf(t.shard) != f.generation(home, t.at)) {
 			continue
 		}
 		if f.changed(home, t.at-time.Second, t.at+toldBy) || !j.steady.Between(h, t.at-j.failover, t.at+toldBy) ||
 			slices.ContainsFunc(turns[:i], func(o turn) bool { return o.at > t.at-toldBy && homeOf(o.shard) == home }) {
+			tally.Cases(isolatedSplit, 1)
 			continue
 		}
 		shards := map[string]int{} // open shards by group, just before the split
@@ -306,7 +327,7 @@ func (j *judge) halved(h *history.History) history.Result {
 			}
 		}
 		left, right := serves[end.children[0]], serves[end.children[1]]
-		if left == "" || right == "" {
+		if tally.Case(isolatedSplit, left == "" || right == "") {
 			continue
 		}
 		split++

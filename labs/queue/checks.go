@@ -139,7 +139,8 @@ func (j *judge) shardChecks() []labs.Guarantee {
 				"least %s ago, it is dropped by the age of %s, plus %s per leader change. The drift of clocks widens "+
 				"both limits, and their jumps do not. Time under other faults does not count towards the second.",
 				j.keptLeast(), j.droppedAfter(), j.Retention+j.clockLag(), j.clockLag()),
-			Checker: checker.All{checker.Func(j.kept), checker.Func(j.droppedEarly)},
+			Assumptions: exempt.Assuming(settledShard, agedWithoutFaults, commitsKept),
+			Checker:     checker.All{checker.Func(j.kept), checker.Func(j.droppedEarly)},
 		}, {
 			ID: "Q20", Name: "done-in-calm", Class: labs.ClassLiveness, Since: 1, Inside: true,
 			Statement: statement("After the last fault, an admin operation completes within %s. An acknowledged "+
@@ -150,20 +151,22 @@ func (j *judge) shardChecks() []labs.Guarantee {
 			Statement: statement("Shards are split automatically only under high load, and merged automatically only "+
 				"under low load. Two shards that were split from the same initial shard are merged once both have had "+
 				"low load for %s, and the right one for %s more.", j.mergedBy(), j.LoadWindow),
-			Checker: checker.Func(j.balanced),
+			Assumptions: exempt.Assuming(automaticChange, noPendingUndo, knownLoad, steadyKeyspace, freeNeighbour),
+			Checker:     checker.Func(j.balanced),
 		}, {
 			ID: "Q29", Name: "drops-what-is-old", Class: labs.ClassLiveness, Since: 2, Inside: true,
 			Statement: statement("After recovery, a shard drops a record once all consumer groups committed it %s ago "+
 				"and it is %s old. Age is measured by a replicated clock, which falls behind by at most %s per "+
 				"leader. A mirror drops the record at most %s after its shard does.",
 				j.droppedAfter(), j.Retention+j.ClockStep, j.clockLag(), j.mirroredBy()),
-			Assumptions: exempt.Assuming(noPromotion),
+			Assumptions: exempt.Assuming(noPromotion, sameGeneration, commitsKept, steadyLeader, recentRecord),
 			Checker:     checker.Func(j.dropped),
 		}, {
 			ID: "Q38", Name: "halves-apart", Class: labs.ClassBudget, Since: 4, Inside: true,
 			Statement: "A shard is split at the middle of its hash range, or of the requested range. Without faults, " +
 				"the halves go to different Raft groups, unless every other group already serves more shards.",
-			Checker: checker.Func(j.halved),
+			Assumptions: exempt.Assuming(isolatedSplit),
+			Checker:     checker.Func(j.halved),
 		}, {
 			ID: "Q39", Name: "seals-agree", Inside: true,
 			Statement: "In a split or merge, all replicas end the old shard at the same offset and agree on the new " +
@@ -181,11 +184,8 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 			Statement: statement("While links between regions are cut or slow, or other clients have crashed, 95%% of local sends "+
 				"take at most %s longer than without faults.", localSlack),
 			Exercised:   affectsFarLinks,
-			Assumptions: exempt.Assuming(servedAtHome),
-			Checker: checker.All{
-				j.latency("local sends during faults between regions", onlyFarLinks),
-				j.latency("local sends during crashes of other clients", onlyClients),
-			},
+			Assumptions: exempt.Assuming(noOtherFault, servedAtHome, sendSucceeds),
+			Checker:     checker.Func(j.independentSends),
 		}, {
 			ID: "Q17", Name: "prompt-in-calm", Since: 1, Timed: true, Inside: true,
 			Statement: statement("From %s after the last fault, requests complete within three round trips to the "+
@@ -267,7 +267,7 @@ func (j *judge) raftChecks() []labs.Guarantee {
 		ID: "Q43", Name: "logs-are-compacted", Class: labs.ClassBudget, Since: 3, Timed: true, Inside: true,
 		Statement: statement("A replica compacts its Raft log within 1 s once the log holds over %d entries.",
 			judging.LogLimit(j.own(replicated.SnapshotEntries).Int(j.topology), 0)),
-		Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot),
+		Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot, judging.NoDownload),
 		Checker:     checker.Func(j.compacted),
 	})
 }

@@ -46,13 +46,18 @@ func (j *judge) prompt(class string, perMille, atLeast int, of func(in any) (hom
 			Within: func(op *history.Op) time.Duration {
 				home, wait, ok := of(op.In)
 				region, _ := f.served(home, op.Call)
-				if !ok || isInvalid(op.In) || tally.Request(op, noPromotion, f.changed(home, op.Call-promotionKnown, op.Return+j.MirrorInterval)) {
+				if !ok || isInvalid(op.In) || tally.Request(op, noPromotion, f.nearPromotion(home, op)) {
 					return 0
 				}
 				return promptWithin + time.Duration(wait)*time.Millisecond + 3*j.way(op.Region, region) + j.confirmation(op)
 			},
 		}.Check(h)
 	})
+}
+
+// nearPromotion reports whether a promotion of a keyspace may have delayed a request.
+func (f *facts) nearPromotion(home string, op *history.Op) bool {
+	return f.changed(home, op.Call-promotionKnown, op.Return+f.MirrorInterval)
 }
 
 // confirmation returns the time in which the mirrors confirm the refusal of a send, and 0 for other operations. The
@@ -192,6 +197,9 @@ func (j *judge) unchanged(h *history.History, tally *exempt.Tally) func(op *hist
 		}
 		recent := func(at time.Duration) bool { return joined[op.Index]-slackOf < at && at < op.Return+slackOf }
 		changed := f.changed(g.home, op.Call-promotionKnown, op.Return) || slices.ContainsFunc(changes[g], recent)
+		if changed && f.nearPromotion(g.home, op) {
+			return false // judge.prompt counts this request
+		}
 		return !isInvalid(op.In) && !tally.Request(op, steadyGroup, changed)
 	}
 }

@@ -54,10 +54,11 @@ func TestChecksAllowOnlyWhatAnOutageExplains(t *testing.T) {
 				s.h.Events[i].At = long + time.Second
 			}
 		}},
-		{"Q21", "lab retries the undo of a merge for a long time", func(s *story, holds bool) {
+		{"Q21", "lab retries the undo of a merge in the same keyspace", func(s *story, holds bool) {
 			merge := history.Window{Kind: "ops", Form: "merge", End: time.Second, Took: true}
+			merge.UndoUntil, merge.UndoGroup = long+time.Second, "B/0000-7fff"
 			if holds {
-				merge.UndoUntil = long + time.Second
+				merge.UndoGroup = "A/0000-7fff"
 			}
 			s.h.Windows = append(s.h.Windows, merge)
 			s.split(0)

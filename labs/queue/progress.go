@@ -15,7 +15,7 @@ import (
 func (j *judge) progress() labs.Guarantee {
 	g := standard.Progress{
 		ID: "A7", Name: "makes-progress", Requests: "requests", Settle: j.failover,
-		Work: "records are mirrored, and a request appends, reads, polls or commits them",
+		Work: "a request appends, reads, polls or commits records",
 		Exempt: exempt.Rules{
 			j.rule(noPromotion, func(f *facts, op *history.Op) bool {
 				serving, _ := f.served(subjectOf(op.In), op.Call)
@@ -34,6 +34,7 @@ func (j *judge) progress() labs.Guarantee {
 		Needs: j.needs, Kind: kindOf,
 		Done: func(_ *history.History, op *history.Op) bool { return worked(op) },
 	}.Guarantee()
+	g.Statement += statement(" Mirrors may lag by %s.", j.lagBound)
 	g.Since = 6
 	return g
 }

@@ -17,23 +17,39 @@ import (
 // localSlack is the time that such a fault may add to a local send.
 const localSlack = 20 * time.Millisecond
 
-// latency compares the local sends during the faults that when selects with those during no fault.
-func (j *judge) latency(class string, when func(w history.Window) bool) checker.Checker {
-	return checker.Func(func(h *history.History) (result history.Result) {
-		var tally exempt.Tally
-		defer tally.AddTo(&result)
-		f := j.facts(h)
-		return checker.Latency{
-			Class: class,
-			When: func(f checker.Faults) bool {
-				return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), func(w history.Window) bool { return !when(w) })
-			},
-			Of: func(op *history.Op, _ checker.Faults) bool {
-				return isSend(op) && local(op) && !tally.Request(op, servedAtHome, !f.atHome(op))
-			},
-			PerMille: 950, Slack: localSlack, Least: 3 * time.Second, AtLeast: 30,
-		}.Check(h)
-	})
+// independentSends judges Q10.
+func (j *judge) independentSends(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
+	f := j.facts(h)
+	return checker.All{
+		f.localLatency("local sends during faults between regions", onlyFarLinks, &tally),
+		f.localLatency("local sends during crashes of other clients", onlyClients, &tally),
+	}.Check(h)
+}
+
+// localLatency returns a checker that compares the local sends during the faults that when selects with those during no
+// fault. It counts the sends during such faults that the checker leaves out.
+func (f *facts) localLatency(class string, when func(w history.Window) bool, tally *exempt.Tally) checker.Latency {
+	const grace = 3 * time.Second
+	other := func(w history.Window) bool { return !when(w) }
+	alone := judging.FaultFree{Of: judging.Any, Grace: grace, Only: func(w history.Window) bool { return w.Took && other(w) }}
+	scenario := slices.DeleteFunc(slices.Clone(f.h.Windows), other)
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		active := func(w history.Window) bool { return w.Took && w.Start <= op.Call && op.Call < w.End }
+		if isSend(op) && slices.ContainsFunc(scenario, active) && local(op) {
+			tally.Request(op, noOtherFault, !alone.During(f.h, op))
+			tally.Request(op, servedAtHome, !f.atHome(op))
+			tally.Request(op, sendSucceeds, op.Outcome != history.OK)
+		}
+	}
+	return checker.Latency{
+		Class:    class,
+		When:     func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), other) },
+		Of:       func(op *history.Op, _ checker.Faults) bool { return isSend(op) && local(op) && f.atHome(op) },
+		PerMille: 950, Slack: localSlack, Least: 3 * time.Second, AtLeast: 30, Grace: grace,
+	}
 }
 
 // isFar reports whether a link joins nodes of two regions.

@@ -62,7 +62,8 @@ func (j *judge) compacted(h *history.History) (result history.Result) {
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
 	every := j.own(replicated.SnapshotEntries).Int(j.topology)
-	if r := judging.UncompactedLog(h, every, &tally); r.Verdict == history.Fail {
+	partBytes := replicated.TransferBytes.Int(j.topology)
+	if r := judging.UncompactedLog(h, every, partBytes, &tally); r.Verdict == history.Fail {
 		return r
 	}
 	over, digests := labs.Uncut{}, 0
@@ -79,11 +80,15 @@ func (j *judge) compacted(h *history.History) (result history.Result) {
 		} else if d.LogBytes < d.SnapshotBytes {
 			limit = d.Kept
 		}
+		log := history.LongLog{At: e.At, Group: d.Group, SnapshotBytes: d.SnapshotBytes}
+		if d.Kept > limit && tally.Case(judging.NoDownload, judging.MayServeSnapshot(h, log, partBytes)) {
+			limit = d.Kept
+		}
 		if since, long := over.Exceeds(e, d.Group, d.Kept, limit); long {
 			return refute(h, nil, "node %s kept %d log entries of group %s at %s, and had been over its limit of %d since %s",
 				e.Node, d.Kept, d.Group, e.At, limit, since)
 		}
 	}
-	return judging.Enough(history.Passed("Raft logs were within their length limit on disk, and in all %d state reports of replicas",
+	return judging.Enough(history.Passed("Raft logs were within their length limit in all %d state reports of replicas",
 		digests), digests, 10, "state reports were emitted")
 }

@@ -95,7 +95,9 @@ func (f *facts) firstAttempts() map[q.Shard][]ack {
 }
 
 // kept judges Q19 by the serving region's final descriptions: old records that all groups have committed are gone.
-func (j *judge) kept(h *history.History) history.Result {
+func (j *judge) kept(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	f := j.facts(h)
 	acks, read := f.acks(), f.dealt()
 	agedBy := j.Retention + j.clockLag()
@@ -117,11 +119,11 @@ func (j *judge) kept(h *history.History) history.Result {
 			for _, group := range []string{plainGroup, sinkGroup} {
 				old = min(old, before(read[progress{home + " " + group, s.Shard}], op.Call-j.droppedAfter()))
 			}
-			if old >= s.First && !promoted {
+			if old >= s.First && !tally.Case(settledShard, promoted) {
 				// A promoted region must first learn again which records the mirrors have.
 				at := max(since, reached(list, s.First))
 				allowed := agedBy + time.Duration(f.leaders(s.Group, at))*j.clockLag() + j.faultTime(h, at, op.Call)
-				if op.Call-at > allowed && !f.recommits(s, op) {
+				if !tally.Case(agedWithoutFaults, op.Call-at <= allowed) && !tally.Case(commitsKept, f.recommits(s, op)) {
 					late = late.Or(refute(h, []int{i},
 						"shows that shard %s still holds offset %d, which both groups have committed, %s after its acknowledgement; the limit is %s",
 						s.Shard, s.First, op.Call-at, allowed).Late(at, op.Return, min(op.Call-at-allowed, j.healthy)))
@@ -192,14 +194,21 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 		}
 		for _, s := range out.Shards {
 			if out.Region != out.Served {
+				excused := false
 				for _, k := range kept[s.Shard] {
-					if looked++; k.at+j.mirroredBy() < op.Call && k.seq > s.First && k.generation == out.Generation {
+					looked++
+					if k.at+j.mirroredBy() >= op.Call || k.seq <= s.First {
+						continue
+					}
+					excused = k.generation != out.Generation
+					if !excused {
 						late = late.Or(refute(h, []int{i},
 							"shows that region %s's mirror of shard %s still holds offset %d, %s after the shard had dropped it",
 							out.Region, s.Shard, s.First, op.Call-k.at).Late(k.at, op.Return, op.Call-max(k.at, h.Healed+j.healthy)-j.mirroredBy()))
 						break
 					}
 				}
+				tally.Case(sameGeneration, excused)
 				continue
 			}
 			kept[s.Shard] = append(kept[s.Shard], first{op.Return, s.First, out.Generation})
@@ -209,15 +218,17 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 			dealt := max(reached(read[progress{home + " " + plainGroup, s.Shard}], s.First), reached(read[progress{home + " " + sinkGroup, s.Shard}], s.First))
 			age := time.Duration(s.AgeMs) * time.Millisecond
 			// A promotion may lose a commit, and a new leader drops nothing before its first step of the clock.
-			committed := dealt < op.Call-j.droppedAfter() && !f.recommits(s, op)
-			if looked++; age >= j.Retention+j.ClockStep && committed && f.leaders(s.Group, op.Call-j.clockLag()) == 0 {
+			expired := age >= j.Retention+j.ClockStep && dealt < op.Call-j.droppedAfter()
+			looked++
+			if expired && !tally.Case(commitsKept, f.recommits(s, op)) &&
+				!tally.Case(steadyLeader, f.leaders(s.Group, op.Call-j.clockLag()) > 0) {
 				late = late.Or(refute(h, []int{i},
 					"shows that shard %s still holds offset %d, which is %s old and which both groups have committed",
 					s.Shard, s.First, age).Late(op.Call-j.droppedAfter(), op.Return, j.MirrorLag))
 			}
 			list := acks[s.Shard]
 			at := slices.IndexFunc(list, func(a ack) bool { return a.seq >= s.First })
-			if at < 0 || s.First > s.End || list[at].at < h.Healed+j.healthy {
+			if at < 0 || s.First > s.End || tally.Case(recentRecord, list[at].at < h.Healed+j.healthy) {
 				continue
 			}
 			real := op.Call - list[at].at

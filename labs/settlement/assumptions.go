@@ -49,4 +49,30 @@ var (
 		Text: "The replica was never damaged, the auditors read its shard's whole log, and a full scrub fits between the" +
 			" last heal and the end of the run.",
 	}
+	healthyEngine = history.Assumption{
+		Name: "healthy-engine", Unit: "quote",
+		Text: "No fault has hit the FX engine since one rate lifetime before it first quoted the rate.",
+	}
+	knownSource = history.Assumption{
+		Name: "known-source",
+		Text: "Only one client has switched the source of rates off or on, and its last request was acknowledged.",
+	}
+	undamaged = history.Assumption{
+		Name: "undamaged",
+		Text: "A requested scrub finds no damage. Otherwise it need not read every entry.",
+	}
+	observedEnd = history.Assumption{
+		Name: "observed-end", Unit: "shard",
+		Text: "The auditors read the shard's log to its end, late enough after the last heal for a due compaction to be" +
+			" logged.",
+	}
+	agedInUptime = history.Assumption{
+		Name: "aged-in-uptime", Unit: "shard",
+		Text: "The oldest segment is 25% older than the retention period even without clock drift, and without the " +
+			"log's pauses of over 500 ms in which the leader may have changed.",
+	}
+	segmentExported = history.Assumption{
+		Name: "exported", Unit: "shard",
+		Text: "The oldest segment is not waiting for an export.",
+	}
 )

@@ -104,7 +104,8 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 				"A clock that runs fast shortens that time by its drift, but no jump does. "+
 				"Audited shards compact only exported entries. Receipts for compacted entries verify under new tree heads.",
 				judging.Limit(j.tuning.RetentionPeriod)),
-			Checker: check(j.retained),
+			Assumptions: exempt.Assuming(observedEnd, agedInUptime, segmentExported),
+			Checker:     check(j.retained),
 		}, {
 			ID: "L29", Name: "regional-rules", Class: labs.ClassSafety, Since: retentionEdition, Inside: true,
 			Statement: "A posted payment satisfies each of its regions' rules, in the last version that its home shard " +
@@ -174,7 +175,7 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 			Statement: fmt.Sprintf("Replicas scrub their disks automatically, and compact a Raft log within 1 s once it "+
 				"holds over %d entries. No quote uses an exchange rate that is more than %s old.",
 				judging.LogLimit(int(j.tuning.SnapshotEntries), 0), judging.Limit(j.tuning.RateLifetime)),
-			Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot, canScrub),
+			Assumptions: exempt.Assuming(judging.LogOutweighsSnapshot, judging.NoDownload, healthyEngine, knownSource, undamaged, canScrub),
 			Checker:     check(j.upkeep),
 		},
 		elections,

@@ -7,6 +7,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/checker/merkle"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -17,7 +18,9 @@ import (
 const compactWithin = 5 * time.Second
 
 // retained judges L28.
-func (j *judge) retained(f *facts) history.Result {
+func (j *judge) retained(f *facts) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
 	if f.garbled != nil {
 		return *f.garbled
 	}
@@ -38,8 +41,8 @@ func (j *judge) retained(f *facts) history.Result {
 			}
 		}
 		log := f.book.Logs[shard]
-		late = late.Or(f.compactedLate(log, compactions[shard]))
-		oldest, _ := f.dueSegment(log, compactions[shard], f.h.End)
+		late = late.Or(f.compactedLate(log, compactions[shard], &tally))
+		oldest, _ := f.dueSegment(log, compactions[shard], f.h.End, new(exempt.Tally))
 		due = due || oldest != nil
 	}
 	r, renewed := j.renewedReceipts(f, compactions)
@@ -83,13 +86,13 @@ func (f *facts) compactedEarly(e *ledger.Entry) (r history.Result, bad bool) {
 
 // compactedLate returns a violation if the final log has not compacted a segment, although that was due compactWithin before
 // a client read the end of the log.
-func (f *facts) compactedLate(log *ledger.Log, compactions []*ledger.Entry) (r history.Result) {
+func (f *facts) compactedLate(log *ledger.Log, compactions []*ledger.Entry, tally *exempt.Tally) (r history.Result) {
 	end := f.endOf(log)
-	if log.Open || end == nil || end.Call < f.h.Healed+judging.Recovery+compactWithin {
+	if tally.Case(observedEnd, log.Open || end == nil || end.Call < f.h.Healed+judging.Recovery+compactWithin) {
 		return r
 	}
 	at := end.Call - compactWithin
-	oldest, age := f.dueSegment(log, compactions, at)
+	oldest, age := f.dueSegment(log, compactions, at, tally)
 	if oldest == nil {
 		return r
 	}
@@ -101,7 +104,9 @@ func (f *facts) compactedLate(log *ledger.Log, compactions []*ledger.Entry) (r h
 // dueSegment returns the last entry of the oldest segment that was never compacted, and the shard's uptime from that entry
 // to the time t. The entry is nil unless the segment was then due: not a kept segment, not waiting for an export, and
 // 25% older than the retention period.
-func (f *facts) dueSegment(log *ledger.Log, compactions []*ledger.Entry, t time.Duration) (*ledger.Entry, time.Duration) {
+func (f *facts) dueSegment(
+	log *ledger.Log, compactions []*ledger.Entry, t time.Duration, tally *exempt.Tally,
+) (*ledger.Entry, time.Duration) {
 	base := log.First
 	for _, e := range compactions {
 		base = max(base, e.Size)
@@ -111,7 +116,9 @@ func (f *facts) dueSegment(log *ledger.Log, compactions []*ledger.Entry, t time.
 		return nil, 0
 	}
 	age := f.uptime(log.Shard, f.latest(last), t)
-	if age <= f.tuning.RetentionPeriod*5/4 || f.mayAwaitExport(log.Shard, base+s.SegmentSize, t) {
+	limit := f.tuning.RetentionPeriod * 5 / 4
+	if t-f.latest(last) <= limit || tally.Case(agedInUptime, age <= limit) ||
+		tally.Case(segmentExported, f.mayAwaitExport(log.Shard, base+s.SegmentSize, t)) {
 		return nil, 0
 	}
 	return last, age

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
+	"faultlab/nodes/replicated"
 	s "faultlab/nodes/settlement"
 )
 
@@ -16,10 +17,14 @@ import (
 func (j *judge) upkeep(f *facts) (result history.Result) {
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
-	if r := judging.UncompactedLog(f.h, int(j.tuning.SnapshotEntries), &tally); r.Verdict == history.Fail {
+	partBytes := replicated.TransferBytes.Int(j.topology)
+	if r := judging.UncompactedLog(f.h, int(j.tuning.SnapshotEntries), partBytes, &tally); r.Verdict == history.Fail {
 		return r
 	}
-	r, bad := f.first((*facts).staleRates, (*facts).sourceHeeded, (*facts).longTails, (*facts).noSnapshot, (*facts).unread)
+	counting := func(find func(*exempt.Tally) (history.Result, bool)) search {
+		return func(*facts) (history.Result, bool) { return find(&tally) }
+	}
+	r, bad := f.first(counting(f.staleRates), counting(f.sourceHeeded), (*facts).longTails, (*facts).noSnapshot, counting(f.unread))
 	if bad {
 		return r
 	}
@@ -36,7 +41,7 @@ func (j *judge) upkeep(f *facts) (result history.Result) {
 
 // staleRates finds quotes with stale rates. Every update moves all rates, but one rate may return to its old value by chance.
 // So the check fails only if two pairs are both quoted at the same rates for longer than the rate lifetime.
-func (f *facts) staleRates() (r history.Result, bad bool) {
+func (f *facts) staleRates(tally *exempt.Tally) (r history.Result, bad bool) {
 	type pair struct{ from, to string }
 	first, old := map[pair]*history.Event{}, map[pair]bool{} // since rates were last seen to move
 	for i := range f.h.Events {
@@ -54,7 +59,8 @@ func (f *facts) staleRates() (r history.Result, bad bool) {
 			first[of] = e
 		}
 		before := first[of]
-		if e.At-before.At <= f.tuning.RateLifetime || f.hit(e.Node, before.At-f.tuning.RateLifetime, e.At) {
+		if e.At-before.At <= f.tuning.RateLifetime ||
+			tally.Case(healthyEngine, f.hit(e.Node, before.At-f.tuning.RateLifetime, e.At)) {
 			continue
 		}
 		if old[of] = true; len(old) > 1 {
@@ -68,18 +74,20 @@ func (f *facts) staleRates() (r history.Result, bad bool) {
 
 // sourceHeeded finds an engine that still quotes long after its rate source went down, or does not quote long after the source
 // came back.
-func (f *facts) sourceHeeded() (r history.Result, bad bool) {
+func (f *facts) sourceHeeded(tally *exempt.Tally) (r history.Result, bad bool) {
 	var told *history.Op
+	contested := false // several clients control the engine
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		switch in := op.In.(type) {
 		case s.Service:
-			if told != nil && told.Client != op.Client {
-				return r, false // several clients control the engine
-			}
+			contested = contested || told != nil && told.Client != op.Client
 			told = op
 		case s.GetQuote:
-			if told == nil || told.Outcome != history.OK || op.Client != told.Client || op.Call < told.Return+f.tuning.RateLifetime {
+			if told == nil || op.Client != told.Client || op.Call < told.Return+f.tuning.RateLifetime {
+				continue
+			}
+			if tally.Request(op, knownSource, contested || told.Outcome != history.OK) {
 				continue
 			}
 			be := told.In.(s.Service).Be
@@ -217,11 +225,11 @@ func (j *judge) scrubbed(f *facts, tally *exempt.Tally) (rounds int, r history.R
 }
 
 // unread finds a node that acknowledged a full scrub but read fewer entries than it had.
-func (f *facts) unread() (r history.Result, bad bool) {
+func (f *facts) unread(tally *exempt.Tally) (r history.Result, bad bool) {
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		out, ok := op.Out.(s.Scrubbed)
-		if !ok || out.Damaged > 0 {
+		if !ok || tally.Request(op, undamaged, out.Damaged > 0) {
 			continue
 		}
 		sizes, had := map[string]uint64{}, uint64(0)

@@ -68,6 +68,14 @@ func (t *Tally) Exempts(h *history.History, op *history.Op, rules Rules) bool {
 	return false
 }
 
+// Take moves the counts of a partial result to the tally.
+func (t *Tally) Take(r *history.Result) {
+	for name, n := range r.Exempt {
+		t.Cases(history.Assumption{Name: name}, n)
+	}
+	r.Exempt = nil
+}
+
 // AddTo adds the counts to a result. A check defers this call, so that all its results have them.
 func (t *Tally) AddTo(r *history.Result) {
 	for name, n := range t.counts {

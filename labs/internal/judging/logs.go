@@ -90,20 +90,44 @@ func commitIndex(record []byte) (index int) {
 	return index
 }
 
-// LogOutweighsSnapshot is the assumption of [UncompactedLog].
+// LogOutweighsSnapshot is an assumption of [UncompactedLog].
 var LogOutweighsSnapshot = history.Assumption{
 	Name: "log-outweighs-snapshot", Unit: "log measurement",
 	Text: "On the simulated disk, the newer half of the Raft log is at least as large as the replica's snapshot.",
 }
 
+// NoDownload is the assumption that [MayServeSnapshot] tests.
+var NoDownload = history.Assumption{
+	Name: "no-download", Unit: "log measurement",
+	Text: "No follower can be downloading the replica's snapshot: the snapshot fits in one message, or the last " +
+		Limit(Recovery) + " had no change of the group's members and no fault that can make a follower fall behind.",
+}
+
+// MayServeSnapshot reports whether a replica may be postponing a compaction, because that would restart a follower's
+// download. A snapshot of at most partBytes is sent in one message.
+func MayServeSnapshot(h *history.History, log history.LongLog, partBytes int) bool {
+	if log.SnapshotBytes <= partBytes {
+		return false
+	}
+	from := log.At - Recovery
+	reconfigures := func(e history.Event) bool {
+		seats, is := e.Event.(raftlog.Seats)
+		return is && seats.Group == log.Group && from <= e.At && e.At <= log.At
+	}
+	return !FaultFree{Of: Harmful &^ HitsClients}.Between(h, from, log.At) || slices.ContainsFunc(h.Events, reconfigures)
+}
+
 // UncompactedLog returns a violation if a log on a disk was due for compaction and still grew a second later, and otherwise
 // the zero result. The tail that a snapshot leaves is at most a quarter of a log over the limit. The newer half was
 // therefore written after the snapshot, and makes the next snapshot due once it is as large.
-func UncompactedLog(h *history.History, snapshotEntries int, tally *exempt.Tally) history.Result {
+func UncompactedLog(h *history.History, snapshotEntries, partBytes int, tally *exempt.Tally) history.Result {
 	limit := LogLimit(snapshotEntries, 0)
 	due := map[[2]string]history.LongLog{}
 	for _, log := range h.Logs {
 		if log.Entries <= limit || tally.Case(LogOutweighsSnapshot, log.NewerBytes < log.SnapshotBytes) {
+			continue
+		}
+		if tally.Case(NoDownload, MayServeSnapshot(h, log, partBytes)) {
 			continue
 		}
 		replica := [2]string{log.Node, log.Group}

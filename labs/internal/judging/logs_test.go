@@ -50,10 +50,31 @@ func TestLongLogOnDiskMustBeCompacted(t *testing.T) {
 			meter.Measure(h, time.Duration(i)*time.Second, func(nodes.ID) []nodes.StoredLog { return []nodes.StoredLog{log} })
 		}
 		var tally exempt.Tally
-		r := UncompactedLog(h, 1000, &tally)
+		r := UncompactedLog(h, 1000, 1000, &tally)
 		tally.AddTo(&r)
 		if (r.Verdict == history.Fail) != c.fails || r.Exempt[LogOutweighsSnapshot.Name] != c.exempt {
 			t.Errorf("%s: %s: %s; exempt %v", c.name, r.Verdict, r.Reason, r.Exempt)
+		}
+	}
+}
+
+func TestOnlyAPossibleDownloadPostponesCompaction(t *testing.T) {
+	for _, c := range []struct {
+		snapshotBytes int
+		restarted     time.Duration
+		exempt        int
+	}{{2000, 58 * time.Second, 2}, {500, 58 * time.Second, 0}, {2000, 40 * time.Second, 0}} {
+		h := &history.History{Windows: []history.Window{{Kind: "kill", End: c.restarted, Took: true}}}
+		for i := range 2 {
+			h.Logs = append(h.Logs, history.LongLog{
+				At: time.Duration(60+i) * time.Second, Entries: 2100 + i, NewerBytes: 9000, SnapshotBytes: c.snapshotBytes,
+			})
+		}
+		var tally exempt.Tally
+		r := UncompactedLog(h, 1000, 1000, &tally)
+		tally.AddTo(&r)
+		if (r.Verdict == history.Fail) != (c.exempt == 0) || r.Exempt[NoDownload.Name] != c.exempt {
+			t.Errorf("%+v: %s; exempt %v", c, r.Verdict, r.Exempt)
 		}
 	}
 }

@@ -135,3 +135,11 @@ func (k KeepUp) Check(h *history.History) (result history.Result) {
 	}
 	return history.Passed("all replicas applied %s within %s of each other", Count(judged, "sampled log entry"), Limit(k.Within))
 }
+
+// IsolatedCrash is the assumption under which a crashed leader must be replaced in time.
+var IsolatedCrash = history.Assumption{
+	Name: "isolated-crash", Unit: "leader crash",
+	Text: "The leader crashes alone, and the run lasts until the deadline. No other fault affects nodes, links or " +
+		"clocks meanwhile, except for duplicates and admin operations. No disk fault or membership change has " +
+		"ended in the last 10 s.",
+}

@@ -39,3 +39,16 @@ func TestProgressCountsEachRequestAsDueOrExempt(t *testing.T) {
 		}
 	}
 }
+
+func TestOutageCountsARequestUnderItsFirstBrokenAssumption(t *testing.T) {
+	kill := func(id string) history.Window {
+		return history.Window{Kind: "kill", Nodes: []string{id}, Down: []string{id}}
+	}
+	h := progressHistory(neverFails, kill("b"), kill("c"))
+	h.Ops[210].ClientFault = "patient"
+	o := OneNodeDown(nodes.Topology{Members: make([]nodes.Member, 3)}, Requests{})
+	listed := o.assumptions()
+	if got, want := o.Check(h).Exempt, (map[string]int{listed[0].Name: 1, listed[1].Name: 199}); !maps.Equal(got, want) {
+		t.Errorf("exempt %v, want %v", got, want)
+	}
+}

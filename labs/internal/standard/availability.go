@@ -59,6 +59,8 @@ type Outage struct {
 	// Covers selects the requests that the guarantee covers, given the scope and the active faults. If it is nil, all
 	// of Requests are covered.
 	Covers func(h *history.History, op *history.Op, scope string, f checker.Faults) bool
+	// Except exempts some of the covered requests, given the same arguments as Covers.
+	Except []ScopedRule
 	// Per assigns each request to a category. Gaps in service are measured separately for each category; see
 	// [checker.Availability.Per].
 	Per func(op *history.Op) string
@@ -96,7 +98,8 @@ func (o Outage) Check(h *history.History) (result history.Result) {
 		Of: func(op *history.Op, f checker.Faults) bool {
 			inScenario[op.Index] = true
 			covered := o.Requests.has(h, op) && (o.Covers == nil || o.Covers(h, op, scopeOf(f), f))
-			return covered && !tally.Exempts(h, op, o.Requests.Exempt)
+			excepts := func(r ScopedRule) bool { return tally.Request(op, r.Assumption, r.Broken(h, op, scopeOf(f), f)) }
+			return covered && !slices.ContainsFunc(o.Except, excepts) && !tally.Exempts(h, op, o.Requests.Exempt)
 		},
 		During: o.during, Per: o.Per, Refuse: o.Refuse, Settle: o.Settle, Gap: o.Gap, PerMille: o.PerMille, Least: o.Least,
 		Deadline: o.Requests.Deadline, AtLeast: o.Requests.AtLeast, Grace: o.Grace,

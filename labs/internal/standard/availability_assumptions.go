@@ -17,6 +17,12 @@ type FaultRule struct {
 	Broken func(h *history.History, f checker.Faults) bool
 }
 
+// A ScopedRule exempts the requests that break an assumption, given the scope and the faults of an [Outage].
+type ScopedRule struct {
+	history.Assumption
+	Broken func(h *history.History, op *history.Op, scope string, f checker.Faults) bool
+}
+
 // The assumptions of every [Outage], and of [OneNodeDown].
 var (
 	OrdinaryClient = history.Assumption{
@@ -48,15 +54,20 @@ func (o Outage) settled() history.Assumption {
 	return history.Assumption{Name: "settled", Text: "No fault has started in the last " + judging.Limit(o.Settle) + "."}
 }
 
-func (o Outage) assumptions() []history.Assumption {
-	all := exempt.Assuming(o.noOtherFault(), scenarioLasts)
+// assumptions lists the assumptions in the order in which they are tried.
+func (o Outage) assumptions() (all []history.Assumption) {
 	if !o.Refuse {
 		all = append(all, OrdinaryClient)
+	}
+	all = append(all, o.noOtherFault())
+	for _, r := range o.Unless {
+		all = append(all, r.Assumption)
 	}
 	if o.Settle > 0 {
 		all = append(all, o.settled())
 	}
-	for _, r := range o.Unless {
+	all = append(all, scenarioLasts)
+	for _, r := range o.Except {
 		all = append(all, r.Assumption)
 	}
 	return append(all, o.Requests.Exempt.Assumptions()...)

@@ -48,8 +48,8 @@ type Progress struct {
 	Exempt exempt.Rules
 	// Done reports whether the work that an operation requests was done in time. A prompt reply is not enough.
 	Done func(h *history.History, op *history.Op) bool
-	// Conflict, if not nil, reports whether a request lost to a concurrent one. The sustained share leaves it out.
-	Conflict func(op *history.Op) bool
+	// Conflicts exempts the requests that may have lost to concurrent ones, but only from the sustained share.
+	Conflicts exempt.Rules
 	// Kind names the kind of an operation, as a plural noun: "payments between shards". The categories are each kind as
 	// a whole, each kind on each group, and each kind from each region.
 	Kind func(h *history.History, op *history.Op) string
@@ -71,8 +71,8 @@ type Group struct {
 // Guarantee returns the rule as a guarantee.
 func (p Progress) Guarantee() labs.Guarantee {
 	conflicts := ""
-	if p.Conflict != nil {
-		conflicts = ", not counting aborted ones"
+	if p.Conflicts != nil {
+		conflicts = ", not counting conflicts"
 	}
 	return labs.Guarantee{
 		ID: p.ID, Name: p.Name, Under: labs.SafetyFaults, Class: labs.ClassLiveness, Checker: p,
@@ -163,15 +163,13 @@ func (p Progress) Check(h *history.History) (result history.Result) {
 		for _, g := range groups {
 			add(category{kind: kind, group: g.Name})
 		}
-		if tally.Request(op, lowLoss, request.lossy) {
+		if tally.Request(op, lowLoss, request.lossy) || tally.Exempts(h, op, p.Conflicts) {
 			continue
 		}
 		if request.done {
 			done++
 		}
-		if p.Conflict == nil || !p.Conflict(op) {
-			sustained = append(sustained, request)
-		}
+		sustained = append(sustained, request)
 		samples.Add(h, op.Call)
 		judged += reach.faultTime(max(op.Call, judgedUntil), deadline)
 		judgedUntil = deadline

@@ -24,7 +24,8 @@ var clientWaits = history.Assumption{
 // lowLoss returns the assumption of the requests that only [Progress.judgeLossy] judges.
 func (p Progress) lowLoss() history.Assumption {
 	return history.Assumption{Name: "low-loss", Text: fmt.Sprintf("The required links lose at most %s of their messages. "+
-		"Up to %s, loss excuses single requests, but no series of failures that lasts over %s and is longer than the loss explains.",
+		"Up to %s, no share of the requests is required, but loss excuses no series of failures that lasts over %s and is "+
+		"longer than the loss explains.",
 		judging.Percent(maxLossPerMille), judging.Percent(lightLossPerMille), judging.Limit(stuckTime+p.Settle))}
 }
 
@@ -35,8 +36,9 @@ func (p Progress) obstacles() []history.Assumption {
 		noGateway: {Name: "healthy-gateway", Text: fmt.Sprintf("The client, the node that it tried last, and the links "+
 			"between them are healthy. A healthy node is running, and no restart, membership change, disk failure or fault "+
 			"with unknown effects targets it. Its clock drifts by at most %s, and its disk adds at most %s. A healthy link "+
-			"is never cut, adds at most %[2]s, loses at most %s of any type of message, and reorders no messages between regions.",
-			judging.Percent(maxDriftPPM/1000), judging.Limit(delay), judging.Percent(lightLossPerMille))},
+			"is never cut, adds at most %[2]s, loses at most %[3]s of any type of message, and reorders no messages between regions. "+
+			"A longer delay exempts every request that needs the link, because a request may wait for %[4]d messages in turn.",
+			judging.Percent(maxDriftPPM/1000), judging.Limit(delay), judging.Percent(lightLossPerMille), pathMessages)},
 		noQuorum: {Name: "quorum", Text: "Each group that the request needs has a running and connected quorum."},
 		impairedLeader: {Name: "healthy-leaders", Text: "Each node that could lead such a group is healthy, and has " +
 			"healthy links to a quorum. Otherwise it could stay the leader without serving requests in time."},
@@ -50,5 +52,6 @@ func (p Progress) obstacles() []history.Assumption {
 
 // assumptions lists the assumptions in the order in which they are tried.
 func (p Progress) assumptions() []history.Assumption {
-	return slices.Concat(exempt.Assuming(clientWaits), p.Exempt.Assumptions(), p.obstacles()[noGateway:], exempt.Assuming(p.lowLoss()))
+	return slices.Concat(exempt.Assuming(clientWaits), p.Exempt.Assumptions(), p.obstacles()[noGateway:],
+		exempt.Assuming(p.lowLoss()), p.Conflicts.Assumptions())
 }
