@@ -284,6 +284,8 @@ func (a Availability) judge(h *history.History, list []span, intervals []interva
 		r = history.Passed("%d of %d %s were served; the longest gap in service was %s",
 			served, asked, a.class(), seconds(worst.length))
 		r = r.Sampled(history.Samples{What: a.class(), Count: asked, During: asked, Minimum: a.AtLeast})
+	} else if 2*served < asked {
+		r.Ops = a.unserved(rest.asked)
 	}
 	r.Evidence = evidence
 	return r

@@ -162,6 +162,9 @@ func (c Recovery) check(h *history.History) history.Result {
 		}
 	}
 	r := c.judge(h, silent, total, served, unserved, whole)
+	if r.Chance && 2*served < total {
+		r.Ops = examples(unserved)
+	}
 	for _, p := range silent {
 		if _, recovered := back[p]; r.Chance && !recovered {
 			r.Ops = append(r.Ops, examples(asked[p])...)

@@ -21,6 +21,7 @@ func (run *Run) Judge(lab Lab) {
 		run.unjudgedAs(lab, "the run ended with an error: "+why, "aborted")
 		return
 	}
+	run.unserved = run.findUnservedTypes(lab)
 	j := &judgment{run: run, lab: lab, excess: run.beyond(lab), failedFault: run.failedFault()}
 	j.history = run.confirming(run.checked())
 	j.late = run.lateViolations(lab, j.history)
@@ -178,6 +179,8 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 	r = run.confirmed(g, h)
 	if r.Chance && r.Verdict == history.Undetermined {
 		r = run.applyChanceRule(g, r)
+	} else if r.Verdict == history.NotJudged {
+		r = run.checkPrevented(g, r)
 	}
 	// A partial load lacks samples and final reads by design.
 	if r.Verdict == history.Undetermined && run.Options.load.partial() && !r.Doubt {

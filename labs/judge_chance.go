@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 )
@@ -13,12 +15,9 @@ import (
 // This file has the rule for gaps: guarantees that lack samples, and faults that hit nothing. A gap is listed and does
 // not change the verdict, unless the system may have caused it, or the guarantee or fault is required.
 
-// requireMain marks the main safety guarantee as required, unless the lab has marked one. It is the first that needs
-// no particular faults and that the subject can be judged by. A lab without such a guarantee gets one of another class.
+// requireMain marks the main safety guarantee, which is the first that needs no particular faults and that the subject
+// can be judged by. A lab without such a guarantee gets one of another class.
 func (o Options) requireMain(all []Guarantee) {
-	if slices.ContainsFunc(all, func(g Guarantee) bool { return g.Required && g.Safety() }) {
-		return
-	}
 	eligible := func(g Guarantee) bool {
 		return g.Tier == TierGuarantee && g.Exercised == nil && !g.Once && o.whyUnjudgeable(g) == ""
 	}
@@ -27,7 +26,7 @@ func (o Options) requireMain(all []Guarantee) {
 		main = slices.IndexFunc(all, eligible)
 	}
 	if main >= 0 {
-		all[main].Required = true
+		all[main].Required, all[main].main = true, true
 	}
 }
 
@@ -60,30 +59,58 @@ func (run *Run) applyChanceRule(g Guarantee, r history.Result) history.Result {
 	return r
 }
 
+// checkPrevented returns the final result of a guarantee that is not judged. Faults explain missing samples only if the
+// system served each type of request after them.
+func (run *Run) checkPrevented(g Guarantee, r history.Result) history.Result {
+	prevented := g.Tier == TierGuarantee && strings.Contains(r.Reason, soften.UnderFaults)
+	if prevented && run.unserved.afterFaults != "" && !run.Options.Graded {
+		r.Verdict, r.Chance = history.Undetermined, true
+		r.Reason += systemMayBeCause + run.unserved.afterFaults
+	}
+	return r
+}
+
 const systemMayBeCause = "; the system may be the cause, because "
 
 // mostlyServed reports whether at least half of the operations succeeded.
-func (run *Run) mostlyServed() bool {
-	ops := run.operations()
-	return 2*ops.OK >= ops.Asked
-}
+func (run *Run) mostlyServed() bool { return run.operations().mostlyOK() }
+
+func (o Operations) mostlyOK() bool { return 2*o.OK >= o.Asked }
 
 // unservedRequests describes the unsuccessful requests that may explain why r lacks samples, or returns "".
 func (run *Run) unservedRequests(r history.Result) string {
-	const least = 5 // fewer requests may all be invalid on purpose, or meet a fault
-	h := run.History
 	if len(r.Ops) > 0 {
 		return "requests that the check needs did not succeed"
 	}
-	for _, ops := range slices.Concat(judging.UnservedTypes(h, 0), judging.UnservedTypes(h, h.Healed)) {
-		// The workloads of designs send some types only as invalid requests, to test that the nodes refuse them.
-		intended := !run.Options.thirdParty() && slices.ContainsFunc(ops, Answered)
-		if len(ops) >= least && !intended {
-			return fmt.Sprintf("none of %d %q requests from %s on succeeded",
-				len(ops), judging.RequestType(ops[0]), judging.Seconds(ops[0].Call))
+	return run.unserved.anyTime
+}
+
+// unservedTypes describes a type of request that never succeeded. A field is "" if there is no such type.
+type unservedTypes struct {
+	anyTime     string // in the whole run, or after the last heal
+	afterFaults string // after the last heal, and without a rejection that the lab counts as served
+}
+
+func (run *Run) findUnservedTypes(lab Lab) unservedTypes {
+	const least = 5 // fewer requests may all be invalid on purpose, or meet a fault
+	describe := func(types [][]*history.Op) string {
+		for _, ops := range types {
+			if lab.MayFail != nil {
+				ops = slices.DeleteFunc(slices.Clone(ops), func(op *history.Op) bool { return lab.MayFail(run, op) })
+			}
+			// The workloads of designs send some types only as invalid requests, to test that the nodes refuse them.
+			intended := !run.Options.thirdParty() && slices.ContainsFunc(ops, Answered)
+			if len(ops) >= least && !intended {
+				return fmt.Sprintf("none of %d %q requests from %s on succeeded",
+					len(ops), judging.RequestType(ops[0]), judging.Seconds(ops[0].Call))
+			}
 		}
+		return ""
 	}
-	return ""
+	late := judging.UnservedTypes(run.History, run.History.Healed)
+	anyTime := describe(slices.Concat(judging.UnservedTypes(run.History, 0), late))
+	rejected := func(ops []*history.Op) bool { return lab.Served != nil && slices.ContainsFunc(ops, lab.Served) }
+	return unservedTypes{anyTime: anyTime, afterFaults: describe(slices.DeleteFunc(late, rejected))}
 }
 
 // needsVerdict reports whether a pass needs a verdict for the guarantee, even if faults prevented its samples. That holds
@@ -95,7 +122,7 @@ func (run *Run) needsVerdict(j Judged) bool {
 		return false
 	case slices.Contains(run.Options.Check, j.ID):
 		return true
-	case !j.Required || !j.Safety() || !slices.Contains(run.Options.checks(), CheckDefault):
+	case !j.main || !j.Safety() || run.Options.Graded:
 		return false
 	}
 	standsIn := func(other Judged) bool {

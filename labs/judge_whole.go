@@ -120,7 +120,7 @@ func (j *judgment) judgeFaults() {
 		run.Ineffective = strings.Join(why, "; ")
 		why = nil
 	}
-	if run.missedFaults() {
+	if run.drewNoFaults() {
 		why = append(why, noFaults)
 	} else if missed := run.missedCues(); missed != "" {
 		why = append(why, missed)

@@ -137,6 +137,9 @@ type Lab struct {
 	// Untested, if not nil, returns the reason why a completed run missed the behavior that its faults were meant to
 	// test, or "". A non-empty reason makes the run's verdict unknown.
 	Untested func(*Run) string
+	// MayFail, if not nil, selects the operations that need not succeed in a correct system, such as invalid requests.
+	// They are no sign that the system caused a lack of samples.
+	MayFail func(*Run, *history.Op) bool
 
 	// Description is set in a lab that is built from a user's files. It is saved with each run and multi-seed run, so
 	// that they can be judged without those files.
@@ -258,8 +261,9 @@ type Guarantee struct {
 	// machine cannot be told apart from a bug.
 	Timed bool
 	// Required means that a run with too few samples for the guarantee is unknown. Any other guarantee that lacks
-	// samples by chance is not judged. If a lab marks no safety guarantee, its first one without Exercised is required.
+	// samples by chance is not judged. A lab's first safety guarantee without Exercised is always required.
 	Required bool
+	main     bool // see Options.requireMain
 	// Asserted means that the guarantee is an assertion in the code of the system under test; see [Assertions].
 	Asserted bool
 	// Once means that the guarantee needs to hold for only one seed of a multi-seed run. If it holds for none, the

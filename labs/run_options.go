@@ -67,6 +67,9 @@ type Options struct {
 	// Check selects the results that count towards the verdict: ids, and words such as CheckAll. All others are advisory.
 	// Empty means CheckDefault.
 	Check []string
+	// Graded means that the caller scores each guarantee by itself, so that a part of the system that is missing or
+	// untested does not make the whole run unknown. It is not saved with the run.
+	Graded bool
 
 	// PorcupineAll makes Porcupine check every object that passed as linearizable, and not only those that fit its budget.
 	PorcupineAll bool
@@ -104,7 +107,7 @@ type Options struct {
 	focus *focus      // nil unless only one guarantee is judged
 	inSet bool        // the run is one of a set; see Guarantee.Once
 
-	missedFaults bool   // the run repeats one that requested faults and got none
+	drewNoFaults bool   // the run repeats one that requested faults and got none
 	missedCues   string // why the run that this one repeats did not get to the end of its plan
 
 	// beforePorcupine is set for a saved run whose results.json has no results of Porcupine, and for its replays. Their
@@ -201,6 +204,8 @@ type Run struct {
 	cut     time.Duration     // part of unused that a slow start-up took
 
 	hitTypes map[int][]string // nemesis.Strike.Types, by the index of the fault in Schedule
+
+	unserved unservedTypes // set by Judge
 }
 
 // A Judged pairs a guarantee with its result in one run.

@@ -17,7 +17,7 @@ func (run *Run) Again() Options {
 	o.Start, o.Tick, o.Steer, o.Plan, o.Requests = nil, nil, nil, run.Schedule, nil
 	o.Trace, o.Branch, o.focus, o.inSet = nil, nil, nil, false
 	o.FailFast, o.Fits, o.Journal, o.Pause = false, nil, nil, nil
-	o.missedFaults, o.missedCues = run.missedFaults(), run.missedCues()
+	o.drewNoFaults, o.missedCues = run.drewNoFaults(), run.missedCues()
 	o.ExactClients = true
 	o.Fingerprint = ""                    // the programs may have changed
 	o.Knobs = KnobsDefault                // Settings has all the knobs of the run

@@ -73,12 +73,12 @@ const noFaults = "none of the requested faults was scheduled: raise --time, or n
 // requestsFaults reports whether a run with an empty schedule fails to test what the user asked for.
 func (lab Lab) requestsFaults(o Options) bool {
 	if o.Plan != nil {
-		return o.missedFaults
+		return o.drewNoFaults
 	}
 	return o.Nemesis[0] != "none" && (o.Nemesis[0] != "all" && o.Nemesis[0] != "timed" || len(lab.Faults) > 0)
 }
 
-func (run *Run) missedFaults() bool { return slices.Contains(run.Skipped, noFaults) }
+func (run *Run) drewNoFaults() bool { return slices.Contains(run.Skipped, noFaults) }
 
 // CheckFaults returns an error if o.Nemesis is invalid for the lab on this topology, whatever the runtime.
 func (lab Lab) CheckFaults(t nodes.Topology, o Options) error {

@@ -59,6 +59,7 @@ type Part struct {
 	Once      bool   `json:"once,omitempty"` // see Guarantee
 
 	WhyNotJudged string `json:"why_not_judged,omitempty"` // see Count
+	CouldRuns    int    `json:"could_runs,omitempty"`     // the number of runs whose schedules could exercise it
 
 	// Pools means that the guarantee is about safety, where each sample is judged alone, and that some runs had too few.
 	// Pooled then says how many times the samples of all runs together reach the minimum.
@@ -172,6 +173,11 @@ func (s *Set) sum(should, could []bool) *Sum {
 		if l.interrupted {
 			sum.Interrupted++
 		}
+		for g, could := range l.could {
+			if could {
+				sum.Guarantees[g].CouldRuns++
+			}
+		}
 		hit := false
 		for spec, took := range l.faults {
 			h := sum.Faults[spec]
@@ -268,15 +274,21 @@ func (s *Sum) addSamples(more map[string][]history.Samples) {
 // pool sets Part.Pooled.
 func (s *Sum) pool() {
 	for i, p := range s.Guarantees {
-		if !p.Pools || len(s.Samples[p.ID]) == 0 {
-			continue
+		if p.Pools {
+			s.Guarantees[i].Pooled = s.timesSampled(p.ID, p.Pass+p.Chance)
 		}
-		times := p.Pass + p.Chance
-		for _, all := range s.Samples[p.ID] {
-			times = min(times, all.Count/max(all.Minimum, 1))
-		}
-		s.Guarantees[i].Pooled = times
 	}
+}
+
+// timesSampled returns how many times the samples of all runs together reach a guarantee's minimums, up to a limit.
+func (s *Sum) timesSampled(id string, limit int) int {
+	if len(s.Samples[id]) == 0 {
+		return 0
+	}
+	for _, all := range s.Samples[id] {
+		limit = min(limit, all.Count/max(all.Minimum, 1))
+	}
+	return limit
 }
 
 // kind returns the Kind that consists of this run alone.
@@ -383,6 +395,7 @@ func (s *Sum) Add(other *Sum) error {
 			a.Pass, a.Fail, a.Unknown, a.NotJudged, a.Chance = a.Pass+b.Pass, a.Fail+b.Fail, a.Unknown+b.Unknown, a.NotJudged+b.NotJudged, a.Chance+b.Chance
 			a.Should, a.Could = a.Should || b.Should, a.Could || b.Could
 			a.WhyNotJudged = max(a.WhyNotJudged, b.WhyNotJudged)
+			a.CouldRuns += b.CouldRuns
 			a.Pools = a.Pools || b.Pools
 		}
 	}

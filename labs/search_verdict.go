@@ -15,7 +15,11 @@ import (
 // SetRule states the condition that a multi-seed run must meet to pass. In addition, each run must pass or be excused;
 // see Line.Excused.
 const SetRule = "each required guarantee must be judged in at least 5% of the runs, " +
-	"not counting runs with step-triggered faults"
+	"not counting runs with step-triggered faults; 20 or more runs must have an effective fault, " +
+	"and samples for each guarantee that they could exercise"
+
+// largeSet is the number of runs from which a gap in all of them is not put down to chance.
+const largeSet = 20
 
 // judge counts the verdicts of the lines, builds the set's [Sum], and gives the set the verdict of that sum.
 //
@@ -72,7 +76,7 @@ func (s *Set) judge(guarantees []Guarantee, stopped bool) {
 // Judge returns the verdict of the runs together, and its reason. The parameter seeds is the number of planned runs.
 //
 // The verdict is that of the worst run that is neither excused nor a known failure. It is at best unknown if runs are
-// missing, or if a required guarantee was judged in under 5% of them.
+// missing, or if they do not meet [SetRule].
 func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
 	failures := s.causes(history.Fail, false)
 	reasons := slices.Concat(failures, s.causes(history.Undetermined, true), s.causes(history.Undetermined, false))
@@ -120,8 +124,13 @@ func (s *Set) Upheld(id string) (runs int) {
 //   - Each required fault that never took effect in these runs did so in most runs that scheduled it. For step-triggered faults,
 //     whose steps may not occur in a short run, it suffices that some fault took effect in most such runs.
 //   - If no fault took effect in these runs, one did in another run.
+//   - If the system may have kept a preset's fault from taking effect, it served most requests of the set, or 5% of the runs passed.
 func (s *Sum) excuses(k *Kind) bool {
 	if !k.Chance || k.MissedSteps && 2*s.StepsHit <= s.Drilled {
+		return false
+	}
+	presetMissed := k.Whole != "" && len(k.Missed) == 0 && !k.MissedSteps
+	if presetMissed && !s.Operations.mostlyOK() && 20*s.Passed < s.Runs {
 		return false
 	}
 	if k.NoLeader && !slices.ContainsFunc(slices.Collect(maps.Values(s.Faults)), func(h Hit) bool { return h.Took > 0 }) {
@@ -204,24 +213,42 @@ func (s *Sum) causes(v history.Verdict, doubted bool) (clauses []string) {
 }
 
 // coverageGaps returns the reasons why a multi-seed run is unknown although no individual run is. They name the
-// required guarantees that were judged too rarely, and those that had to hold at least once but never did.
+// required guarantees that were judged too rarely, those that had to hold at least once but never did, and the gaps
+// that chance cannot explain.
 func (s *Sum) coverageGaps() (reasons []string) {
-	var rare []string
+	var rare, never []string
 	for _, p := range s.Guarantees {
 		if len(s.Known) > 0 { // a known failure hides that its run left other guarantees undecided
 			p.Chance = p.Unknown
 		}
 		if p.Should && p.Could && !p.Enough(max(1, s.Runs-s.Drilled)) {
 			rare = append(rare, p.ID)
+		} else if s.neverSampled(p) {
+			never = append(never, p.ID)
 		}
 	}
 	if len(rare) > 0 {
 		reasons = append(reasons, strings.Join(rare, ", ")+" required, but judged in under 5% of the runs (use more --seeds or a longer --time)")
 	}
+	if len(never) > 0 {
+		const text = "%s not judged in any of %d runs (use a longer --time or other faults, or select guarantees with --check)"
+		reasons = append(reasons, fmt.Sprintf(text, strings.Join(never, ", "), s.Runs))
+	}
+	faults := slices.DeleteFunc(slices.Collect(maps.Keys(s.Faults)), namesClientFault)
+	took := func(spec string) bool { return s.Faults[spec].Took > 0 }
+	if s.Runs >= largeSet && len(faults) > 0 && !slices.ContainsFunc(faults, took) {
+		reasons = append(reasons, fmt.Sprintf("no fault took effect in any of %d runs", s.Runs))
+	}
 	if why := unmet(s.Guarantees); why != "" {
 		reasons = append(reasons, why)
 	}
 	return reasons
+}
+
+// neverSampled reports whether many runs could exercise a guarantee, but even together had too few samples for it.
+func (s *Sum) neverSampled(p Part) bool {
+	expected := p.Tier == TierGuarantee && !p.Once && p.CouldRuns >= largeSet
+	return expected && p.NotJudged == s.Runs && s.timesSampled(p.ID, 1) == 0
 }
 
 // seedList returns "seed 3" or "seeds 3, 5".

@@ -8,6 +8,9 @@ import (
 	"faultlab/checker/history"
 )
 
+// UnderFaults starts the reason of a result that is not judged because faults can prevent its samples.
+const UnderFaults = "under the faults of this run, "
+
 // Scarce returns r, unless r is a pass and one of its counts of samples is below the minimum. The verdict is then
 // unknown by chance, or not judged if only optional samples are missing.
 func Scarce(r history.Result) history.Result {
@@ -23,7 +26,7 @@ func Scarce(r history.Result) history.Result {
 			r.Verdict, r.Chance = history.Undetermined, true
 			return r
 		}
-		r.Verdict, r.Reason = history.NotJudged, "under the faults of this run, "+r.Reason
+		r.Verdict, r.Reason = history.NotJudged, UnderFaults+r.Reason
 	}
 	return r
 }

@@ -57,7 +57,7 @@ func (d description) addDrains(lab *labs.Lab) {
 		return f.Kind == nemesis.Custom || aimed && (f.Graceful || f.Kind == rollingRestart)
 	}
 	g := labs.Guarantee{
-		ID: "G1", Name: "drains", Under: sdk.AllFaults(), Needs: []string{rollingRestart}, WholeRun: true,
+		ID: "G1", Name: "drains", Under: sdk.AllFaults(), Needs: []string{rollingRestart}, WholeRun: true, Required: true,
 		Statement: "A service in x-lab.drains answers every HTTP request that it accepted before its stop signal.",
 		Checker:   checker.Func(d.checkDrains),
 		Exercised: func(s nemesis.Schedule) string {
@@ -69,7 +69,7 @@ func (d description) addDrains(lab *labs.Lab) {
 			return ""
 		},
 	}
-	if !d.Simulated { // otherwise no large set could pass
+	if !d.Simulated { // no run can judge it
 		g.Tier = labs.TierAdvisory
 	}
 	lab.System.Bodies = append(lab.System.Bodies, stopSignaled{}, requestDropped{})

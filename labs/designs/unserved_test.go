@@ -46,9 +46,12 @@ func withUnserved(lab labs.Lab, request reflect.Type, reply any) labstest.Trial 
 	return labstest.Trial{Lab: lab, Start: startSimulator}
 }
 
-// The correct nodes pass each short run, and then lose each type of request that its clients sent. With -short, the test
-// takes one in eight types.
-func TestNodeThatServesNoRequestOfOneTypeDoesNotPass(t *testing.T) {
+func TestNodeThatServesNoRequestOfOneTypeDoesNotPass(t *testing.T) { testUnservedTypes(t, 8) }
+
+func TestNoTypeOfRequestMayGoUnserved(t *testing.T) { testUnservedTypes(t, 1) }
+
+// The correct nodes pass each short run, and then lose a type of request that its clients sent, for one in period types.
+func testUnservedTypes(t *testing.T, period int) {
 	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} {
 		t.Run(lab.Name, func(t *testing.T) {
 			t.Parallel()
@@ -69,7 +72,7 @@ func TestNodeThatServesNoRequestOfOneTypeDoesNotPass(t *testing.T) {
 				}
 			}
 			for i, name := range slices.Sorted(maps.Keys(types)) {
-				if testing.Short() && i%8 != 0 {
+				if i%period != 0 {
 					continue
 				}
 				for j, reply := range []any{nil, wire.Error{Code: wire.NotSupported}, replicated.Refused{Why: "no"}} {

@@ -179,7 +179,7 @@ func (t *Task) of(p Program) *Task {
 func (t *Task) options(lab labs.Lab, seed uint64) labs.Options {
 	o := labs.Options{
 		Seed: seed, Time: t.Time, Calm: t.Calm, Rate: t.Rate, Clients: t.Clients, Nodes: t.Nodes, Nemesis: t.Nemesis, Plan: t.Faults,
-		Demands: t.demands(), Knobs: labs.KnobsDefault,
+		Demands: t.demands(), Knobs: labs.KnobsDefault, Graded: true,
 		Check: []string{labs.CheckAll}, // an assignment may give points for an implementation check
 	}
 	if o.Plan != nil {

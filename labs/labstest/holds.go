@@ -90,6 +90,9 @@ func (x Trial) examine(t *testing.T, c Case, always func(id string, c Case) bool
 			add(unsuspicious(j), "%s %v: %s", j.ID, j.Verdict, j.Reason)
 		}
 	}
+	if len(gaps) == 0 && c.Time >= fullLength {
+		gaps = x.persistentGaps(t, c, run)
+	}
 	if !x.WithoutEvents {
 		return defects, gaps
 	}
@@ -105,6 +108,34 @@ func (x Trial) examine(t *testing.T, c Case, always func(id string, c Case) bool
 		}
 	}
 	return defects, gaps
+}
+
+// persistentGaps describes the checks that lack samples in the run of a case, do so again with the next seeds, and pass
+// with none of them. Such a checker may have stopped counting, or the workload may no longer exercise it.
+func (x Trial) persistentGaps(t *testing.T, c Case, run *labs.Run) (gaps []string) {
+	const furtherSeeds, tolerated = 6, 2
+	lacks := func(j labs.Judged) bool { return j.Chance && j.Tier != labs.TierAdvisory }
+	lacking := map[string]int{} // runs, by id
+	for _, j := range run.Judged {
+		if lacks(j) {
+			lacking[j.ID] = 1
+		}
+	}
+	for n := uint64(1); n <= furtherSeeds && len(lacking) > 0; n++ {
+		for _, j := range x.Do(t, labs.Options{Seed: c.Seed + n, Nemesis: []string{c.Nemesis}, Time: c.Time}).Judged {
+			if j.Verdict == history.Pass {
+				delete(lacking, j.ID)
+			} else if lacks(j) && lacking[j.ID] > 0 {
+				lacking[j.ID]++
+			}
+		}
+	}
+	for _, j := range run.Judged {
+		if n := lacking[j.ID]; n > tolerated {
+			gaps = append(gaps, fmt.Sprintf("%s lacks samples with %d seeds, and passes with none: %s", j.ID, n, j.Reason))
+		}
+	}
+	return gaps
 }
 
 // unsuspicious reports whether a guarantee passed, was not exercised, or only had too few samples.

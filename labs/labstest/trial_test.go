@@ -104,3 +104,23 @@ func TestOnlyResultsOfChanceAreGaps(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckerThatNeverHasEnoughSamplesIsAGap(t *testing.T) {
+	for scarceRuns, want := range map[int]int{3: 0, 100: 1} {
+		var runs []uint64
+		x := recordingTrial(t, "", &runs)
+		keeps := x.Lab.Guarantees(nodes.Topology{})[0]
+		keeps.Class = labs.ClassSafety // the main guarantee
+		check := checker.Func(func(*history.History) history.Result {
+			if len(runs) <= scarceRuns {
+				return history.Scarce("too few samples")
+			}
+			return history.Passed("passed")
+		})
+		x.Lab.Guarantees = func(nodes.Topology) []labs.Guarantee { return []labs.Guarantee{keeps, {ID: "X1", Checker: check}} }
+		defects, gaps := x.examine(t, Case{"none", 1, fullLength}, func(string, Case) bool { return false })
+		if len(defects) > 0 || len(gaps) != want {
+			t.Errorf("with %d runs that lack samples, the defects are %q, and the gaps are %q", scarceRuns, defects, gaps)
+		}
+	}
+}

@@ -47,6 +47,7 @@ func Lab() labs.Lab {
 		Resolve:    labs.Leader,
 		Guarantees: guarantees,
 		Untested:   standard.EachTypeServed(needNotSucceed),
+		MayFail:    needNotSucceed,
 		Audits:     []labs.Audit{replays()},
 		// The cut of a region is listed separately because A2 to A6 need it. A5 starts after failover and needs a long cut,
 		// the longer one under the longest election timeout.

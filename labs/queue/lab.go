@@ -46,6 +46,7 @@ func Lab() labs.Lab {
 		Resolve:    labs.Leader,
 		Guarantees: guarantees,
 		Untested:   standard.EachTypeServed(needNotSucceed),
+		MayFail:    needNotSucceed,
 		Faults:     drawn,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 120, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 

@@ -86,6 +86,17 @@ func TestValidPaymentMustBePosted(t *testing.T) {
 	}
 }
 
+func TestMissingKindOfPaymentCitesItsUnansweredRequests(t *testing.T) {
+	for outcome, want := range map[history.Outcome]int{history.Unknown: 1, history.Failed: 0} {
+		j, f := factsOf(t, []history.Op{{In: s.Reverse{Client: "EU1/c1", Key: "k", Payment: "EU1-0"}, Call: time.Second}})
+		f.h.Ops[0].Outcome = outcome
+		f.h.End = time.Minute
+		if r := j.validArePosted(f); !r.Chance || len(r.Ops) != want {
+			t.Errorf("with the outcome %v, the result cites %v: %s", outcome, r.Ops, r.Reason)
+		}
+	}
+}
+
 func TestReplyMustMatchRequest(t *testing.T) {
 	const late = judging.Recovery + time.Second
 	pay := s.Pay{Client: "EU1/c1", Key: "k", From: "EU1/anna/EUR", To: "EU1/bert/EUR", Amount: 5}

@@ -47,6 +47,7 @@ func Lab() labs.Lab {
 		Resolve:    resolve,
 		Guarantees: guarantees,
 		Untested:   standard.EachTypeServed(needNotSucceed),
+		MayFail:    needNotSucceed,
 		Audits:     []labs.Audit{saved()},
 		Faults:     faults,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 90, WarmUp: 6 * time.Second, Calm: 15 * time.Second},

@@ -8,6 +8,7 @@ import (
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
+	"faultlab/nodes/wire"
 )
 
 // This file judges L17: a valid payment is posted. A ledger that posts nothing, or never one kind of payment, violates no other
@@ -49,15 +50,54 @@ func (j *judge) validArePosted(f *facts) (result history.Result) {
 		}
 	}
 	total := 0
+	var missing []string
 	for _, kind := range kinds {
-		if total += posted[kind]; posted[kind] == 0 {
-			return history.Scarce("no payments %s were posted after the last heal", kind)
+		total += posted[kind]
+		if posted[kind] == 0 {
+			missing = append(missing, kind)
 		}
+	}
+	if len(missing) > 0 {
+		r := history.Scarce("no payments %s were posted after the last heal", missing[0])
+		r.Ops = f.unansweredPayments(missing)
+		return r
 	}
 	r := history.Passed("%d payments were posted after the last heal, including cross-shard payments, currency "+
 		"exchanges and reversals; no valid payment failed", total)
 	r.Evidence = map[string]any{"posted": total}
 	return r
+}
+
+// unansweredPayments returns the first requests for payments of these kinds after the last heal, if all attempts ended
+// in a timeout or an error.
+func (f *facts) unansweredPayments(kinds []string) (ops []int) {
+	explained := func(i int) bool {
+		op := &f.h.Ops[i]
+		_, isError := op.Out.(wire.Error)
+		answered := op.Outcome != history.Unknown && !isError
+		return answered || op.ClientFault != "" || op.Return >= f.h.End
+	}
+	for _, use := range f.asked {
+		first := &f.h.Ops[use.ops[0]]
+		if first.Call >= f.h.Healed && slices.Contains(kinds, requestedKind(first.In)) && !slices.ContainsFunc(use.ops, explained) {
+			ops = append(ops, first.Index)
+		}
+	}
+	slices.Sort(ops)
+	return ops
+}
+
+// requestedKind is like kindOf for a Pay or Reverse request.
+func requestedKind(in any) string {
+	switch pay, isPay := in.(s.Pay); {
+	case !isPay:
+		return kinds[3]
+	case ledger.Currency(pay.From) != ledger.Currency(pay.To):
+		return kinds[2]
+	case ledger.Shard(pay.From) != ledger.Shard(pay.To):
+		return kinds[1]
+	}
+	return kinds[0]
 }
 
 // mayFail reports whether the logs show a cause for which a payment was not posted.

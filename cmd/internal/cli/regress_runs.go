@@ -20,7 +20,7 @@ func isDecided(r *regression.File, lab labs.Lab, set *labs.Set, l labs.Line) boo
 	aboutAll := id == "" && len(r.Signature) == 0 && !r.LoadHasFailed()
 	alone := labs.Set{Guarantees: set.Guarantees, Runs: []labs.Line{l}}
 	if unreported || aboutAll {
-		return l.Verdict == history.Pass && alone.Upheld("") > 0 || l.Excused
+		return (l.Verdict == history.Pass || l.Excused) && alone.Upheld("") > 0
 	}
 	scarce := l.Of(id, history.Undetermined) != ""
 	return alone.Upheld(id) > 0 && (!scarce || r.LoadHasFailed())

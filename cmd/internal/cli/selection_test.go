@@ -167,7 +167,8 @@ func TestPassListsAGuaranteeThatLacksSamples(t *testing.T) {
 	own := l.Guarantees
 	l.Guarantees = func(t nodes.Topology) []labs.Guarantee {
 		all := own(t)
-		all[1].Tier, all[1].Required = labs.TierGuarantee, true // X2 is the main guarantee
+		all[1].Tier = labs.TierGuarantee
+		all[0], all[1] = all[1], all[0] // X2 is the main guarantee
 		return all
 	}
 	for _, run := range []string{shortRun, shortRun + "--seeds 2 "} {

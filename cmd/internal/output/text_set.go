@@ -58,7 +58,11 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	p.groups(groups, len(set.Runs), r.verbose)
 	p.unmet(set.Guarantees)
 	p.seeds("failing seeds: ", failed, r.verbose)
-	p.seeds("unknown seeds: ", unknown, r.verbose)
+	if len(unknown) == len(set.Excused()) {
+		p.seeds("unknown seeds whose gaps other runs filled: ", unknown, r.verbose)
+	} else {
+		p.seeds("unknown seeds: ", unknown, r.verbose)
+	}
 	p.advisories(advisoriesOf(set))
 	if n := len(set.Unreached); n > 0 && r.verbose {
 		p.Text(fmt.Sprintf("%s never reached: %s", phrase.Count(n, "probe"), strings.Join(set.Unreached, "; ")))

@@ -45,7 +45,7 @@ func faulted(h *history.History) bool {
 // The verdict is "not judged" if a fault took effect. Otherwise it is unknown for lack of samples.
 func Missing(h *history.History, format string, args ...any) history.Result {
 	if faulted(h) {
-		return history.Skipped("under the faults of this run, "+format, args...)
+		return history.Skipped(soften.UnderFaults+format, args...)
 	}
 	return history.Scarce(format, args...)
 }

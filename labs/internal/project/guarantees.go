@@ -24,6 +24,9 @@ const (
 // guarantees returns the stage's own guarantees, followed by the shared ones.
 func (s Stage) guarantees() []labs.Guarantee {
 	all := slices.Clone(s.Guarantees)
+	for i := range all {
+		all[i].Required = true // the grade depends on it, and an unfinished node is the likely cause of missing samples
+	}
 	if s.Available != nil || s.AvailableIn != nil {
 		all = append(all, s.available())
 	}

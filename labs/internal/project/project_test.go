@@ -86,3 +86,16 @@ func TestAMalformedReplyViolatesM1AndHasAnUnknownOutcome(t *testing.T) {
 		}
 	}
 }
+
+func TestStageIsUnknownWithoutSamplesForItsOwnGuarantees(t *testing.T) {
+	fixed := func(id string, r history.Result) labs.Guarantee {
+		return labs.Guarantee{ID: id, Checker: checker.Func(func(*history.History) history.Result { return r })}
+	}
+	own := []labs.Guarantee{fixed("X1", history.Passed("fine")), fixed("X2", history.Scarce("too few"))}
+	s := Stage{Cluster: Groups("east"), Guarantees: own}
+	run := &labs.Run{Topology: s.Cluster.topology(), History: &history.History{}}
+	run.Judge(s.lab("stage"))
+	if got := run.Judged[1]; got.Verdict != history.Undetermined {
+		t.Errorf("%s is %s", got.ID, got.Verdict)
+	}
+}

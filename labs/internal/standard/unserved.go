@@ -8,22 +8,24 @@ import (
 	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/nodes/wire"
 )
 
 // EachTypeServed returns a function for labs.Lab.Untested. It keeps a run from passing if the system refused or ignored
 // all valid requests of one type, because the guarantees about that type then hold vacuously. exempt selects the
 // operations that need not succeed, such as invalid requests.
 //
-// A third-party node may implement a part of a design if --check or a grade selects the guarantees that count.
+// A third-party node may implement a part of a design in a grade, or if --check selects guarantees only by id.
 func EachTypeServed(exempt func(*labs.Run, *history.Op) bool) func(*labs.Run) string {
 	return func(run *labs.Run) string {
-		if run.Verdict == history.Fail || run.Traits().Foreign && len(run.Options.Check) > 0 {
+		selective := run.Options.Graded || run.Options.Tier(labs.Guarantee{}) == labs.TierAdvisory
+		if run.Verdict == history.Fail || run.Traits().Foreign && selective {
 			return ""
 		}
 		h := run.History
 		faultFree := judging.FaultFree{Of: judging.Harmful, Grace: judging.Failover(run.Topology)}
 		unexplained := func(op *history.Op) bool {
-			return judging.Refused(op) || faultFree.During(h, op) && op.Return < h.End
+			return judging.Refused(op) && !transient(op) || faultFree.During(h, op) && op.Return < h.End
 		}
 		for _, ops := range judging.UnservedTypes(h, 0) {
 			ops = slices.DeleteFunc(ops, func(op *history.Op) bool { return exempt(run, op) })
@@ -33,4 +35,10 @@ func EachTypeServed(exempt func(*labs.Run, *history.Op) bool) func(*labs.Run) st
 		}
 		return ""
 	}
+}
+
+// transient reports whether the reply to op is an error that a fault can cause.
+func transient(op *history.Op) bool {
+	e, isError := op.Out.(wire.Error)
+	return isError && slices.Contains([]wire.Code{wire.Unavailable, wire.Abort, wire.Conflict}, e.Code)
 }

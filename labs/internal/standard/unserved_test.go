@@ -1,0 +1,40 @@
+package standard
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes/wire"
+)
+
+func TestThirdPartyNodeMustServeEachType(t *testing.T) {
+	type Split struct{}
+	for _, c := range []struct {
+		check                 string
+		code                  wire.Code
+		graded, fault, passes bool
+	}{
+		{code: wire.NotSupported},
+		{code: wire.NotSupported, check: "default"},
+		{code: wire.NotSupported, check: "all"},
+		{code: wire.NotSupported, check: "guarantees X1"},
+		{code: wire.NotSupported, check: "X1 X2", passes: true},
+		{code: wire.NotSupported, check: "all", graded: true, passes: true},
+		{code: wire.NotSupported, fault: true},
+		{code: wire.Unavailable, fault: true, passes: true},
+		{code: wire.Unavailable},
+	} {
+		op := history.Op{In: Split{}, Out: wire.Error{Code: c.code}, Outcome: history.Failed, Call: 30 * time.Second, Return: 31 * time.Second}
+		h := &history.History{Ops: []history.Op{op}, End: time.Minute}
+		if c.fault {
+			h.Windows = []history.Window{{Kind: "kill", Took: true, Down: []string{"n1"}, End: h.End}}
+		}
+		run := &labs.Run{History: h, Options: labs.Options{Program: []string{"node"}, Check: strings.Fields(c.check), Graded: c.graded}}
+		if why := EachTypeServed(func(*labs.Run, *history.Op) bool { return false })(run); (why == "") != c.passes {
+			t.Errorf("%+v: the objection is %q", c, why)
+		}
+	}
+}
