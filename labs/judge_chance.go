@@ -16,12 +16,15 @@ import (
 // not change the verdict, unless the system may have caused it, or the guarantee or fault is required.
 
 // requireMain marks the main safety guarantee, which is the first that needs no particular faults and that the subject
-// can be judged by. A lab without such a guarantee gets one of another class.
+// can be judged by. One that clients can observe comes first. A lab without such a guarantee gets one of another class.
 func (o Options) requireMain(all []Guarantee) {
 	eligible := func(g Guarantee) bool {
 		return g.Tier == TierGuarantee && g.Exercised == nil && !g.Once && o.whyUnjudgeable(g) == ""
 	}
-	main := slices.IndexFunc(all, func(g Guarantee) bool { return eligible(g) && g.Safety() })
+	main := slices.IndexFunc(all, func(g Guarantee) bool { return eligible(g) && g.Safety() && !g.Inside })
+	if main < 0 {
+		main = slices.IndexFunc(all, func(g Guarantee) bool { return eligible(g) && g.Safety() })
+	}
 	if main < 0 {
 		main = slices.IndexFunc(all, eligible)
 	}

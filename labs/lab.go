@@ -261,7 +261,7 @@ type Guarantee struct {
 	// machine cannot be told apart from a bug.
 	Timed bool
 	// Required means that a run with too few samples for the guarantee is unknown. Any other guarantee that lacks
-	// samples by chance is not judged. A lab's first safety guarantee without Exercised is always required.
+	// samples by chance is not judged. A lab's first safety guarantee without Exercised or Inside is always required.
 	Required bool
 	main     bool // see Options.requireMain
 	// Asserted means that the guarantee is an assertion in the code of the system under test; see [Assertions].

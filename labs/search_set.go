@@ -2,6 +2,7 @@ package labs
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
@@ -181,6 +182,8 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		line.First = signatureID(fresh[0])
 	}
 	within := !line.stepTriggered && run.beyond(lab) == ""
+	// Faults on types of message leave too little undisturbed time for the scenarios of availability guarantees.
+	typed := slices.ContainsFunc(run.History.Windows, func(w history.Window) bool { return len(w.Types) > 0 })
 	line.exempt = map[string]map[string]int{}
 	line.samples = map[string][]history.Samples{}
 	for _, j := range run.Judged {
@@ -197,7 +200,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		if j.Asserted {
 			line.asserted[j.ID] = asserted{countOf(j.Guarantee), j.Verdict}
 		} else {
-			scheduled := j.Unexercised(run.Schedule) == "" && !j.Inapplicable
+			scheduled := j.Unexercised(run.Schedule) == "" && !j.Inapplicable && (j.Safety() || !typed)
 			line.verdicts = append(line.verdicts, j.Verdict)
 			line.could = append(line.could, within && scheduled && o.whyUnjudgeable(j.Guarantee) == "")
 		}

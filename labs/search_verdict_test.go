@@ -187,3 +187,11 @@ func TestFewRequestsOfWhichMostFailedAreNoChance(t *testing.T) {
 		}
 	}
 }
+
+func TestMainGuaranteeIsOneThatClientsObserve(t *testing.T) {
+	inside := fixed("X1", TierGuarantee, history.Skipped("no retry"))
+	inside.Inside = true
+	all := []Guarantee{inside, fixed("X2", TierGuarantee, history.Passed("fine"))}
+	lab := Lab{Guarantees: func(nodes.Topology) []Guarantee { return all }}
+	expectAloneAndInSets(t, "internal events first", lab, &Run{History: &history.History{}}, history.Pass)
+}
