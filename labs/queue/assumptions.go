@@ -35,6 +35,10 @@ var (
 		Name: "intact-mirror",
 		Text: "The mirror is not being repaired after the workload corrupted it.",
 	}
+	intactRecords = history.Assumption{
+		Name: "intact-records", Unit: "checksum",
+		Text: "The checksum includes no record that the workload has corrupted and that is not yet due to be repaired.",
+	}
 	knownLag = history.Assumption{
 		Name: "known-lag",
 		Text: "No leader or shard has just changed, after which a mirror may not know its lag.",

@@ -7,6 +7,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/exempt"
 	"faultlab/nodes"
 )
 
@@ -94,7 +95,8 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "Q11", Name: "mirror-is-a-prefix",
 			Statement: "At all times, each region's mirror of a shard is a prefix of that shard.",
 			// The checksums are further evidence, where nodes emit them.
-			Checker: checker.All{checker.Func(j.mirrored), checker.Digests{View: prefixView}},
+			Checker:     checker.All{checker.Func(j.mirrored), checker.Func(j.equalChecksums)},
+			Assumptions: exempt.Assuming(intactRecords),
 		}, {
 			ID: "Q14", Name: "reconciliation-conserves",
 			Statement: "After recovery, all regions have the same log. Each acknowledged record is either in that log " +

@@ -38,6 +38,15 @@ func (s *story) event(node string, e any) {
 	s.h.Events = append(s.h.Events, history.Event{At: at, Node: node, Event: e})
 }
 
+// differAfterFlip corrupts a record in a region's mirror. Region B then reports a wrong checksum of the first record.
+func (s *story) differAfterFlip(region string, seq uint64) {
+	s.send(first, 1, 1, 60)
+	s.op("B", q.Read{Shard: first}, q.Records{Shard: first, Records: listed(1, 1, 60), End: 60, Copy: true})
+	s.event("a1", q.Prefix{Region: "A", Shard: first, Seq: 1, Sum: 1})
+	s.op(region, q.Flip{Shard: first, Seq: seq}, q.Done{})
+	s.event("b1", q.Prefix{Region: "B", Shard: first, Seq: 1, Sum: 2})
+}
+
 var (
 	first  = q.Shard{Range: "A/0000-3fff", Epoch: 1}
 	left   = q.Shard{Range: "A/0000-1fff", Epoch: 2}
@@ -316,6 +325,9 @@ func TestEachGuaranteeHasPassingAndFailingHistory(t *testing.T) {
 			s.event("a1", q.Prefix{Region: "A", Shard: first, Seq: 1, Sum: 1})
 			s.event("b1", q.Prefix{Region: "B", Shard: first, Seq: 1, Sum: 2})
 		}},
+		{"Q11", "a checksum includes a record that the workload corrupted", history.Pass, func(s *story) { s.differAfterFlip("B", 1) }},
+		{"Q11", "a checksum differs before the corrupted record", history.Fail, func(s *story) { s.differAfterFlip("B", 2) }},
+		{"Q11", "a checksum differs outside the corrupted region", history.Fail, func(s *story) { s.differAfterFlip("C", 1) }},
 		{"Q11", "a copy has what nobody sent", history.Fail, func(s *story) {
 			s.op("B", q.Read{Shard: first}, q.Records{Shard: first, Records: listed(1, 1, 1), End: 1, Copy: true})
 		}},

@@ -18,12 +18,23 @@ import (
 
 // This file judges the mirrors in other regions: their contents (Q11), their lag (Q12) and their repair (Q40).
 
-func prefixView(e *history.Event) (checker.Digest, bool) {
-	p, ok := e.Event.(q.Prefix)
-	if !ok {
-		return checker.Digest{}, false
-	}
-	return checker.Digest{Group: p.Shard.String(), Index: p.Seq, Sum: strconv.FormatUint(p.Sum, 16)}, true
+// equalChecksums judges the part of Q11 that compares the checksums that nodes emit. A promotion seals old shards again,
+// so a node may emit the checksum of a mirror that the workload has corrupted.
+func (j *judge) equalChecksums(h *history.History) (r history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&r)
+	flips := j.facts(h).flips()
+	return checker.Digests{View: func(e *history.Event) (checker.Digest, bool) {
+		p, ok := e.Event.(q.Prefix)
+		includes := func(c *flipped) bool {
+			unrepaired := h.Ops[c.op].Call <= e.At && e.At <= c.whole
+			return unrepaired && c.region == p.Region && c.Shard == p.Shard && c.Seq <= p.Seq
+		}
+		if !ok || tally.Case(intactRecords, slices.ContainsFunc(flips, includes)) {
+			return checker.Digest{}, false
+		}
+		return checker.Digest{Group: p.Shard.String(), Index: p.Seq, Sum: strconv.FormatUint(p.Sum, 16)}, true
+	}}.Check(h)
 }
 
 // A flipped is a mirror that the workload has corrupted.
