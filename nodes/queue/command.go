@@ -36,7 +36,7 @@ const (
 	copiedKind                         // data pulled from another region
 	freezeKind                         // pause sends, and report where shards end
 	putBackKind                        // append the records of a tail
-	repairKind                         // truncate mirrors to their correct prefix
+	formerRepairKind                   // repairKind of earlier releases, which ignores pins
 	enlistKind                         // set a consumer group's members and readable shards
 	deliverKind                        // deliver names to the sink
 	flipKind                           // corrupt a mirror
@@ -50,6 +50,7 @@ const (
 	adoptPartKind                      // a part of a large adopt command
 	expireKind                         // drop more records than one ageKind may
 	learntKind                         // a promotion takes effect in this group
+	repairKind                         // truncate mirrors to their correct prefix
 	kindLimit
 )
 
@@ -84,6 +85,7 @@ var kinds = [...]func() command{
 	expireKind:      func() command { return new(expire) },
 
 	formerTakeoverKind: func() command { return &takeover{former: true} },
+	formerRepairKind:   func() command { return &repair{former: formerRepairKind} },
 	formerLearntKind:   func() command { return &learnt{former: formerLearntKind} },
 }
 

@@ -10,7 +10,8 @@ import (
 // A Takeover may reach the directory's log any time after its survey, while the old region accepts sends again and the
 // mirrors advance. The promotion then truncates every copy of a shard to the surveyed offset, so retention must not
 // have dropped a later record. A survey therefore pins its offsets in the group's log, and the group's pulls report
-// them to the serving region. The pin ends with a promotion, or once the directory has revoked the survey.
+// them to the serving region. A pinned mirror is not truncated for a repair either. The pin ends with a promotion, or
+// once the directory has revoked the survey.
 
 // A pin holds the offsets that the pending surveys of a keyspace may still declare.
 type pin struct {

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"slices"
 
 	"faultlab/nodes"
@@ -124,7 +125,7 @@ func (l *leader) narrow(env nodes.Env, c *comparison) {
 			l.compared(env, c.Home, NotYet{Why: "who serves the keyspace does not answer"})
 		})
 	case len(c.repaired) > 0:
-		l.offer(env, &repair{c.Home, c.Generation, c.compared, c.repaired})
+		l.offer(env, &repair{Home: c.Home, Generation: c.Generation, Compared: c.compared, Firsts: c.repaired})
 	default:
 		l.compared(env, c.Home, Compared{Compared: c.compared})
 	}
@@ -196,9 +197,10 @@ type repair struct {
 	Generation uint64
 	Compared   int
 	Firsts     []Cursor
+	former     kind // 0, or its kind if an earlier release logged it
 }
 
-func (*repair) kind() kind { return repairKind }
+func (c *repair) kind() kind { return cmp.Or(c.former, repairKind) }
 
 func (c *repair) pack(p *pack.Pack) {
 	packMark(p)
@@ -217,6 +219,10 @@ func (c *repair) apply(env nodes.Env, m *machine) any {
 	r := m.regime(c.Home)
 	if r.Generation != c.Generation || r.Region == m.Region {
 		m.lead.compared(env, c.Home, NotYet{Why: "promoted meanwhile"})
+		return nil
+	}
+	if r.pin.Last > 0 && c.former == 0 { // a promotion may still declare the records that the repair would drop
+		m.lead.compared(env, c.Home, NotYet{Why: "a promotion is pending"})
 		return nil
 	}
 	for _, first := range c.Firsts {

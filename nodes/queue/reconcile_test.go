@@ -35,3 +35,18 @@ func TestMirrorRepairTruncatesAtSendBoundary(t *testing.T) {
 		}
 	}
 }
+
+func TestRepairDoesNotTruncateASurveyedMirror(t *testing.T) {
+	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
+	for former, want := range map[kind]uint64{0: 1, formerRepairKind: 0} { // old logs replay unchanged
+		m := newMachine("", l, l.Group("B1"))
+		s := m.list[0]
+		m.copy(silent{}, &Update{Shard: s.Shard, End: 1, First: 1, Records: []Record{{Producer: "p", Number: 1, Key: "k"}}})
+		m.index = 5
+		(&survey{Survey{"A"}}).apply(silent{}, m)
+		decode(encode(&repair{Home: "A", Firsts: []Cursor{{s.Shard, 1}}, former: former})).apply(silent{}, m)
+		if s.end() != want {
+			t.Errorf("after a repair of kind %d, the mirror ends at %d; want %d", former, s.end(), want)
+		}
+	}
+}
