@@ -21,7 +21,7 @@ var noBurst = history.Assumption{
 
 // lostInBurst reports whether a transaction breaks the assumption noBurst.
 func (j *judge) lostInBurst(h *history.History, op *history.Op) bool {
-	if worked(op) || !j.crossesRegions(h, op) {
+	if worked(op) || judging.Refused(op) || !j.crossesRegions(h, op) {
 		return false
 	}
 	near := j.around(h, op.Call-heldFar, op.Call+heldFar)
@@ -29,7 +29,8 @@ func (j *judge) lostInBurst(h *history.History, op *history.Op) bool {
 		size, committed := 0, false
 		for i := range near {
 			other := &near[i]
-			if other.Call >= op.Call-heldFar && j.crossesRegions(h, other) && slices.Contains(lockUnits(other), key) {
+			competes := other.Call >= op.Call-heldFar && !judging.Refused(other)
+			if competes && j.crossesRegions(h, other) && slices.Contains(lockUnits(other), key) {
 				size++
 				committed = committed || worked(other)
 			}

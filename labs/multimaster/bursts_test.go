@@ -5,27 +5,30 @@ import (
 
 	"faultlab/checker/history"
 	mm "faultlab/nodes/multimaster"
+	"faultlab/nodes/wire"
 )
 
 // Every second, clients in region B send rival transactions, and one from region A times out.
 func TestProgressExemptsOnlyTheLosersOfABurst(t *testing.T) {
 	for _, c := range []struct {
-		name, key string
-		rivals    int
-		reply     any
-		fails     bool
+		name, key   string
+		rivals      int
+		reply       any
+		fails       bool
+		losersReply any
 	}{
-		{"three rivals commit", "l1", 3, mm.TxnOK{}, false},
-		{"two rivals leave enough time", "l1", 2, mm.TxnOK{}, true},
-		{"the rivals use other keys", "l2", 3, mm.TxnOK{}, true},
-		{"no rival commits", "l1", 3, nil, true},
+		{"three rivals commit", "l1", 3, mm.TxnOK{}, false, nil},
+		{"two rivals leave enough time", "l1", 2, mm.TxnOK{}, true, nil},
+		{"the rivals use other keys", "l2", 3, mm.TxnOK{}, true, nil},
+		{"no rival commits", "l1", 3, nil, true, nil},
+		{"the loser is refused", "l1", 3, mm.TxnOK{}, true, wire.Error{Code: wire.Unavailable}},
 	} {
 		write := func(key string) any {
 			return program("c1", 1, mm.Op{F: mm.Append, Key: "A1/" + key}, mm.Op{F: mm.Append, Key: "B1/" + key})
 		}
 		h := &history.History{}
 		for at := -9 * second; at < 0; at += second {
-			loser := did(at, second, write("l1"), nil)
+			loser := did(at, second, write("l1"), c.losersReply)
 			loser.Node, loser.Region = "a1", "A"
 			h.Ops = append(h.Ops, loser)
 			for range c.rivals {
