@@ -145,8 +145,9 @@ const planned = "plan"
 func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drills bool) (why []string) {
 	there := func(w history.Window) bool { return w.Took || shadowed(w, windows) || blockedByTypes(w, windows) }
 	if plan {
+		someTook := slices.ContainsFunc(windows, there)
 		for _, w := range windows {
-			if !there(w) {
+			if !there(w) && !(someTook && samplesTypes(w)) {
 				why = append(why, fmt.Sprintf("%s at %.1f s was planned and never took effect (%s)",
 					faultName(w.Kind, w.Form), w.Start.Seconds(), w.Why))
 			}

@@ -106,6 +106,12 @@ func blockedByTypes(w history.Window, windows []history.Window) bool {
 	return (judging.Administers | judging.Reconfigures).Has(w.Kind) && slices.ContainsFunc(windows, blocks)
 }
 
+// samplesTypes reports whether w names only random samples of message types, which may all be absent from the traffic.
+func samplesTypes(w history.Window) bool {
+	named := func(text string) bool { return !strings.Contains(text, spelling.SampleSeparator) }
+	return len(w.Types) > 0 && !slices.ContainsFunc(w.Types, named)
+}
+
 // withoutSamples returns s without the faults whose message types the preset "all" chose. They need not take effect,
 // even if the user listed their kind, because correct nodes may send each other no messages. [Run.MissedFaults] still
 // lists them.

@@ -55,7 +55,7 @@ type typeSample struct {
 
 func parseTypeSample(text string) (s typeSample, ok bool) {
 	text, ofHelpers := strings.CutPrefix(text, spelling.ServiceSample)
-	before, after, _ := strings.Cut(text, "%/")
+	before, after, _ := strings.Cut(text, spelling.SampleSeparator)
 	percent, isPercent := number(before, 1, 100)
 	n, isNumber := number(after, 0, 1<<30)
 	return typeSample{percent, n, ofHelpers}, isPercent && isNumber

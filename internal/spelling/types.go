@@ -20,3 +20,6 @@ func OnlyTypes(types []string) string {
 
 // ServiceSample precedes a sample of message types that selects replies of services, as in "services.25%/7".
 const ServiceSample = "services."
+
+// SampleSeparator stands between the percentage and the number of a sample of message types, as in "25%/7".
+const SampleSeparator = "%/"
