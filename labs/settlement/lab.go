@@ -134,5 +134,5 @@ func outcome(in, out any) history.Outcome {
 
 // needNotSucceed selects invalid requests.
 func needNotSucceed(run *labs.Run, op *history.Op) bool {
-	return (&judge{layout: newLayout(run.Topology)}).invalid(op.In) != ""
+	return newJudge(run.Topology).invalid(op.In) != ""
 }
