@@ -37,7 +37,9 @@ func (j *judge) progress() labs.Guarantee {
 		Exempt: exempt.Rules{
 			{Assumption: fencesSupported, Broken: func(_ *history.History, op *history.Op) bool { return unsupportedFence(op) }},
 			j.withoutWork(),
-			{Assumption: noBurst, Broken: j.lostInBurst},
+			{Assumption: noBurst, Broken: func(h *history.History, op *history.Op) bool {
+				return !j.congested(h)[op.Index] && j.lostInBurst(h, op) // lasting contention has its own rules
+			}},
 			{Assumption: uncongested, Broken: func(h *history.History, op *history.Op) bool {
 				return j.congested(h)[op.Index] && j.homes(h).spanned(op) == 1
 			}},
