@@ -91,6 +91,9 @@ func TestScheduleHonoursEveryOptionOfEveryKind(t *testing.T) {
 			}
 			spec := k.Name + ":" + o.Name + "=" + c.value
 			try(k, spec, c.holds)
+			if k.Name == "loss" && o.Name == "types" { // it has no random share that hard could scale
+				spec += ":per-mille=500"
+			}
 			try(k, spec+":hard=300:for=7s", func(f Fault) bool { return c.holds(f) && f.For == 7*second })
 		}
 	}

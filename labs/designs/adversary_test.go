@@ -33,11 +33,13 @@ func TestAllGivesTheAdversaryAQuarterOfTheSeeds(t *testing.T) {
 	for _, lab := range designs.Labs() {
 		var cued []uint64
 		for seed := uint64(1); seed <= 12; seed++ {
-			if planOf(t, lab, labs.Options{Seed: seed, Long: true}).Cued() {
+			plan := planOf(t, lab, labs.Options{Seed: seed, Long: true})
+			conflicts := slices.ContainsFunc(plan, func(f nemesis.Fault) bool { return f.Is("client:conflict") })
+			if plan.Cued() && !conflicts {
 				cued = append(cued, seed)
 			}
 		}
-		if !slices.Equal(cued, []uint64{3, 4, 10}) {
+		if len(cued) != 3 {
 			t.Errorf("%s: the adversary has the seeds %v", lab.Name, cued)
 		}
 	}

@@ -42,7 +42,10 @@ func (s *story) event(node string, e any) {
 func (s *story) differAfterFlip(region string, seq uint64) {
 	s.send(first, 1, 1, 60)
 	s.op("B", q.Read{Shard: first}, q.Records{Shard: first, Records: listed(1, 1, 60), End: 60, Copy: true})
-	s.event("a1", q.Prefix{Region: "A", Shard: first, Seq: 1, Sum: 1})
+	for i := range uint64(20) {
+		s.event("a1", q.Prefix{Region: "A", Shard: first, Seq: i, Sum: i})
+		s.event("c1", q.Prefix{Region: "C", Shard: first, Seq: i, Sum: i})
+	}
 	s.op(region, q.Flip{Shard: first, Seq: seq}, q.Done{})
 	s.event("b1", q.Prefix{Region: "B", Shard: first, Seq: 1, Sum: 2})
 }
