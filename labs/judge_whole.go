@@ -135,17 +135,18 @@ func (j *judgment) judgeFaults() {
 	}
 }
 
-// planned is the value of Options.Nemesis in a run whose faults come from a plan. Each such fault must take effect.
+// planned is the value of Options.Nemesis in a run whose faults come from a plan.
 const planned = "plan"
 
 // ineffectiveFaults describes the scheduled faults that never took effect, so that the run did not test what it was meant to. For a
-// plan, that is each fault without effect. For generated faults, it is each kind and form that never had an effect. A generated
+// plan, that is each fault without effect, except a sample of message types if another fault hit the system.
+// For generated faults, it is each kind and form that never had an effect. A generated
 // fault that found no node in its role does not count if another fault of its kind took effect. If drills is true,
 // step-triggered faults were generated at random, and it suffices that any fault took effect.
 func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drills bool) (why []string) {
 	there := func(w history.Window) bool { return w.Took || shadowed(w, windows) || blockedByTypes(w, windows) }
 	if plan {
-		someTook := slices.ContainsFunc(windows, there)
+		someTook := slices.ContainsFunc(windows, func(w history.Window) bool { return w.Took && !isClientFault(w) })
 		for _, w := range windows {
 			if !there(w) && !(someTook && samplesTypes(w)) {
 				why = append(why, fmt.Sprintf("%s at %.1f s was planned and never took effect (%s)",
