@@ -1,9 +1,9 @@
 # Two replicas return without their disks. Their requests to rejoin must not fill the Raft log with empty entries.
-# The hit rate was measured while L23 also counted compacted entries that had waited for their commit.
 format: 1
 lab: settlement
 promise: L23 upkeep
-run: {seed: 1, seeds: 4, actions: none, check: L23, time: 20s, rate: 90, set: "raft-appends-in-flight=1024,raft-heartbeat=25ms"}
+run: {seed: 1, seeds: 4, actions: none, check: L23, time: 20s, rate: 90, set: "raft-appends-in-flight=1024,raft-heartbeat=25ms,raft-election-timeout=1s"}
 faults:
   - {kind: wipe, at: 1s, for: 1s, nodes: [l5, l6]}
-measured: {hits: 20, runs: 22, plan: 75bf513a}
+  - {kind: slow, form: one, at: 1s, for: 15s, nodes: [l1, l2], quality: {delay: 150ms}}
+measured: {hits: 20, runs: 21, plan: 9dcc96dd}
