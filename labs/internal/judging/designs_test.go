@@ -64,7 +64,9 @@ func TestNoDesignPassesWithoutEvidence(t *testing.T) {
 					t.Errorf("without a fault, %s is %v: %s", j.ID, j.Verdict, j.Reason)
 				}
 			}
-			listsGap := slices.ContainsFunc(run.Judged, func(j labs.Judged) bool { return j.Chance && j.Verdict != history.Pass })
+			listsGap := slices.ContainsFunc(run.Judged, func(j labs.Judged) bool {
+				return j.ID == "B2" && j.Chance && j.Verdict == history.NotJudged
+			})
 			if run.Verdict == history.Fail || c.lab.Name == "graph" && !listsGap {
 				t.Errorf("a run of 5 s is %v", run.Verdict)
 			}
