@@ -29,3 +29,9 @@ func Refused(op *history.Op) bool {
 	_, refused := op.Out.(replicated.Refused)
 	return refused || isError && e.Code.Definite()
 }
+
+// Transient reports whether the reply to op is an error that a fault can cause.
+func Transient(op *history.Op) bool {
+	e, isError := op.Out.(wire.Error)
+	return isError && slices.Contains([]wire.Code{wire.Unavailable, wire.Abort, wire.Conflict}, e.Code)
+}

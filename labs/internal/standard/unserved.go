@@ -8,7 +8,6 @@ import (
 	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
-	"faultlab/nodes/wire"
 )
 
 // EachTypeServed returns a function for labs.Lab.Untested. It keeps a run from passing if the system refused or ignored
@@ -25,7 +24,7 @@ func EachTypeServed(exempt func(*labs.Run, *history.Op) bool) func(*labs.Run) st
 		h := run.History
 		faultFree := judging.FaultFree{Of: judging.Harmful, Grace: judging.Failover(run.Topology)}
 		unexplained := func(op *history.Op) bool {
-			return judging.Refused(op) && !transient(op) || faultFree.During(h, op) && op.Return < h.End
+			return judging.Refused(op) && !judging.Transient(op) || faultFree.During(h, op) && op.Return < h.End
 		}
 		for _, ops := range judging.UnservedTypes(h, 0) {
 			ops = slices.DeleteFunc(ops, func(op *history.Op) bool { return exempt(run, op) })
@@ -35,10 +34,4 @@ func EachTypeServed(exempt func(*labs.Run, *history.Op) bool) func(*labs.Run) st
 		}
 		return ""
 	}
-}
-
-// transient reports whether the reply to op is an error that a fault can cause.
-func transient(op *history.Op) bool {
-	e, isError := op.Out.(wire.Error)
-	return isError && slices.Contains([]wire.Code{wire.Unavailable, wire.Abort, wire.Conflict}, e.Code)
 }
