@@ -151,8 +151,8 @@ func TestActionRunsADesign(t *testing.T) {
 	f := newForge(t)
 	f.commit(f.project, "sub folder/regress/README.md", "No regression file yet.\n")
 	design := append([]step{checkout()}, documentedYAML[[]step](t, "yaml github design")...)
-	// These runs are too short for the verdict pass.
-	const short = "--nemesis none --time 1s --calm 1s --rate 50 --clients 6 --seed next --seeds 2"
+	// These runs are too short to judge the guarantee that they name.
+	const short = "--check O8 --nemesis none --time 1s --calm 1s --rate 50 --clients 6 --seed next --seeds 2"
 	design = withInputs(design, "for", "", "flags", short, "working-directory", "sub folder")
 
 	const bug = "--bug read-local-no-quorum --nemesis none --time 1s --clients 6 --seed next --seeds 2"
