@@ -147,7 +147,7 @@ func below(dir string) (names []string) {
 // render executes an embedded template.
 func render(name string, data any) []byte {
 	var b bytes.Buffer
-	if err := template.Must(template.New(name).Parse(string(text(name)))).Execute(&b, data); err != nil {
+	if err := template.Must(template.New(name).Funcs(ruleMarks()).Parse(string(text(name)))).Execute(&b, data); err != nil {
 		panic(err)
 	}
 	return b.Bytes()

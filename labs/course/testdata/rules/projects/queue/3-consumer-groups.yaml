@@ -1,0 +1,2 @@
+rules:
+  fences-old-generation: {wrong: no-fencing}
