@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -77,9 +78,9 @@ func (s *Search) fill(a *Assignment) (err error) {
 			return errors.New("faults: list the faults to tolerate, without a preset, such as [partition, kill]")
 		}
 		v.Preset = cmp.Or(v.Preset, "all")
-		presets := []string{"all", "adversary", "noise", "conflicts", "outages"} // they accept every simulated program
+		presets := []string{"all", "adversary", "noise", "conflicts", "outages", "sweep", "message-types"}
 		if !slices.Contains(presets, v.Preset) {
-			return fmt.Errorf("variant %d: preset: %s: use all, adversary, noise, conflicts or outages", i+1, v.Preset)
+			return fmt.Errorf("variant %d: preset: %s: use one of %s", i+1, v.Preset, strings.Join(presets, ", "))
 		}
 		v.Share = cmp.Or(v.Share, 1)
 		if v.Share < 0 || v.Share > 100 {
