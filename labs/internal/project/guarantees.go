@@ -9,7 +9,6 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/internal/derived"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/wire"
 )
@@ -111,24 +110,4 @@ func (s Stage) servedIn(h *history.History) func(*history.Op) bool {
 	}
 	unearned := s.Unearned(h)
 	return func(op *history.Op) bool { return s.served(op) && !unearned(op) }
-}
-
-func (s Stage) recovers() labs.Guarantee {
-	r := checker.Recovery{
-		Class:  "requests",
-		Of:     func(op *history.Op) bool { return op.Phase != history.Final },
-		Pairs:  func(op *history.Op) []string { return []string{"node " + op.Node} },
-		Writes: s.Writes, Within: failover, PerMille: servedPerMille, AtLeast: 20,
-	}
-	return labs.Guarantee{
-		ID: "R1", Name: "recovers", Class: labs.ClassLiveness,
-		Statement: fmt.Sprintf("Within %s after the last fault heals, every node serves requests again. "+
-			"From then on, %s of requests are served.",
-			judging.Limit(failover), judging.Percent(servedPerMille)),
-		Checker: derived.Checker{From: r, Func: func(h *history.History) history.Result {
-			r := r
-			r.Served = s.servedIn(h)
-			return r.Check(h)
-		}},
-	}
 }
