@@ -51,7 +51,6 @@ func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
 	}
 	if t.Needs != "" && !f.against() {
 		n := g.findInRun(run, t.Needs)
-		unknown := n.verdict == history.Undetermined || n.verdict == history.NotJudged && t.Credit == Pooled
 		switch {
 		case n.provoked:
 			f = n
@@ -60,7 +59,7 @@ func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
 			if f.kind != crashed {
 				f.kind = "the task needs " + t.Needs + ", which was violated: " + n.kind
 			}
-		case unknown && f.verdict == history.Pass:
+		case n.verdict != history.Pass && f.verdict == history.Pass:
 			f = finding{id: n.id, verdict: history.Undetermined, chance: n.chance, unmet: true}
 			f.why = fmt.Sprintf("the task needs %s, which was not shown: %s", t.Needs, n.why)
 			f.kind = n.kind

@@ -34,7 +34,8 @@ func TestCreditModesAccountForPrerequisiteGuarantee(t *testing.T) {
 	}{
 		{Pooled, "good stuck idle", 10}, {Pooled, "good stuck idle idle", 0}, {Pooled, "good good violated", 0},
 		{AllSeeds, "good stuck good", 0}, {AllSeeds, "good doubted good", 0},
-		{AllSeeds, "good scarce", 10}, {AllSeeds, "scarce scarce", 0}, {AllSeeds, "idle", 10},
+		{AllSeeds, "good scarce", 10}, {AllSeeds, "scarce scarce", 0}, {AllSeeds, "idle", 0},
+		{AllSeeds, "good idle", 10}, {EachSeed, "idle idle", 0},
 		{EachSeed, "good doubted", 5},
 	} {
 		g, task, names := &Grader{Assignment: &Assignment{}}, &Task{Credit: c.credit, Needs: "F1"}, strings.Fields(c.runs)
