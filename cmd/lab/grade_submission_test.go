@@ -29,9 +29,12 @@ func TestAmbiguousSubmissionGetsNoGrade(t *testing.T) {
 	if book := x.read("grades/grades.csv"); !strings.Contains(book, "ada,,5") || !strings.Contains(book, "echo.py") {
 		t.Error(book)
 	}
-	x.grade("a.yaml --public --trust --submission class/bob --format gradescope=out.json", cmd.Usage, "needs a review")
-	if _, err := os.Stat(filepath.Join(x.dir, "out.json")); err == nil {
-		t.Error("Gradescope gets a score")
+	for _, args := range []string{"a.yaml --public --trust --submission class/bob", "missing.yaml"} {
+		x.write("out.json", `{"score": 5}`)
+		x.grade(args+" --format gradescope=out.json", cmd.Usage)
+		if _, err := os.Stat(filepath.Join(x.dir, "out.json")); err == nil {
+			t.Errorf("%s: Gradescope gets a score", args)
+		}
 	}
 }
 

@@ -129,6 +129,11 @@ type grader struct {
 
 func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	m := grader{app: a, gradeFlags: f, path: path}
+	if f.all == "" && !f.check && !f.warm {
+		if err := grading.RemoveEarlier(f.formats); err != nil {
+			return err
+		}
+	}
 	var err error
 	if m.assignment, err = grade.Read(path); err != nil {
 		return usage.Errorf("%w", err)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"faultlab/cmd/internal/atomicfile"
@@ -137,6 +138,21 @@ func (o *Writer) Finish(g *grade.Grade) error {
 		}
 		if _, err := o.out.Write(text.Bytes()); err != nil {
 			return usage.Errorf("cannot write to standard output: %w", usage.Cause(err))
+		}
+	}
+	return nil
+}
+
+// RemoveEarlier removes the files that these values of --format name, so that an earlier grade cannot be mistaken for the
+// result of a command that gives no grade. It leaves invalid values to [Open].
+func RemoveEarlier(wanted []string) error {
+	for _, want := range wanted {
+		name, path, _ := strings.Cut(want, "=")
+		if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || !slices.Contains(Formats(), name) {
+			continue
+		}
+		if err := os.Remove(path); err != nil {
+			return usage.Errorf("cannot replace %s: %w", path, usage.Cause(err))
 		}
 	}
 	return nil
