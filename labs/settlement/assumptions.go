@@ -19,6 +19,11 @@ var (
 	hasEntries = history.Assumption{
 		Name: "has-entries", Text: "A replica that rejects a read is not fetching entries after a fault.",
 	}
+	earlyGateway = history.Assumption{
+		Name: "early-gateway",
+		Text: "A request that is sent to a third node could have been served by one of the first two. " +
+			"The client's timeouts leave the third node only 200 ms.",
+	}
 	accurateClocks = history.Assumption{
 		Name: "accurate-clocks",
 		Text: "A payment that expires had at least " + judging.Limit(paymentTime) + " after subtracting the clocks' error.",

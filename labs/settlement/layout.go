@@ -82,3 +82,28 @@ func (l *layout) spread(ids []nodes.ID) int {
 	}
 	return len(in)
 }
+
+// gateways returns the nodes that a client tries, in order. A client in a cloud uses that cloud's nodes, starting in its own
+// region. Any other client uses its region's router, and then the ledger nodes.
+func (l *layout) gateways(t nodes.Topology, c nodes.Member) (ids []nodes.ID) {
+	near := func(of func(m nodes.Member) bool) {
+		for _, id := range l.ledger {
+			if m, _ := t.Member(id); of(m) && !slices.Contains(ids, id) {
+				ids = append(ids, id)
+			}
+		}
+	}
+	if inCloud(c.Zone) {
+		near(func(m nodes.Member) bool { return m.Zone == c.Zone && m.Region == c.Region })
+		near(func(m nodes.Member) bool { return m.Zone == c.Zone })
+		return ids
+	}
+	for _, id := range l.routers {
+		if m, _ := t.Member(id); m.Region == c.Region {
+			ids = append(ids, id)
+		}
+	}
+	near(func(m nodes.Member) bool { return m.Region == c.Region })
+	near(func(nodes.Member) bool { return true })
+	return ids
+}

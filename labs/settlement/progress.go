@@ -133,7 +133,7 @@ func (f *facts) expiredByClock(op *history.Op) bool {
 // progress returns A8.
 func (j *judge) progress() standard.Progress {
 	deadline := clientDeadline(j.tuning)
-	return standard.Progress{
+	p := standard.Progress{
 		ID: "A8", Name: "progress", Requests: "payments and reads",
 		Work: "a valid payment is posted and a read is answered",
 		Exempt: append(j.withoutWork(func(op *history.Op) time.Duration { return op.Call + deadline }), exempt.Rule{
@@ -176,6 +176,28 @@ func (j *judge) progress() standard.Progress {
 			return nil
 		},
 	}
+	reach := &labs.Facts[standard.Reachability]{Of: p.Reachability}
+	p.Exempt = append(p.Exempt, exempt.Rule{Assumption: earlyGateway, Broken: func(h *history.History, op *history.Op) bool {
+		return j.triedLate(op, func(attempt *history.Op) bool {
+			return reach.In(h).Reaches(attempt, p.Needs(h, op), op.Call, op.Call+deadline)
+		})
+	}})
+	return p
+}
+
+// triedLate reports whether the client of op sent the request to a third node, after two nodes that could not serve it.
+// servable reports whether the node of an attempt could serve the request.
+func (j *judge) triedLate(op *history.Op, servable func(attempt *history.Op) bool) bool {
+	const inTime = 2 // see clientDeadline
+	order := j.layout.gateways(j.topology, nodes.Member{Region: op.Region, Zone: j.zoneOf(op.Client)})
+	if anyNode(op.In) || slices.Index(order, nodes.ID(op.Node)) < inTime {
+		return false
+	}
+	return !slices.ContainsFunc(order[:inTime], func(id nodes.ID) bool {
+		attempt := *op
+		attempt.Node = string(id)
+		return servable(&attempt)
+	})
 }
 
 // readsNewest reports whether an operation reads a replica's newest tree head or statement, which needs no other node. It

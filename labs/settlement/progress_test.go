@@ -1,6 +1,7 @@
 package settlement_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -74,6 +75,27 @@ func TestPromptRepliesWithoutWorkAreNoService(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestProgressIsDueAtAThirdNodeOnlyIfAnEarlierNodeCouldServe(t *testing.T) {
+	lazy := trial
+	lazy.Lab.System.New = func(bug string) nodes.Node {
+		return lazyNode{trial.Lab.System.New(bug), func(env nodes.Env, m nodes.Message) bool {
+			return (m.To == "router-eu" || m.To == "l1") && ignores[s.Pay](env, m)
+		}}
+	}
+	run := lazy.Do(t, underFaults(t, ""))
+	late := slices.ContainsFunc(run.History.Ops, func(op history.Op) bool {
+		_, pays := op.In.(s.Pay)
+		return pays && op.Node == "l6" && op.Return-op.Call > 1800*time.Millisecond
+	})
+	if exempt := judgedAs(run, "A8").Exempt; !late || exempt["early-gateway"] > 0 {
+		t.Errorf("two healthy nodes ignore payments: a payment reached the third = %v, and the exemptions are %v", late, exempt)
+	}
+	j := judgedAs(trial.Do(t, underFaults(t, "{kind: kill, at: 1s, for: 13s, nodes: [router-eu, l1]}")), "A8")
+	if j.Verdict != history.Pass || j.Exempt["early-gateway"] == 0 {
+		t.Errorf("A8 is %v while both nodes are down, with the exemptions %v: %s", j.Verdict, j.Exempt, j.Reason)
 	}
 }
 

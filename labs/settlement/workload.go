@@ -163,30 +163,8 @@ func (w *workload) busy() bool {
 	return false
 }
 
-// gates returns the nodes that a client tries, in order. A client in a cloud uses that cloud's nodes, starting in its own
-// region. Any other client uses its region's router, and then the ledger nodes.
-func (w *workload) gates(c *labs.Client) (ids []nodes.ID) {
-	near := func(of func(m nodes.Member) bool) {
-		for _, id := range w.layout.ledger {
-			if m, _ := w.topology.Member(id); of(m) && !slices.Contains(ids, id) {
-				ids = append(ids, id)
-			}
-		}
-	}
-	if inCloud(c.Zone) {
-		near(func(m nodes.Member) bool { return m.Zone == c.Zone && m.Region == c.Region })
-		near(func(m nodes.Member) bool { return m.Zone == c.Zone })
-		return ids
-	}
-	for _, id := range w.layout.routers {
-		if m, _ := w.topology.Member(id); m.Region == c.Region {
-			ids = append(ids, id)
-		}
-	}
-	near(func(m nodes.Member) bool { return m.Region == c.Region })
-	near(func(nodes.Member) bool { return true })
-	return ids
-}
+// gates returns the nodes that a client tries, in order.
+func (w *workload) gates(c *labs.Client) []nodes.ID { return w.layout.gateways(w.topology, c.Member) }
 
 // anyNode reports whether the receiving node answers a request from its own replica.
 func anyNode(body any) bool {
