@@ -54,7 +54,7 @@ require (
 	go.starlark.net v0.0.0-20260908191801-89a6a09411d5 // the programs that rollout ships: the same input gives the same result, in bounded steps
 	go.yaml.in/yaml/v3 v3.0.6 // parses plans, with the line and column of each error
 	go.yaml.in/yaml/v4 v4.0.0-rc.4 // the parser of compose-go, used directly to find the line of an error
-	golang.org/x/mod v0.42.0 // sumdb/tlog, the Merkle tree of the ledger's nodes; it also checks checker/merkle in tests
+	golang.org/x/mod v0.42.0 // sumdb/tlog, the Merkle tree of the ledger's nodes; it also checks checker/merkle in tests; modfile reads students' go.mod
 	golang.org/x/net v0.62.0 // dns/dnsmessage, the wire format of the simulator's DNS server
 	golang.org/x/sys v0.50.0 // TCP_USER_TIMEOUT, the lock on a data folder, whether a process still lives
 	golang.org/x/term v0.48.0 // whether output is a terminal, and how wide

@@ -57,6 +57,17 @@ func TestCompleteProgramIsBuiltWithoutAnOptionalKit(t *testing.T) {
 	x.grade("moves.yaml --trust --submission partial", cmd.Held, "the build failed") // and it is not repeated
 }
 
+func TestMainPackageMayBeBelowGoMod(t *testing.T) {
+	x := newTeacher(t, map[string]string{
+		"kit.yaml":    echoOnOneNode + "build: [{kit: [go.mod], " + compileOnly + "}]",
+		"module.yaml": echoOnOneNode + "build: [{" + strings.Replace(compileOnly, "main.go", "go.mod", 1) + "}]",
+		"go.mod":      "module node", "s/go.mod": "module ids", "s/internal/kit/kit.go": "package kit",
+		"s/cmd/node/main.go": `package node; import _ "ids/internal/kit"`,
+	})
+	x.grade("kit.yaml --trust --submission s", cmd.Usage, compiled) // 0 points with other code need a review
+	x.grade("module.yaml --trust --submission s", cmd.Held, compiled)
+}
+
 func TestModuleOfANewerGoGetsNoGrade(t *testing.T) {
 	x := newTeacher(t, map[string]string{
 		"a.yaml":   echoOnOneNode + "build: [{env: {GOTOOLCHAIN: local}, " + compileOnly + "}]",
@@ -97,6 +108,18 @@ func TestStudentAndTeacherGetTheSameModules(t *testing.T) {
 		x.write("a.yaml", echoOnOneNode+"build: [{"+compileOnly+c.field+"}]")
 		x.expect("s --trust", nil, 0, c.student)
 		x.expect("s", nil, 0, c.teacher)
+	}
+	x.write("a.yaml", echoOnOneNode+"build: [{run: [go, build, .], program: [\"true\"], modules: [example.com/lib@v1.0.0]}]")
+	for dir, code := range map[string]string{"other": "import _", "newer": "import lib"} {
+		x.write(dir+"/go.mod", "module node\ngo 1.26\nrequire example.com/lib v1.1.0")
+		x.write(dir+"/go.sum", "")
+		x.write(dir+"/main.go", "package node; "+code+` "example.com/lib"`)
+	}
+	for _, trust := range []string{" --trust", ""} {
+		x.expect("other"+trust, nil, 0, "example.com/lib@v1.0.0 in place of your")
+		if out := x.run("grade a.yaml --submission newer"+trust, cmd.Usage); !strings.Contains(out, "needs a review") {
+			t.Errorf("a submission that does not build with the assignment's version gets no review:\n%s", out)
+		}
 	}
 	x.write("a.yaml", echoOnOneNode+"build: [{"+compileOnly+", modules: [example.com/lost@v1.0.0]}]")
 	x.run("grade a.yaml --warm", cmd.Cannot)

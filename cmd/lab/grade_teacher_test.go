@@ -197,3 +197,18 @@ build:
 	}
 	x.grade("a.yaml --submission s --trust", cmd.Held, "5 of 5")
 }
+
+func TestStoreHasTheSecretRunOfADeduction(t *testing.T) {
+	x := newTeacher(t, map[string]string{
+		"a.yaml": "format: 1\nname: a\nlab: echo\nbuild: [{program: [sh, node.sh]}]\nnodes: 1\ntime: 1s\n" +
+			"seeds: {public: [], secret: 1}\n" + fairTasks,
+		"class/ada/node.sh": "exit 3", "key": "a key that is long enough",
+	})
+	for args, store := range map[string]string{"--submission class/ada --student ada": "runs", "--all class": "runs/ada"} {
+		x.grade("a.yaml --trust --key key --store runs "+args, cmd.Held, "0 of 5")
+		report, listed := strings.CutPrefix(strings.TrimSpace(x.read(store+"/deductions.txt")), "calm, E1: ")
+		if !listed || !strings.Contains(x.read(report), "exit") {
+			t.Errorf("%s: %s is not the report of the crash", args, report)
+		}
+	}
+}

@@ -16,7 +16,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/nemesis"
-	"faultlab/nodes/wire"
 )
 
 // Limits that keep an example to about 30 lines.
@@ -36,7 +35,7 @@ func (g *Grader) show(l loss) {
 		words = append(words, fmt.Sprintf("seed %d shows it: %s", run.Options.Seed, why))
 	}
 	e.Example = &Example{}
-	g.setCommand(l, run.Options, 1)
+	e.Repeat = g.command(l, run.Options, 1)
 	if l.verdict == history.Fail {
 		ops, evident := evidence(l)
 		words = slices.Concat(words, faultsBefore(run, evident), g.describeOps(ops))
@@ -44,6 +43,9 @@ func (g *Grader) show(l loss) {
 			words = append(words, note)
 		}
 		e.Example.Picture = g.Draw(run, l.id)
+	}
+	if run.Options.Real {
+		words = append(words, "On processes, the command repeats the faults, but the failure may need several attempts.")
 	}
 	if l.failsRun() {
 		e.Explain = explainCommand(l)
@@ -70,15 +72,16 @@ func explainCommand(l loss) string {
 	return command
 }
 
-// setCommand sets the command that runs o. It adds o's plan to the example, unless the student has it as a file.
-func (g *Grader) setCommand(l loss, o labs.Options, seeds int) {
-	e := l.entry
-	e.Repeat = g.Typed(o, seeds)
+// command returns the command that runs o. It adds o's plan to the example, unless the student has it as a file.
+func (g *Grader) command(l loss, o labs.Options, seeds int) string {
+	command := g.Typed(o, seeds)
 	if g.hasPlanFile(l.task) {
-		e.Repeat = strings.Replace(e.Repeat, "plan.yaml", l.task.Plan, 1)
-	} else if len(o.Plan) > 0 {
-		e.Example.Plan = g.plan(o.Plan, l.run)
+		return strings.Replace(command, "plan.yaml", l.task.Plan, 1)
 	}
+	if len(o.Plan) > 0 {
+		l.entry.Example.Plan = g.plan(o.Plan, l.run)
+	}
+	return command
 }
 
 // unquoted matches the paths that a shell takes literally.
@@ -159,7 +162,7 @@ func faultsBefore(run *labs.Run, at time.Duration) []string {
 
 // describeOps returns a line for each of the first operations, and for the last one.
 func (g *Grader) describeOps(ops []*history.Op) (lines []string) {
-	codec, err := wire.New(append(slices.Clip(g.Lab.System.Bodies), wire.Error{})...)
+	codec, err := g.codec()
 	if err != nil {
 		return nil
 	}

@@ -56,10 +56,11 @@ func (fb *feedback) findExample(ctx context.Context, l loss) {
 	fb.show(l)
 }
 
-// suggestSeeds gives a command that tries many seeds, in place of an example.
+// suggestSeeds says that no command reproduces a failure, and gives a command that tries many seeds with the faults of o.
 func (fb *feedback) suggestSeeds(l loss, o labs.Options) {
-	l.entry.Example = &Example{Words: []string{"No other seed is known to show this. The command tries more seeds."}}
-	fb.setCommand(l, o, suggestedSeeds)
+	const words = "lab has not reproduced this with a seed that it may show. The command below tries more seeds, and may find nothing."
+	l.entry.Example = &Example{Words: []string{words}}
+	l.entry.Try = fb.command(l, o, suggestedSeeds)
 }
 
 // showSmallPlan shrinks a run of a [Search], and shows it with a seed that is not secret. The faults of a secret run are
@@ -75,7 +76,8 @@ func (fb *feedback) showSmallPlan(ctx context.Context, l loss) {
 	}
 	seeds := l.task.Seeds.others(searchRuns)
 	affordable := min(seedsTried, int(shrinkWork/l.run.Work()))
-	public := !l.seed.secret || fb.reproduce(ctx, &l, withPlan(), seeds[:affordable])
+	unshrunk := withPlan() // a plan that is shrunk for one seed seldom fails with another
+	public := !l.seed.secret || fb.reproduce(ctx, &l, unshrunk, seeds[:affordable])
 	id := l.id
 	if l.kind == crashed {
 		id = ""
@@ -85,11 +87,12 @@ func (fb *feedback) showSmallPlan(ctx context.Context, l loss) {
 	small, _ := labs.ShrinkWithin(ctx, fb.Lab, l.run, id, fb.program.Start(ctx, l.run.Options), budget, nil)
 	if small != nil {
 		l.finding, l.run = fb.find(l.task, small, l.id), small
+		fb.describe(l) // the faults that remain are necessary
 	}
 	if public && small != nil || fb.reproduce(ctx, &l, withPlan(), seeds) {
 		fb.show(l)
 	} else {
-		fb.suggestSeeds(l, withPlan())
+		fb.suggestSeeds(l, unshrunk)
 	}
 }
 

@@ -74,8 +74,8 @@ func TestSearchIsBoundedAndHidesCuedFaults(t *testing.T) {
 		var e Earned
 		violation := finding{id: id, verdict: history.Fail}
 		fb.findExample(t.Context(), loss{entry: &e, task: &g.Tasks[0], finding: violation, seed: seed{7, true}, run: run})
-		if runs.Load() != 3 || e.Example.Plan != "" || e.Repeat != "--seed 1 with 0 faults" {
-			t.Errorf("after %d runs: %q, %+v", runs.Load(), e.Repeat, e.Example)
+		if runs.Load() != 3 || e.Example.Plan != "" || e.Repeat != "" || e.Try != "--seed 1 with 0 faults" {
+			t.Errorf("after %d runs: %+v, %+v", runs.Load(), e, e.Example)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func TestFeedbackNamesOnlyAnUnchangedPlanFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		e := Earned{Example: &Example{}}
-		g.setCommand(loss{entry: &e, task: &Task{Plan: "kill.yaml", Faults: faults}}, labs.Options{Plan: faults}, 1)
+		e.Repeat = g.command(loss{entry: &e, task: &Task{Plan: "kill.yaml", Faults: faults}}, labs.Options{Plan: faults}, 1)
 		printed, _ := nemesis.ReadPlan(strings.NewReader(e.Example.Plan))
 		if e.Repeat != want || (len(printed) == 1) != (want == "plan.yaml") {
 			t.Errorf("want %s, got %s and %q", want, e.Repeat, e.Example.Plan)

@@ -54,6 +54,11 @@ type Earned struct {
 	Repeat  string          `json:"repeat,omitempty"` // the command that reproduces the failure
 	Example *Example        `json:"example,omitempty"`
 	Explain string          `json:"explain,omitempty"` // the command that explains the run of Repeat
+
+	Expected string `json:"expected,omitempty"` // the statement of the guarantee that cost the points
+	Seen     string `json:"seen,omitempty"`     // the kinds of request and fault in the run that cost the points
+	// Try is a command that searches for the failure, if no command is known to reproduce it.
+	Try string `json:"try,omitempty"`
 }
 
 // An Example is a run that violates a guarantee, or cannot judge it.

@@ -74,10 +74,13 @@ type overall struct {
 	task       *Task           // of violations.first
 }
 
-// neverHeld names those of the guarantees that have held in no run, or returns "".
-func (all *overall) neverHeld(ids []string) string {
-	return strings.Join(slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return all.held[id] }), " and ")
+// unheld returns those of the guarantees that have held in no run.
+func (all *overall) unheld(ids []string) []string {
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return all.held[id] })
 }
+
+// neverHeld names the result of unheld, or returns "".
+func (all *overall) neverHeld(ids []string) string { return strings.Join(all.unheld(ids), " and ") }
 
 func requirementMissed(ids string) string {
 	return "the task requires " + ids + ", which held in no run"
@@ -115,7 +118,7 @@ func (g *Grader) withholding(grade *Grade, all *overall) *Grade {
 		for k := range earned {
 			if e := &earned[k]; missing != "" && e.Points > 0 {
 				e.Points, e.Verdict = 0, max(e.Verdict, history.Undetermined)
-				e.Why = requirementMissed(missing)
+				e.Why, e.Expected = requirementMissed(missing), g.statements(&t, all.unheld(t.Requires)...)
 			}
 		}
 		result.Tasks[i].Earned = earned

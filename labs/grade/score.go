@@ -76,7 +76,7 @@ func (g *Grader) starved(t *Task, run *labs.Run) string {
 		least = servedLeastPooled
 	}
 	for i := range run.History.Ops {
-		if op := &run.History.Ops[i]; op.Outcome == history.OK || g.Lab.Served != nil && g.Lab.Served(op) {
+		if g.served(&run.History.Ops[i]) {
 			served++
 		}
 	}
@@ -85,6 +85,11 @@ func (g *Grader) starved(t *Task, run *labs.Run) string {
 	}
 	return fmt.Sprintf("only %d of %d requests were served; a run earns points only if at least %d%% are served",
 		served, requests, least)
+}
+
+// served reports whether an operation succeeded, or was refused as the protocol requires.
+func (g *Grader) served(op *history.Op) bool {
+	return op.Outcome == history.OK || g.Lab.Served != nil && g.Lab.Served(op)
 }
 
 // cleaned removes the path of the build folder from a reason.

@@ -129,24 +129,28 @@ type searcher struct {
 	runs, served  int            // served counts the runs that served enough requests
 	held, excused map[string]int // by guarantee: the runs in which it held, and those that lacked samples by chance
 	busy          []*labs.Run    // the runs in real time that a busy machine disturbed
+	// gaps has, by guarantee, the first run that did not judge it. Under "", it has the first that served too few requests.
+	gaps map[string]loss
 }
 
 // search runs and scores the search, after the tasks. It stops at the first violation.
-func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall) error {
+func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall, fb *feedback) error {
 	ctx, cancel := context.WithTimeout(ctx, g.Budget)
 	defer cancel()
 	s := &searcher{Grader: g, program: p, all: all, held: map[string]int{}, excused: map[string]int{}}
-	unmet := all.neverHeld(g.Search.Requires)
-	if unmet == "" {
+	s.gaps = map[string]loss{}
+	unmet := all.unheld(g.Search.Requires)
+	if len(unmet) == 0 {
 		if err := s.runVariants(ctx); err != nil {
 			return err
 		}
-		unmet = all.neverHeld(g.Search.Guarantees)
+		unmet = all.unheld(g.Search.Guarantees)
 	}
 	e := &r.Earned[0]
 	r.Done = true
 	e.Verdict = history.Undetermined
-	unjudged := s.unjudged()
+	unjudged, why := s.unjudged()
+	var gap loss // shows why a search without a violation earns no points
 	switch {
 	case all.violations.lost:
 		g.scoreViolation(r, all)
@@ -154,13 +158,15 @@ func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall)
 		r.Done = false
 		r.Note = "unfinished: the time budget ran out after " + judging.Count(s.runs, "run")
 		e.Why = r.Note
-	case unmet != "":
-		e.Why = requirementMissed(unmet)
+	case len(unmet) > 0:
+		e.Why, e.Expected = requirementMissed(strings.Join(unmet, " and ")), g.statements(&g.Search.Tasks()[0], unmet...)
+		gap = s.gaps[unmet[0]]
 	case 3*s.served < s.runs:
 		e.Why = fmt.Sprintf("only %d of %s served %d%% of their requests; a third must",
 			s.served, judging.Count(s.runs, "run"), servedLeastPooled)
+		gap = s.gaps[""]
 	case unjudged != "":
-		e.Why = unjudged
+		e.Why, gap = why, s.gaps[unjudged]
 	default:
 		e.Verdict, e.Points = history.Pass, float64(e.Most)
 		e.Why = "no violation in " + judging.Count(all.runs, "run")
@@ -169,19 +175,24 @@ func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall)
 	if len(s.busy) > 0 && e.Verdict != history.Pass && !certain {
 		return errBusy
 	}
+	if gap.run != nil {
+		fb.explain(gap.task, r, []tally{{open: 1, first: gap.finding, seed: gap.seed, run: gap.run}})
+	} else {
+		fb.explain(all.task, r, []tally{all.violations})
+	}
 	return nil
 }
 
-// unjudged describes a guarantee that too few runs of the search have judged, or returns "". Without this rule, a program
-// could hide its violations by withholding the replies that a checker needs.
-func (s *searcher) unjudged() string {
+// unjudged returns a guarantee that too few runs of the search have judged, or "". Without this rule, a program could
+// hide its violations by withholding the replies that a checker needs.
+func (s *searcher) unjudged() (id, why string) {
 	for _, id := range s.Search.Guarantees {
 		if least := max(1, (s.runs-s.excused[id]+2)/3); s.held[id] < least {
-			return fmt.Sprintf("%s could be judged in only %d of %s, and needs %d: replies such as the final reads "+
-				"were missing or inconclusive", id, s.held[id], judging.Count(s.runs, "run"), least)
+			return id, fmt.Sprintf("%s could be judged in only %d of %s, and needs %d",
+				id, s.held[id], judging.Count(s.runs, "run"), least)
 		}
 	}
-	return ""
+	return "", ""
 }
 
 // runVariants runs the public sets, whose failures can be shown as they are, and then the secret ones.
@@ -226,15 +237,26 @@ func (t *Task) dropUnsupported(lab labs.Lab, o labs.Options) {
 // add records a run, and reports whether the points are lost.
 func (s *searcher) add(t *Task, of seed, run *labs.Run) (lost bool) {
 	s.runs++
+	remember := func(key, id string) {
+		if old, known := s.gaps[key]; !known || old.chance {
+			s.gaps[key] = loss{task: t, finding: s.find(t, run, id), seed: of, run: run}
+		}
+	}
 	if s.starved(t, run) == "" {
 		s.served++
+	} else {
+		remember("", s.Search.Guarantees[0])
 	}
 	for _, id := range s.Search.Guarantees {
-		if f := s.findInRun(run, id); f.verdict == history.Pass {
+		f := s.findInRun(run, id)
+		if f.verdict == history.Pass {
 			s.held[id]++
-		} else if f.chance {
+			continue
+		}
+		if f.chance {
 			s.excused[id]++
 		}
+		remember(id, id)
 	}
 	s.observe(s.all, t, of, run)
 	return s.all.violations.lost

@@ -44,6 +44,9 @@ type Grader struct {
 	Told    func(g *Grade) error                   // called with the partial grade after each task
 	Tick    func(task string, done, ofAll int)     // called after each run; may be nil
 
+	// Keep is called with the run of each deduction, whose seed may be secret. It may be nil.
+	Keep func(task, guarantee string, run *labs.Run) error
+
 	// Ordinary means that a node that the simulator stops costs the same points as one that crashes. [Grader.Grade] applies
 	// that rule to every simulated program other than WebAssembly, even if Ordinary is false.
 	Ordinary bool
@@ -111,13 +114,13 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 	g.Ordinary = g.Ordinary || p.isOrdinary()
 	grade, all := g.Blank(), &overall{held: map[string]bool{}}
 	grade.Notice = p.Notice
+	fb := &feedback{Grader: g, program: p, runsLeft: searchRuns}
 	report := func() error {
-		if g.Told == nil {
-			return nil
+		if fb.unsaved != nil || g.Told == nil {
+			return fb.unsaved
 		}
 		return g.Told(g.withholding(grade, all))
 	}
-	fb := &feedback{Grader: g, program: p, runsLeft: searchRuns}
 	for i := range g.Tasks {
 		t, r := g.Tasks[i].of(p), &grade.Tasks[i]
 		if err := g.task(ctx, p, t, r, all, fb); err != nil {
@@ -133,10 +136,9 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 	}
 	if g.Search != nil {
 		r := &grade.Tasks[len(g.Tasks)]
-		if err := g.search(ctx, p, r, all); err != nil {
+		if err := g.search(ctx, p, r, all, fb); err != nil {
 			return nil, fmt.Errorf("the search: %w", err)
 		}
-		fb.explain(all.task, r, []tally{all.violations})
 		if err := report(); err != nil {
 			return nil, err
 		}

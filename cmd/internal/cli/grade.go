@@ -29,6 +29,7 @@ type gradeFlags struct {
 	part       string
 	student    string
 	key        string
+	store      string
 	public     bool
 	trust      bool
 	warm       bool
@@ -60,6 +61,7 @@ is 1 if the assignment has a warning or the solution misses a point.`,
 		Example: `  lab grade broadcast.yaml --public --trust
   lab grade broadcast.yaml --check --submission solution --trust --mutants 30
   lab grade broadcast.yaml --submission ada.zip --student ada --key key
+  lab grade broadcast.yaml --submission ada.zip --student ada --key key --store runs
   lab grade broadcast.yaml --all submissions.zip --jobs 2 --key key`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -80,6 +82,8 @@ is 1 if the assignment has a warning or the solution misses a point.`,
 	flags.StringVar(&f.student, "student", "",
 		"the `name` from which secret seeds are derived, or Gradescope's submission_metadata.json")
 	flags.StringVar(&f.key, "key", "", "the `file` with the key of secret seeds")
+	flags.StringVar(&f.store, "store", "",
+		"save the run of each deduction in this `folder`; the runs reveal secret seeds")
 	flags.BoolVar(&f.public, "public", false, "run only the public seeds, as students do")
 	flags.BoolVar(&f.trust, "trust", false, "build and run submissions with your own permissions, without isolation")
 	flags.BoolVar(&f.check, "check", false,
@@ -125,6 +129,7 @@ type grader struct {
 	assignment *grade.Assignment
 	lab        labs.Lab
 	secret     []byte
+	deductions string // with --store, a line for each deduction so far, with the report of its run
 }
 
 func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
@@ -171,6 +176,11 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	if m.student, err = studentOf(f.student); err != nil {
 		return err
 	}
+	if f.store != "" {
+		if err := m.createStore(); err != nil {
+			return err
+		}
+	}
 	if f.all != "" {
 		if c.Flags().Changed("submission") || f.student != "" || len(f.formats) > 0 {
 			return usage.Errorf("--all cannot be used with --submission, --student or --format: " +
@@ -198,6 +208,9 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	}
 	if c.Context().Err() != nil {
 		return silentExit{Unknown}
+	}
+	if !f.quiet && m.deductions != "" {
+		fmt.Fprintf(m.err, "\nthe runs of the deductions, which students must not see:\n%s", m.deductions)
 	}
 	return nil
 }

@@ -20,9 +20,10 @@ import (
 	"faultlab/nodes/guest"
 )
 
-// build builds the submission in the directory root, which is inside the directory box. If the build fails because of
-// the submission, the result "why" holds the reason. added is the result of [optionalKit].
-func (m *grader) build(ctx context.Context, b *grade.Build, box, root string, added ...string) (
+// build builds the submission in the directory root, which is inside the directory box. module is the result of
+// [grade.Build.Within], and added that of [optionalKit]. If the build fails because of the submission, the result "why"
+// holds the reason.
+func (m *grader) build(ctx context.Context, b *grade.Build, box, module, root string, added ...string) (
 	p grade.Program, why string, err error,
 ) {
 	var cell *process.Cell
@@ -42,9 +43,9 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, root string, ad
 			return p, "", err
 		}
 		env = slices.Concat(buildEnv, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + home, "TMPDIR=" + home})
-		cell.Lend(root)
+		cell.Lend(module)
 	}
-	modules, err := moduleEnv(ctx, b, cell, root)
+	modules, err := moduleEnv(ctx, b, cell, module, root)
 	if err != nil {
 		return p, "", err
 	}
@@ -107,7 +108,7 @@ func retryWithout(added []string, run grade.Run) grade.Run {
 
 // private returns the files and folders that a submission must not read.
 func (m *grader) private() []string {
-	paths := slices.Concat([]string{m.path, m.key}, m.submission, m.hide)
+	paths := slices.Concat([]string{m.path, m.key, m.store}, m.submission, m.hide)
 	return slices.DeleteFunc(paths, func(path string) bool { return path == "" })
 }
 

@@ -73,7 +73,7 @@ func (m *grader) doCheck(c *cobra.Command) error {
 	if given("mutants") && !(m.check && given("submission") && m.trust) {
 		return usage.Errorf("--mutants needs --check, --submission and --trust: it compiles your solution without isolation")
 	}
-	for _, name := range []string{"all", "format", "key", "public", "student", "warm"} {
+	for _, name := range []string{"all", "format", "key", "public", "store", "student", "warm"} {
 		if given(name) && (name != "format" || !given("mutants")) {
 			return usage.Errorf("--check cannot be combined with --%s: it gives no grade, and picks its own seeds", name)
 		}

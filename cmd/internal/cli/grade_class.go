@@ -10,8 +10,10 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 
 	"faultlab/cmd/internal/grading"
 	"faultlab/internal/pool"
@@ -70,7 +72,7 @@ func (m *grader) rulesHash() ([]byte, error) {
 	}
 	h := sha256.New()
 	kits := fmt.Sprint(a.Build) // JSON omits their contents
-	err = json.NewEncoder(h).Encode([]any{a, kits, build, m.public, m.trust, key.Sum(nil)})
+	err = json.NewEncoder(h).Encode([]any{a, kits, build, m.public, m.trust, m.store != "", key.Sum(nil)})
 	return h.Sum(nil), err
 }
 
@@ -86,8 +88,11 @@ func (m *grader) childCommand(ctx context.Context, s grade.Submission, jsonPath,
 	for _, p := range s.Paths {
 		args = append(args, "--submission", p)
 	}
-	for _, path := range []string{m.all, m.to, m.key} {
+	for _, path := range []string{m.all, m.to, m.key, m.store} {
 		args = append(args, "--hide", path)
+	}
+	if m.store != "" {
+		args = append(args, "--store", filepath.Join(m.store, strings.TrimSuffix(filepath.Base(htmlPath), ".html")))
 	}
 	if m.secret != nil || !m.public {
 		args = append(args, "--student", s.Student)

@@ -3,11 +3,14 @@ package cli
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"golang.org/x/mod/modfile"
 
 	"faultlab/labs/grade"
 	"faultlab/nodes/cluster/process"
@@ -15,13 +18,14 @@ import (
 
 // This file gives a build the Go modules that the assignment allows, and no others.
 
-// moduleEnv returns the environment that restricts the build in root to its allowed modules. cell is nil with --trust.
-func moduleEnv(ctx context.Context, b *grade.Build, cell *process.Cell, root string) (env []string, err error) {
+// moduleEnv returns the environment that restricts the build in root to its allowed modules. module is the folder
+// of go.mod. cell is nil with --trust.
+func moduleEnv(ctx context.Context, b *grade.Build, cell *process.Cell, module, root string) (env []string, err error) {
 	if b.Modules == nil {
 		return nil, nil
 	}
 	allowed := ""
-	if isRegularFile(filepath.Join(root, "go.sum")) { // otherwise go uses no module, and the grader needs no network
+	if isRegularFile(filepath.Join(module, "go.sum")) { // otherwise go uses no module, and the grader needs no network
 		allowed, err = moduleCache(ctx, b)
 		if err != nil {
 			return nil, err
@@ -41,7 +45,44 @@ func moduleEnv(ctx context.Context, b *grade.Build, cell *process.Cell, root str
 			os.Setenv("PATH", bin+string(filepath.ListSeparator)+os.Getenv("PATH"))
 		}
 	}
-	return []string{"GOMODCACHE=" + cache, "GOPROXY=off", "GONOPROXY=none", "GOTOOLCHAIN=local"}, cell.Share(allowed, cache)
+	// The download has checked the sums of the allowed modules.
+	env = []string{"GOMODCACHE=" + cache, "GOPROXY=off", "GONOPROXY=none", "GOSUMDB=off", "GOTOOLCHAIN=local"}
+	return env, cell.Share(allowed, cache)
+}
+
+// useAllowedVersions changes the build in root to use the assignment's version of each allowed module, if the go.mod in the
+// folder module requires another. It returns a line for each such module, each after a line break.
+func useAllowedVersions(b *grade.Build, module, root string) (notice string, err error) {
+	text, err := readSmall(filepath.Join(module, "go.mod"))
+	if err != nil {
+		return "", nil // the build reports it
+	}
+	file, err := modfile.Parse("go.mod", text, nil)
+	if err != nil {
+		return "", nil
+	}
+	for _, r := range file.Require {
+		i := slices.IndexFunc(b.Modules, func(allowed string) bool { return strings.HasPrefix(allowed, r.Mod.Path+"@") })
+		if i < 0 || slices.Contains(b.Modules, r.Mod.String()) {
+			continue
+		}
+		notice += fmt.Sprintf("\nthe grader used the assignment's %s in place of your %s", b.Modules[i], r.Mod.Version)
+		if err := file.AddRequire(r.Mod.Path, strings.TrimPrefix(b.Modules[i], r.Mod.Path+"@")); err != nil {
+			return "", err
+		}
+	}
+	if notice == "" {
+		return "", nil
+	}
+	if len(b.Run) < 2 || !isGoTool(b.Run[0]) || b.Run[1] != "build" {
+		return "", fmt.Errorf("%w\nits go.mod requires other versions than the assignment's %s", grade.ErrReview,
+			strings.Join(b.Modules, ", "))
+	}
+	// go adds the sums of these versions to a file beside this one, and an isolated build can write only to root.
+	const name = ".grader.mod"
+	b.Run = slices.Insert(slices.Clone(b.Run), 2, "-mod=mod", "-modfile="+name)
+	return notice, errors.Join(os.RemoveAll(filepath.Join(root, name)),
+		os.WriteFile(filepath.Join(root, name), modfile.Format(file.Syntax), 0o644))
 }
 
 // moduleCache returns a module cache with the allowed modules of a build, or "" if there are none.

@@ -74,6 +74,7 @@ func (m *grader) loadSolution(ctx context.Context, work string) (root string, co
 	}
 	var sources, added []string
 	if b != nil && len(b.Run) > 0 {
+		b, _ = b.Within(work, root)
 		added = optionalKit(b, root)
 		if _, err := b.Assemble(root); err != nil {
 			return "", nil, err

@@ -91,19 +91,27 @@ func (m *grader) gradeFolder(ctx context.Context, g *grade.Grader, box, root str
 	if why != "" {
 		return g.Nothing("nothing was graded: " + why), nil
 	}
+	b, module := b.Within(box, root)
 	added := optionalKit(b, root)
 	ignored, err := b.Assemble(root)
 	if err != nil {
 		return nil, fmt.Errorf("add the kit to the submission: %w", err)
 	}
-	downloads := isRegularFile(filepath.Join(root, "go.sum")) && !isRegularFile(filepath.Join(root, "vendor", "modules.txt"))
+	downloads := isRegularFile(filepath.Join(module, "go.sum")) && !isRegularFile(filepath.Join(module, "vendor", "modules.txt"))
 	if downloads && m.trust && b.Modules == nil {
 		ignored += "\nwithout --trust, a build downloads no modules: hand in the result of go mod vendor"
+	}
+	substituted := ""
+	if downloads {
+		if substituted, err = useAllowedVersions(b, module, root); err != nil {
+			return nil, err
+		}
+		ignored += substituted
 	}
 	resembles := ""
 	annotate := func(result *grade.Grade) *grade.Grade {
 		result.Resembles = resembles
-		result.Notice = strings.TrimSpace(result.Notice + "\n" + ignored)
+		result.Notice = strings.TrimSpace(result.Notice + "\n" + strings.TrimSpace(ignored))
 		return result
 	}
 	if !m.check {
@@ -112,15 +120,25 @@ func (m *grader) gradeFolder(ctx context.Context, g *grade.Grader, box, root str
 		g.Told = func(partial *grade.Grade) error { return onTask(annotate(partial)) }
 	}
 	defer setEnv("PATH", os.Getenv("PATH"))() // the sandbox narrows PATH
-	p, why, err := m.build(ctx, b, box, root, added...)
+	p, why, err := m.build(ctx, b, box, module, root, added...)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // the build is not to blame
 		err = ctx.Err()
 	}
 	if err != nil {
 		return nil, err
 	}
+	if why != "" && substituted != "" {
+		return nil, fmt.Errorf("%w%s\n%s", grade.ErrReview, substituted, why)
+	}
 	if why != "" {
 		return annotate(g.Nothing("nothing was graded: " + why)), nil
+	}
+	if m.store != "" {
+		keeper, err := m.newRunKeeper(b)
+		if err != nil {
+			return nil, err
+		}
+		g.Keep = keeper.keep
 	}
 	g.Folder, g.Typed = root, func(o labs.Options, seeds int) string { return m.repeatCommand(b, o, seeds) }
 	// Programs are compiled again for this machine. No other submission can use the result, so the cache is temporary.

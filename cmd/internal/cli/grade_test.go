@@ -59,7 +59,7 @@ func TestGradeWithASearchRefusesAScriptNamedAsWebAssembly(t *testing.T) {
 	}
 	m := grader{assignment: a}
 	m.trust = true
-	if _, why, err := m.build(t.Context(), &a.Build[0], root, root); !strings.Contains(why, "neither WebAssembly") {
+	if _, why, err := m.build(t.Context(), &a.Build[0], root, root, root); !strings.Contains(why, "neither WebAssembly") {
 		t.Errorf("got the reason %q and the error %v", why, err)
 	}
 }

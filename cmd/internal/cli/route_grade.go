@@ -101,7 +101,7 @@ func (r *router) chooseBuilds(ctx context.Context, a *grade.Assignment) (own []g
 				builds = append(builds, b)
 			}
 			if b != nil && b.Modules == nil && r.isSet("trust") { // an isolated build has no network on Linux either
-				fetchModulesOf(ctx, b, root)
+				fetchModulesOf(ctx, b, box, root)
 			}
 		}
 		os.RemoveAll(box)
@@ -110,8 +110,9 @@ func (r *router) chooseBuilds(ctx context.Context, a *grade.Assignment) (own []g
 }
 
 // fetchModulesOf downloads the Go modules of the submission in root and of its kit, because the container has no network.
-func fetchModulesOf(ctx context.Context, b *grade.Build, root string) {
-	if _, err := b.Assemble(root); err == nil && isRegularFile(filepath.Join(root, "go.sum")) {
+func fetchModulesOf(ctx context.Context, b *grade.Build, box, root string) {
+	b, module := b.Within(box, root)
+	if _, err := b.Assemble(root); err == nil && isRegularFile(filepath.Join(module, "go.sum")) {
 		fetchModules(ctx, root, gosim.Arch, nil, []string{"./..."})
 	}
 }
@@ -201,6 +202,10 @@ func (r *router) addGradeFiles() {
 	for _, format := range r.values("format") {
 		_, file, _ := strings.Cut(format, "=")
 		r.needs.outputs = append(r.needs.outputs, absolutePaths(file)...)
+	}
+	if store := absolutePaths(r.value("store")); len(store) > 0 {
+		_ = os.MkdirAll(store[0], 0o700) // as for --to
+		r.needs.outputs = append(r.needs.outputs, store...)
 	}
 	if r.value("all") != "" {
 		// Only a path that exists is translated on Windows. The grader reports a folder that cannot be created.

@@ -71,6 +71,7 @@ func (c *Class) contentHash(s grade.Submission) string {
 	}
 	h := sha256.New()
 	if b, _ := c.Assignment.Choose(root); b != nil {
+		b, _ = b.Within(dir, root)
 		notice, err := b.Assemble(root)
 		if err != nil {
 			return ""

@@ -26,6 +26,7 @@ func writeText(w io.Writer, s terminal.Screen, g *grade.Grade) error {
 	p.Prefixed("", notes(g))
 	apart := true                  // tasks that take one line have no empty line between them
 	reasons := map[string]string{} // the first task with each result of onlyReason
+	stated := map[string]bool{}
 	tasks, shortened := shownTasks(g)
 	for _, t := range tasks {
 		passed := !slices.ContainsFunc(t.Earned, func(e grade.Earned) bool { return e.Verdict != history.Pass })
@@ -45,7 +46,7 @@ func writeText(w io.Writer, s terminal.Screen, g *grade.Grade) error {
 		if !t.Done && t.Note == "" && g.Note == "" {
 			p.Line("  not reached yet")
 		} else if !brief {
-			printEarned(p, t.Earned)
+			printEarned(p, t.Earned, stated)
 		}
 	}
 	if shortened {
@@ -104,8 +105,8 @@ func notes(g *grade.Grade) string {
 func gradedBy(g *grade.Grade) string { return "graded by lab " + g.LabVersion }
 
 // printEarned prints the points of guarantees, and the reason and the example of each loss. Entries that passed share a
-// line, and so do entries with the same reason.
-func printEarned(p *terminal.Printer, all []grade.Earned) {
+// line, and so do entries with the same reason. stated has the expectations that were printed before.
+func printEarned(p *terminal.Printer, all []grade.Earned, stated map[string]bool) {
 	for all = slices.Clone(all); len(all) > 0; {
 		e := all[0]
 		var names []string
@@ -125,6 +126,13 @@ func printEarned(p *terminal.Printer, all []grade.Earned) {
 			continue
 		}
 		p.Prefixed("    ", e.Why)
+		if e.Expected != "" && !stated[e.Expected] {
+			stated[e.Expected] = true
+			p.Prefixed("    expected: ", e.Expected)
+		}
+		if e.Seen != "" {
+			p.Prefixed("    seen: ", e.Seen)
+		}
 		if e.Example != nil {
 			for _, l := range e.Example.Words {
 				p.Prefixed("    - ", l)
@@ -139,6 +147,9 @@ func printEarned(p *terminal.Printer, all []grade.Earned) {
 		if e.Repeat != "" {
 			p.CommandAfter("    see it:", e.Repeat)
 		}
+		if e.Try != "" {
+			p.CommandAfter("    try:", e.Try)
+		}
 		if e.Explain != "" {
 			p.CommandAfter("    see why:", e.Explain)
 		}
@@ -148,18 +159,22 @@ func printEarned(p *terminal.Printer, all []grade.Earned) {
 // feedback returns the feedback on one guarantee as text.
 func feedback(e grade.Earned) string {
 	lines := []string{e.Why}
+	add := func(label, text string) {
+		if text != "" {
+			lines = append(lines, label+": "+text)
+		}
+	}
+	add("expected", e.Expected)
+	add("seen", e.Seen)
 	if e.Example != nil {
 		lines = append(lines, e.Example.Words...)
 		if e.Example.Plan != "" {
 			lines = append(lines, "plan.yaml:", e.Example.Plan)
 		}
 	}
-	if e.Repeat != "" {
-		lines = append(lines, "see it: "+e.Repeat)
-	}
-	if e.Explain != "" {
-		lines = append(lines, "see why: "+e.Explain)
-	}
+	add("see it", e.Repeat)
+	add("try", e.Try)
+	add("see why", e.Explain)
 	return escape.Text(strings.Join(lines, "\n"))
 }
 
@@ -168,12 +183,13 @@ func feedback(e grade.Earned) string {
 func PrintMisses(w io.Writer, s terminal.Screen, g *grade.Grade) (missed int, err error) {
 	p := terminal.NewPrinter(w, s)
 	p.Prefixed("", notes(g))
+	stated := map[string]bool{}
 	for _, t := range g.Tasks {
 		t.Earned = slices.DeleteFunc(t.Earned, func(e grade.Earned) bool { return e.Points >= float64(e.Most) })
 		missed += len(t.Earned)
 		if g.Note == "" { // otherwise nothing ran, and the note says why
 			p.Text(fmt.Sprintf("%s: %s of %d", t.Name, points(t.Points), t.Most))
-			printEarned(p, t.Earned)
+			printEarned(p, t.Earned, stated)
 		}
 	}
 	return missed, p.Err
