@@ -1,10 +1,13 @@
 package course
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
+	"text/template"
 
+	"faultlab/labs"
 	"faultlab/labs/grade"
 	"faultlab/labs/internal/project"
 	"faultlab/nodes/wire"
@@ -19,6 +22,46 @@ type page struct {
 	stage      stage
 	assignment *grade.Assignment // nil while assignment.yaml itself is rendered
 }
+
+// assignmentFile returns the stage's assignment, without its builds. If students write their own consensus, the tasks
+// that test it follow those of the stage.
+func (p page) assignmentFile() []byte {
+	file := render(p.stage.dir()+"/assignment.yaml", p)
+	if !p.OwnConsensus() {
+		return file
+	}
+	tasks, search, _ := bytes.Cut(file, []byte("\nsearch:"))
+	return slices.Concat(tasks, render("projects/kit/consensus-tasks.yaml", p), []byte("search:"), search)
+}
+
+// guide returns guide.md. All stages share its rules, so a rule names its guarantees only in a stage that has them.
+func (p page) guide() []byte {
+	guarantees := p.guarantees()
+	missing := func(id string) bool {
+		return !slices.ContainsFunc(guarantees, func(g labs.Guarantee) bool { return g.ID == id })
+	}
+	marks := ruleMarks()
+	marks["rule"] = func(_ string, ids ...string) string {
+		if slices.ContainsFunc(ids, missing) {
+			return "(graded)"
+		}
+		return "(" + strings.Join(ids, ", ") + ")"
+	}
+	var b bytes.Buffer
+	guide := template.Must(template.New("guide.md").Funcs(marks).Parse(string(text("projects/kit/guide.md"))))
+	if err := guide.Execute(&b, p); err != nil {
+		panic(err)
+	}
+	return b.Bytes()
+}
+
+func (p page) guarantees() []labs.Guarantee {
+	topology, _ := p.stage.lab.Topology(0) // the default size is always valid
+	return p.stage.lab.Guarantees(topology)
+}
+
+// OwnConsensus reports whether students write the consensus file of a stage outside the Raft project.
+func (p page) OwnConsensus() bool { return p.Replicated && p.Consensus == ConsensusNone }
 
 // Title returns the title of the assignment.
 func (p page) Title() string { return p.assignment.Title }
@@ -85,8 +128,7 @@ func (p page) Points() string {
 		b.WriteString("Some runs have five nodes (`--nodes 5`), so take the members of the group from the layout.\n")
 	}
 	b.WriteString("\n| guarantee | statement |\n|---|---|\n")
-	topology, _ := p.stage.lab.Topology(0) // the default size is always valid
-	for _, g := range p.stage.lab.Guarantees(topology) {
+	for _, g := range p.guarantees() {
 		note := ""
 		if !graded[g.ID] && !slices.Contains(search.Guarantees, g.ID) {
 			note = " (no points of its own)"

@@ -118,7 +118,7 @@ func (s stage) handout(l language, consensus string) folder {
 	}
 	data := page{language: l, Consensus: consensus, Replicated: s.Cluster.Replicated(), stage: s}
 	files := s.kit(l, consensus)
-	yaml := render(s.dir()+"/assignment.yaml", data)
+	yaml := data.assignmentFile()
 	if data.Replicated && consensus != ConsensusService && !s.isRaft() {
 		yaml = append(yaml, "services: none # nodes cannot use lab's consensus service\n"...)
 	}
@@ -134,7 +134,7 @@ func (s stage) handout(l language, consensus string) folder {
 		}
 	}
 	files["README.md"] = render(s.dir()+"/README.md", data)
-	files["guide.md"] = render("projects/kit/guide.md", data)
+	files["guide.md"] = data.guide()
 	files["protocol.md"] = fmt.Appendf(nil, "# Protocol of %s, stage %d\n\n%s", s.design, s.number, s.lab.ProtocolReference())
 	files["protocol.schema.json"] = s.lab.ProtocolSchema()
 	if s.isRaft() {
