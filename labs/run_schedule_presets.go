@@ -48,7 +48,7 @@ func (lab Lab) supports(family string, o Options, g nemesis.Ground, cluster any)
 		return watched || g.Simulated() || g.Stdio
 	case situations.Long:
 		return watched && g.Scale.Outage > 0
-	case situations.MessageTypes:
+	case situations.MessageTypes, situations.ServiceCalls:
 		return watched && lab.takesCues(o) && !g.Simulated()
 	case situations.Conflicts:
 		return watched && lab.takesCues(o) && slices.Contains(g.ClientForms, nemesis.Conflict)

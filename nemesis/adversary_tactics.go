@@ -73,6 +73,17 @@ func (a *adversary) crash() {
 	}
 }
 
+func (a *adversary) hasHelpers() bool { return len(a.g.Helpers) > 0 }
+
+// crashAtMessage crashes a node just when it has sent or received a message of a service, or sent one to a peer. The
+// service keeps the node's unfinished work, such as a lock. A node without files has no other event at that moment.
+func (a *adversary) crashAtMessage() {
+	a.wait(upTo(within(a.r, 1, 12), cueAnyMessage, time.Second))
+	a.assume(assumeActor)
+	a.restart(a.row.kind, a.group[0])
+	a.recover(4)
+}
+
 // interrupt stalls or disconnects a node in the middle of an exchange, for long enough that timeouts and leases expire.
 func (a *adversary) interrupt() {
 	if a.awaitActor(); a.chance(50) {

@@ -126,6 +126,9 @@ func table() map[string][]situation {
 		situations.RareSteps: {{name: "rare steps", schedule: a.rareSteps}},
 		situations.Scenarios: {{name: "scenarios", schedule: a.scenarios}},
 		situations.Conflicts: {{name: "conflicting requests", round: a.contend, when: a.canContend, restarts: 35}},
+		situations.ServiceCalls: {
+			{name: "crash between service calls", round: a.crashAtMessage, kinds: crashes, when: a.hasHelpers},
+		},
 		uncued: {
 			{round: a.outlast, kinds: stalls},
 			{round: a.blackout, kinds: crashes},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/internal/situations"
+	"faultlab/nodes"
 )
 
 // scheduleOf returns a schedule of the row with a name, or nil if that row is impossible.
@@ -45,6 +46,7 @@ func TestEveryRowWritesValidPlansForAnyNumberOfNodes(t *testing.T) {
 		g.Services.Faults = map[string][]Action{"compact": {{Call: "compact", On: []string{Any}}}}
 		g.Scale = Scale{Outage: time.Hour, Offset: time.Hour}
 		g.ClientForms = []string{Conflict}
+		g.Helpers = []nodes.ID{"lin-kv"}
 		seen := map[string]bool{}
 		ofDesigns := []string{situations.Steps, situations.MessageTypes}
 		for _, f := range only(situations.Families(), func(f situations.Family) bool { return !slices.Contains(ofDesigns, f.Name) }) {

@@ -24,6 +24,7 @@ const (
 	Dependencies = "dependencies"
 	Connections  = "connections"
 	MessageTypes = "message types"
+	ServiceCalls = "service calls"
 )
 
 // A Family is a group of rows that has a fixed share of a set's work.
@@ -53,6 +54,7 @@ func Families() []Family {
 		{RareSteps, "at rare log lines, calls and messages", "steps", 0, 0, 0},
 		{Scenarios, "combinations at fixed times", "scenarios", 0, 0, 0},
 		{Conflicts, "conflicting requests at the same instant", "conflicts", 1, 1, 1},
+		{ServiceCalls, "crashes between a node's requests to Maelstrom's services", "message-types", 0, 0, 0},
 	}
 }
 
