@@ -222,13 +222,18 @@ func (s *searcher) runVariants(ctx context.Context) error {
 	return nil
 }
 
-// dropUnsupported removes the faults of a variant that the runtime of o cannot inject, such as starve from Python.
+// dropUnsupported removes the faults of a variant that the runtime of o cannot inject, such as starve from Python. A
+// runtime without call sites, such as WebAssembly, gets the preset "all" in place of the sweep.
 func (t *Task) dropUnsupported(lab labs.Lab, o labs.Options) {
-	faults := slices.DeleteFunc(slices.Clone(t.Nemesis[1:]), func(fault string) bool {
-		o.Nemesis = []string{fault}
+	unsupported := func(specs ...string) bool {
+		o.Nemesis = specs
 		_, _, err := labs.Plan(lab, o)
 		return errors.As(err, new(*labs.Unsupported))
-	})
+	}
+	if t.Nemesis[0] == "sweep" && unsupported("sweep", "kill") {
+		t.Nemesis = append(List{"all"}, t.Nemesis[1:]...)
+	}
+	faults := slices.DeleteFunc(slices.Clone(t.Nemesis[1:]), func(fault string) bool { return unsupported(fault) })
 	if len(faults) > 0 { // otherwise Warnings reports why
 		t.Nemesis = append(t.Nemesis[:1:1], faults...)
 	}
