@@ -33,6 +33,7 @@ func BroadcastLab() labs.Lab {
 			return newSetWork(t, func(e JSON) any { return Broadcast{e} }, broadcastView)
 		},
 		ownGuarantees: func(t nodes.Topology) []labs.Guarantee { return setGuarantees(t, "B", "message", broadcastView) },
+		features:      broadcastFeatures,
 		greet:         func(t nodes.Topology, _ nodes.ID) any { return neighbours(t, grid) },
 		asTest: func(p *testPlan) {
 			p.asSet("B", "message", broadcastView)

@@ -45,6 +45,7 @@ func cutoff(h *history.History) time.Duration {
 // then disappears becomes unknown, because the later changes may still have been in flight.
 func eventually(judge func(h *history.History, cutoff time.Duration) history.Result) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
+		h = withoutRepeated(h)
 		r := judge(h, ever)
 		if r.Verdict != history.Fail {
 			return r

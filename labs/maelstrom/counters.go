@@ -2,6 +2,7 @@ package maelstrom
 
 import (
 	"fmt"
+	"math/big"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -31,7 +32,7 @@ func counter(name, about, letter, change string, example int64, draw func(r *ran
 			return is[ReadOK](out)
 		},
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
-			w := &counterWork{driver: newDriver(t), last: map[nodes.ID]int64{}}
+			w := &counterWork{driver: newDriver(t), sums: big.NewInt(1), last: map[nodes.ID]int64{}}
 			w.draw = func(c *labs.Client, changing bool) any {
 				if !changing || c.Rand.IntN(2) == 0 {
 					return Read{}
@@ -73,7 +74,8 @@ func counter(name, about, letter, change string, example int64, draw func(r *ran
 			}
 			return all[:min(len(all), len(t.Members))] // a single node needs no agreement
 		},
-		asTest: func(p *testPlan) { p.asCounter(letter) },
+		features: counterFeatures,
+		asTest:   func(p *testPlan) { p.asCounter(letter) },
 	}.lab()
 }
 
@@ -106,8 +108,9 @@ func late(op *history.Op, cutoff time.Duration) bool {
 // A counterWork is the workload of a counter.
 type counterWork struct {
 	*driver
-	least, most int64 // bounds of the value, given the adds with unknown outcomes
-	last        map[nodes.ID]int64
+	least int64    // the lowest possible value, given the adds with unknown outcomes
+	sums  *big.Int // bit i is set if the value least+i is possible
+	last  map[nodes.ID]int64
 }
 
 func (w *counterWork) observe(_ *labs.Client, op *history.Op, phase history.Phase) {
@@ -115,13 +118,14 @@ func (w *counterWork) observe(_ *labs.Client, op *history.Op, phase history.Phas
 	switch {
 	case !ok || op.Outcome == history.Failed:
 	case c.Read:
-		if op.Outcome == history.OK && phase == history.Recovery {
+		if op.Outcome == history.OK && (phase == history.Recovery || phase == history.Final) {
 			w.last[nodes.ID(op.Node)] = c.Value
 		}
 	case op.Outcome == history.OK:
-		w.least, w.most = w.least+c.Add, w.most+c.Add
+		w.least += c.Add
 	default:
-		w.least, w.most = w.least+min(c.Add, 0), w.most+max(c.Add, 0)
+		w.least += min(c.Add, 0)
+		w.sums.Or(w.sums, new(big.Int).Lsh(w.sums, uint(max(c.Add, -c.Add))))
 	}
 }
 
@@ -131,7 +135,8 @@ func (w *counterWork) spread() bool {
 	var first int64
 	some := false
 	for _, v := range w.last {
-		if v < w.least || v > w.most || some && v != first {
+		possible := v >= w.least && v < w.least+int64(w.sums.BitLen()) && w.sums.Bit(int(v-w.least)) == 1
+		if !possible || some && v != first {
 			return false
 		}
 		first, some = v, true

@@ -19,6 +19,7 @@ func EchoLab() labs.Lab {
 		protocol: echoProtocol(),
 		fits:     func(_, out any) string { return is[EchoOK](out) },
 		noWrites: true,
+		features: echoFeatures,
 		asTest:   (*testPlan).asEcho,
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
 			d := newDriver(t)

@@ -23,21 +23,23 @@ func Kafka() labs.Lab {
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
 			return newLogWork(t, keyPool{logsLive, logLife, (*rand.Rand).IntN}, emptyMost)
 		},
-		asTest: (*testPlan).asKafka,
+		asTest:   (*testPlan).asKafka,
+		features: logFeatures,
 		ownGuarantees: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{
 				{
 					ID: "K1", Name: "log",
-					Statement: "Polls return every acknowledged message. Each message has exactly one offset, " +
-						"which no other message in its log has. The offsets of a client's polls and sends increase, " +
-						"and polls skip no message.",
-					Checker: checker.Log[int64]{View: logView, Allow: []string{checker.RealTimeSend}, AtLeast: 10},
+					Statement: "Polls return every acknowledged message; a final poll may lag by 10 s. " +
+						"Each message has exactly one offset, which no other message in its log has. " +
+						"The offsets of a client's polls and sends increase, and polls skip no message.",
+					Checker: checker.Func(checkMessages),
 					Under:   under,
 				}, {
 					ID: "K2", Name: "committed",
 					Statement: "A node never reports a committed offset above the highest offset that a client " +
-						"sent in a commit. Nodes may instead report that offset plus 1, if all of them always do.",
-					Checker: checker.Func(committed),
+						"sent in a commit. Nodes may instead report that offset plus 1, if all of them always do. " +
+						"No acknowledged commit is lost, unless a later one replaces it; a final read may lag by 10 s.",
+					Checker: checker.Func(checkCommits),
 					Under:   under,
 				},
 			}
@@ -106,7 +108,7 @@ type logWork struct {
 	sent     []int
 	all      int64 // logs so far
 	message  int64
-	high     map[string]int64 // the highest offset of each log that was acknowledged
+	ledger   *logLedger
 	readers  map[nodes.ID]*reader
 	finals   *queue[int64]
 }
@@ -123,12 +125,15 @@ type reader struct {
 }
 
 func newLogWork(t nodes.Topology, pool keyPool, maxEmpty int) *driver {
-	w := &logWork{driver: newDriver(t), pool: pool, maxEmpty: maxEmpty, high: map[string]int64{}, readers: map[nodes.ID]*reader{}}
+	w := &logWork{driver: newDriver(t), pool: pool, maxEmpty: maxEmpty, ledger: newLogLedger(nil), readers: map[nodes.ID]*reader{}}
 	for range pool.live {
 		w.all++
 		w.logs, w.sent = append(w.logs, w.all), append(w.sent, 0)
 	}
 	w.draw, w.learn, w.last = w.request, w.observe, w.final
+	w.stale = func(op *history.Op) bool {
+		return w.ledger.missingMessage(op) != "" || w.ledger.missingCommit(op) != ""
+	}
 	return w.driver
 }
 
@@ -174,14 +179,12 @@ func (w *logWork) request(c *labs.Client, changing bool) any {
 
 // observe advances a client's positions, and records acknowledged offsets.
 func (w *logWork) observe(c *labs.Client, op *history.Op, phase history.Phase) {
+	w.ledger.record(op)
 	r := w.reader(c)
 	if op.Outcome != history.OK {
 		return
 	}
 	switch in := op.In.(type) {
-	case Send:
-		offset, _ := op.Out.(SendOK).Offset.whole()
-		w.high[in.Key] = max(w.high[in.Key], offset)
 	case CommitOffsets:
 		r.polled = nil
 	case ListCommittedOffsets:
@@ -225,7 +228,7 @@ func (w *logWork) final(c *labs.Client, _ int) (any, nodes.ID, bool) {
 	}
 	for {
 		if r.log != "" {
-			high, any := w.high[r.log]
+			high, any := w.ledger.high[r.log]
 			switch {
 			case !r.placed:
 				return ListCommittedOffsets{[]string{r.log}}, "", true

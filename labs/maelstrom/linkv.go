@@ -26,17 +26,46 @@ func LinKV() labs.Lab {
 			}
 			return is[ReadOK](out)
 		},
-		work:   func(t nodes.Topology, _ *rand.Rand) *driver { return newKVWork(t, kvLive) },
-		asTest: (*testPlan).asLinKV,
+		work:     func(t nodes.Topology, _ *rand.Rand) *driver { return newKVWork(t, kvLive) },
+		asTest:   (*testPlan).asLinKV,
+		features: keyValueFeatures,
 		ownGuarantees: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{{
 				ID: "L1", Name: "linearizable",
-				Statement: "Reads, writes and compare-and-sets of each key are linearizable. Error 20 counts as reading a missing key, and error 22 as a failed comparison.",
-				Checker:   checker.Linearizable[string]{Model: linear.KeyValue(string(null)), View: kvView, Pure: true, AtLeast: 20},
-				Under:     under,
+				Statement: "Reads, writes and compare-and-sets of each key are linearizable. " +
+					"Error 20 counts as reading a missing key, and error 22 as a failed comparison on a key that exists.",
+				Checker: checker.Func(checkKeys),
+				Under:   under,
 			}}
 		},
 	}.lab()
+}
+
+// checkKeys is the checker of L1.
+func checkKeys(h *history.History) history.Result {
+	c := checker.Linearizable[string]{Model: linear.KeyValue(string(null)), View: kvView, Pure: true, AtLeast: 20}
+	return orViolation(c.Check(h), comparedMissingKey(h), "wrong-error")
+}
+
+// comparedMissingKey returns a violation if a compare-and-set got error 22 before any write could have created its key.
+// The model cannot tell a missing key from one with another value.
+func comparedMissingKey(h *history.History) history.Result {
+	created := map[JSON]*history.Op{} // by key: the first write that did not fail
+	for i := range h.Ops {
+		if in, is := h.Ops[i].In.(Write); is && h.Ops[i].Outcome != history.Failed && created[in.Key] == nil {
+			created[in.Key] = &h.Ops[i]
+		}
+	}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		in, isCas := op.In.(Cas)
+		e, _ := op.Out.(wire.Error)
+		if write := created[in.Key]; isCas && e.Code == wire.Precondition && (write == nil || op.Before(write)) {
+			return history.Refuted([]int{op.Index}, "%s answered %s (operation %d) with error 22, but no client had "+
+				"written that key; the error for a missing key is 20", op.Node, text(in), op.Index)
+		}
+	}
+	return history.Result{}
 }
 
 const (

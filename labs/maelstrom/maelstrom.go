@@ -7,7 +7,6 @@ import (
 	_ "embed"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"faultlab/checker"
@@ -15,7 +14,9 @@ import (
 	"faultlab/internal/errorcount"
 	"faultlab/internal/soften"
 	"faultlab/labs"
+	"faultlab/labs/internal/derived"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/project"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
@@ -47,7 +48,7 @@ const (
 	recoverWithin  = 9 * time.Second
 	enough         = 60 // replies after the last heal that show that the system has recovered
 	recoveryWrites = 3  // requests of each client after the last heal that may write; more only while its node owes a write
-	maxMisses      = 3  // consecutive failed final reads after which a client gives up
+	maxMisses      = 3  // consecutive failed final reads after which a client gives up, unless it repeats them
 )
 
 // A plan defines one Maelstrom workload. It holds the parts that differ between workloads.
@@ -58,6 +59,7 @@ type plan struct {
 	work          func(t nodes.Topology, r *rand.Rand) *driver
 	ownGuarantees func(t nodes.Topology) []labs.Guarantee
 	demanded      func(d labs.Demands) []labs.Guarantee // nil if only availability can be demanded
+	features      func(t nodes.Topology) featureSet     // nil if no assignment needs F1
 	models        []string
 	noWrites      bool // no request of this workload changes what another request reads
 	greet         func(t nodes.Topology, id nodes.ID) any
@@ -81,7 +83,12 @@ func (p plan) lab() labs.Lab {
 		Writes:   func(op *history.Op) bool { return p.noWrites || writeType(op.In) != "" },
 		Traffic:  func(messages uint64) any { return Traffic{messages} },
 		Guarantees: func(t nodes.Topology) []labs.Guarantee {
-			return slices.Concat(p.namingOmissions(p.ownGuarantees(t)), []labs.Guarantee{p.answers(), p.recovers()})
+			all := append(p.namingOmissions(p.ownGuarantees(t)), p.answers(), p.recovers())
+			if p.features != nil {
+				f := p.features(t)
+				all = append(all, project.WorkGuarantees(f.work, f.topic, under)...)
+			}
+			return all
 		},
 		Demanded: func(_ nodes.Topology, d labs.Demands) []labs.Guarantee {
 			var all []labs.Guarantee
@@ -241,8 +248,12 @@ func (p plan) recovers() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "R1", Name: "recovers", Liveness: true,
 		Statement: "Within 9 s after the last fault heals, each node that gets requests serves them and " +
-			"acknowledges each type of write. From then on, at least 90% of requests are served.",
-		Under: under, Checker: c,
+			"acknowledges each type of write. From then on, at least 90% of requests are served, " +
+			"and no final read stays unserved for 9 s.",
+		Under: under,
+		Checker: derived.Checker{From: c, Func: func(h *history.History) history.Result {
+			return orViolation(c.Check(h), unservedFinalRead(h), "unavailable")
+		}},
 	}
 }
 
@@ -316,6 +327,7 @@ type driver struct {
 	last      func(c *labs.Client, done int) (any, nodes.ID, bool)      // the next final read and its node; "" means the client's own
 	learn     func(c *labs.Client, op *history.Op, phase history.Phase) // called with each outcome; may be nil
 	converged func() bool                                               // reports whether all nodes have converged; may be nil
+	stale     func(op *history.Op) bool                                 // reports whether a final read lacks data; may be nil
 
 	// uncontended returns a write that cannot be rejected because of another client. If it is nil, the draw field
 	// generates the request.
@@ -326,6 +338,10 @@ type driver struct {
 	homes    map[nodes.ID]bool // the nodes that have a client
 	next     int               // index of the next node for nextClientless to consider
 	ok, back int               // operations that succeeded; operations served since the last heal
+
+	healed    bool          // an operation of the recovery phase has ended
+	changed   time.Duration // see noteChange
+	impatient bool          // clients repeat no final read; see repeats
 }
 
 // progress holds the state of one client.
@@ -333,6 +349,9 @@ type progress struct {
 	recovering   int // requests since the last heal
 	finals, miss int // successful final reads; failed ones since the last success
 	served       bool
+
+	again      *labs.Request // the final read to repeat, or nil
+	staleSince time.Duration // the start of the first of its stale attempts, or 0
 }
 
 func newDriver(t nodes.Topology) *driver {
@@ -371,6 +390,9 @@ func (d *driver) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) 
 	var body any
 	switch phase {
 	case history.Final:
+		if p.again != nil {
+			return *p.again, true
+		}
 		if p.miss >= maxMisses || d.ok == 0 {
 			return labs.Request{}, false
 		}
@@ -402,6 +424,7 @@ func (d *driver) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) 
 func (d *driver) Done(c *labs.Client, op *history.Op) {
 	p := d.of(c)
 	d.writes.record(op)
+	d.noteChange(op)
 	if op.Outcome == history.OK {
 		d.ok++
 	}
@@ -417,6 +440,10 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 	}
 	if d.learn != nil {
 		d.learn(c, op, op.Phase)
+	}
+	p.again = nil
+	if op.Phase == history.Final && d.repeats(p, op) {
+		p.again = &labs.Request{Body: op.In, To: []nodes.ID{nodes.ID(op.Node)}, Rest: repeatRest}
 	}
 }
 

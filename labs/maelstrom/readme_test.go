@@ -61,7 +61,7 @@ func guaranteeTable(l labs.Lab, of func(id string) bool) string {
 }
 
 func sayAll() string {
-	return guaranteeTable(EchoLab(), func(id string) bool { return id[0] != 'E' }) + "\n"
+	return guaranteeTable(EchoLab(), func(id string) bool { return id == "M1" || id == "R1" }) + "\n"
 }
 
 func sayMistakes() string {

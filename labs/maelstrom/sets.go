@@ -20,7 +20,7 @@ type setWork struct {
 	*driver
 	next  int64
 	added []JSON                     // the acknowledged elements
-	last  map[nodes.ID]map[JSON]bool // by node: the elements of its last read in the recovery phase
+	last  map[nodes.ID]map[JSON]bool // by node: the elements of its last read after the last heal
 	view  view
 }
 
@@ -46,7 +46,7 @@ func (w *setWork) observe(_ *labs.Client, op *history.Op, phase history.Phase) {
 	case !ok || op.Outcome != history.OK:
 	case !s.Read:
 		w.added = append(w.added, s.Element)
-	case phase == history.Recovery:
+	case phase == history.Recovery, phase == history.Final:
 		has := make(map[JSON]bool, len(s.All))
 		for _, e := range s.All {
 			has[e] = true

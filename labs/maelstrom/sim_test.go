@@ -229,7 +229,8 @@ func TestEachWorkloadPassesDeterministically(t *testing.T) {
 			faults := []string{"partition", "slow", "reorder", "pause", "kill"}
 			first := run(t, l, "", faults...)
 			for _, j := range first.Judged {
-				if j.Verdict != history.Pass && !(j.ID == "D2" && j.Verdict == history.NotJudged) {
+				needsOtherFaults := (j.ID == "D2" || j.ID == "F2") && j.Verdict == history.NotJudged
+				if j.Verdict != history.Pass && !needsOtherFaults {
 					t.Errorf("%s %s: %s", j.ID, j.Verdict, j.Reason)
 				}
 			}

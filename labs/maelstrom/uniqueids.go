@@ -22,6 +22,7 @@ func UniqueIDs() labs.Lab {
 			return is[GenerateOK](out)
 		},
 		noWrites: true,
+		features: idFeatures,
 		asTest:   (*testPlan).asUniqueIDs,
 		work: func(t nodes.Topology, _ *rand.Rand) *driver {
 			d := newDriver(t)

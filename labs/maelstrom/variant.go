@@ -66,7 +66,9 @@ func (p plan) withVariant(variant json.RawMessage) (labs.Lab, error) {
 	lab.Latency, lab.NoJitter = nodes.Quality{Delay: t.latency(), Spread: spreads()[t.LatencyDist]}, true
 	lab.Defaults = labs.Defaults{Clients: len(t.Nodes), Rate: 5, WarmUp: time.Nanosecond, Calm: convergeWithin, Staggered: true}
 	lab.Workload = func(top nodes.Topology, r *rand.Rand) labs.Workload {
-		return &testWork{driver: t.work(top, r), test: t, rand: r}
+		d := t.work(top, r)
+		d.impatient = true // as Maelstrom's clients are
+		return &testWork{driver: d, test: t, rand: r}
 	}
 	lab.Guarantees = t.guarantees
 	lab.Demanded = func(_ nodes.Topology, d labs.Demands) []labs.Guarantee { return succeedsShare(d.Availability) }
