@@ -32,6 +32,7 @@ func TestTheDiskModelDecidesWhichMissingFsyncsCostPoints(t *testing.T) {
 			g.DiskModel = c.model
 			g.Tasks, g.Search = g.Tasks[:1], nil
 			g.Tasks[0].Nemesis = grade.List{c.fault}
+			g.Tasks[0].Points = []grade.Point{{Name: "L1", Most: 1}}
 			if !c.passes { // a power loss may spare a file, and grading stops at the first failure
 				g.Seeds.Public = []uint64{1, 2, 3}
 			}

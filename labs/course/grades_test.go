@@ -181,15 +181,51 @@ func TestSolutionsEarnFullPointsAndMutantsLosePoints(t *testing.T) {
 			run(name+"/"+m.name, func(t *testing.T) {
 				g := wholeAssignment(t, name)
 				got := earned(t, g, "solutions/"+name, m.name)
-				if got.Points > m.most || thorough { // the secret search is long if it finds no violation
+				if got.Points > m.points || thorough { // the secret search is long if it finds no violation
 					g.Key = testKey()
 					got = earned(t, g, "solutions/"+name, m.name)
 				}
-				if got.Points > m.most {
-					t.Errorf("it earns %v points, want at most %v: %+v", got.Points, m.most, got.Tasks)
+				if got.Points != m.points {
+					t.Errorf("it earns %v points, want %v: %+v", got.Points, m.points, got.Tasks)
 				}
+				t.Logf("the search, with secret seeds %t: %s", g.Key != nil, got.Tasks[len(got.Tasks)-1].Earned[0].Why)
 			})
 		}
+	}
+}
+
+func TestTheReplicatedStoreDeductsPointsForMistakesOfRaft(t *testing.T) {
+	if !thorough {
+		t.Skip("make test-slow runs this test")
+	}
+	source, err := os.ReadFile("../maelstrom/testdata/raft/raft.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, dir := string(source), t.TempDir()
+	for _, c := range raftChanges {
+		if strings.Count(text, c.from) != 1 {
+			t.Fatalf("%q does not occur once in raft.go", c.from)
+		}
+		text = strings.Replace(text, c.from, c.to, 1)
+	}
+	for name, text := range map[string]string{"main.go": text, "go.mod": below("go/1-echo")["go.mod"]} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	program := goProgram(t, dir).Command[0]
+	for turn, name := range append([]string{"none"}, raftMistakes...) {
+		t.Run(name, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, turn, rotation.Cycle)
+			g := wholeAssignment(t, "7-replicated-store")
+			g.Key = testKey()
+			points, lost := losses(t, g, builtProgram(program, name))
+			if (points == correct) != (name == "none") {
+				t.Errorf("it earns %v points", points)
+			}
+			t.Log(points, lost)
+		})
 	}
 }
 

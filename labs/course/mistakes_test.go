@@ -49,6 +49,120 @@ func deltas(n *Node, again bool) {
 	n.Run()
 }
 
+// A linKV keeps a node's state in the service lin-kv.
+type linKV struct{ *Node }
+
+// usesLinKV reports whether the program is one of the designs on lin-kv. Only "in-lin-kv" is correct.
+func usesLinKV() bool {
+	return wrong("in-lin-kv") || wrong("loses-updates") || wrong("dies-with-lock") || wrong("dies-between-writes")
+}
+
+// call waits for long, because no fault affects the service.
+func (s linKV) call(b Body) (Body, error) { return s.Call("lin-kv", b, time.Hour) }
+
+func (s linKV) set(key string, value any) { s.call(Body{"type": "write", "key": key, "value": value}) }
+
+func (s linKV) get(key string) any {
+	reply, _ := s.call(Body{"type": "read", "key": key})
+	return reply["value"]
+}
+
+func (s linKV) swap(key string, from, to any) bool {
+	_, err := s.call(Body{"type": "cas", "key": key, "from": from, "to": to, "create_if_not_exists": true})
+	return err == nil
+}
+
+// update applies f to the value of a key, and returns the old value.
+func (s linKV) update(key string, f func(any) any) (any, error) {
+	for began := time.Now(); time.Since(began) < patience; time.Sleep(time.Duration(rand.Intn(20)) * time.Millisecond) {
+		if wrong("dies-with-lock") {
+			if !s.swap("lock", "free", "held") {
+				time.Sleep(100 * time.Millisecond)
+				continue
+			}
+			defer s.set("lock", "free")
+		}
+		old := s.get(key)
+		if wrong("dies-with-lock") || wrong("loses-updates") {
+			s.set(key, f(old))
+			return old, nil
+		}
+		if s.swap(key, old, f(old)) {
+			return old, nil
+		}
+	}
+	return nil, &Error{Unavailable, "the key is busy"}
+}
+
+// counter keeps the total in one key. With "dies-between-writes", there are two copies of that key.
+func (s linKV) counter() {
+	copies := []string{"total"}
+	if wrong("dies-between-writes") {
+		copies = append(copies, "copy")
+	}
+	s.Handle("add", func(m Message) (Body, error) {
+		for _, key := range copies {
+			if _, err := s.update(key, func(v any) any { return number(v) + number(m.Body["delta"]) }); err != nil {
+				return nil, &Error{Timeout, "the add may be incomplete"}
+			}
+		}
+		return Body{"type": "add_ok"}, nil
+	})
+	s.Handle("read", func(Message) (Body, error) {
+		return Body{"type": "read_ok", "value": number(s.get(copies[int(s.ID[1])%len(copies)]))}, nil
+	})
+	s.Run()
+}
+
+// logs keeps each log in one key. With "dies-between-writes", a send reserves its offset, and fills it in a second step.
+func (s linKV) logs() {
+	list := func(v any) []any {
+		all, _ := v.([]any)
+		return append([]any{}, all...)
+	}
+	s.Handle("send", func(m Message) (Body, error) {
+		key, first := fmt.Sprint("log ", m.Body["key"]), m.Body["msg"]
+		if wrong("dies-between-writes") {
+			first = nil
+		}
+		old, err := s.update(key, func(v any) any { return append(list(v), first) })
+		offset := len(list(old))
+		for filled := first != nil || err != nil; !filled; {
+			_, busy := s.update(key, func(v any) any {
+				all := list(v)
+				all[offset] = m.Body["msg"]
+				return all
+			})
+			filled = busy == nil
+		}
+		return Body{"type": "send_ok", "offset": offset}, err
+	})
+	s.Handle("poll", func(m Message) (Body, error) {
+		found := map[string][][]any{}
+		for key, from := range m.Body["offsets"].(Body) {
+			all := list(s.get("log " + key))
+			for i := number(from); i < len(all) && all[i] != nil; i++ {
+				found[key] = append(found[key], []any{i, all[i]})
+			}
+		}
+		return Body{"type": "poll_ok", "msgs": found}, nil
+	})
+	s.Handle("commit_offsets", func(m Message) (Body, error) {
+		for key, offset := range m.Body["offsets"].(Body) {
+			s.set("commit "+key, offset)
+		}
+		return Body{"type": "commit_offsets_ok"}, nil
+	})
+	s.Handle("list_committed_offsets", func(m Message) (Body, error) {
+		found := Body{}
+		for _, key := range list(m.Body["keys"]) {
+			found[key.(string)] = s.get(fmt.Sprint("commit ", key))
+		}
+		return Body{"type": "list_committed_offsets_ok", "offsets": found}, nil
+	})
+	s.Run()
+}
+
 // rewrites reports whether the store replaces one file with all its data, instead of appending to a log.
 func rewrites() bool { return wrong("rewrites") || wrong("renames-unsynced") || wrong("renames-only") }
 
@@ -148,10 +262,23 @@ var changes = map[string][]change{
 		deltas(n, wrong("counts-again"))
 		return
 	}
+	if usesLinKV() {
+		linKV{n}.counter()
+		return
+	}
 	n.Ready = func() {`},
+		{`		delta := number(m.Body["delta"])`, `		if wrong("stops-after-restart") && len(lines) > 0 {
+			return nil, &Error{Unavailable, "the node is recovering"}
+		}
+		delta := number(m.Body["delta"])`},
 	},
 
 	"5-log": {
+		{`	var mu sync.Mutex`, `	if usesLinKV() {
+		linKV{n}.logs()
+		return
+	}
+	var mu sync.Mutex`},
 		{`n.ID != first {`, `n.ID != first && !wrong("logs-of-its-own") {`},
 		{`		file.Append(line)`, `		if !wrong("memory-only") {
 			file.Append(line)
@@ -251,43 +378,96 @@ var changes = map[string][]change{
 
 // A mistake is one that its solution can be told to make.
 type mistake struct {
-	name string
-	most float64 // the most points that it may earn
+	name   string
+	points float64
 }
 
-// The most points that a mistake may earn, by its kind.
+// The points of a program. One that lacks only the feature of one task has its own number.
 const (
-	broken = 35 // the program fails even without faults
-	flawed = 85 // it fails only under faults or concurrency, or has only a part of its feature
+	useless   = 0   // it crashes without faults, or lacks the assignment's feature
+	violating = 60  // it does the work and violates a guarantee, in whichever run
+	correct   = 100 // it is another design
 )
 
 var mistakes = map[string][]mistake{
 	"1-echo": {
-		{"one-behind", broken}, {"says-it-all", broken}, {"wrong-type", broken},
-		{"prints", broken}, {"stops", broken},
+		{"one-behind", useless}, {"says-it-all", useless}, {"wrong-type", useless},
+		{"prints", useless}, {"stops", useless},
 	},
 	"2-unique-ids": {
-		{"forgets-starts", flawed}, {"without-name", broken}, {"clock", flawed},
-		{"small-dice", broken}, {"asks-the-first", flawed},
+		{"forgets-starts", violating}, {"without-name", useless}, {"clock", violating},
+		{"small-dice", violating}, {"asks-the-first", 85},
 	},
 	"3-broadcast": {
-		{"tells-nobody", broken}, {"tells-once", flawed}, {"memory-only", flawed},
-		{"keeps-twice", flawed}, {"shows-the-newest", broken},
+		{"tells-nobody", useless}, {"tells-once", 40}, {"memory-only", violating},
+		{"keeps-twice", violating}, {"shows-the-newest", 40},
 	},
 	"4-counter": {
-		{"tells-nobody", broken}, {"sum-only", broken}, {"memory-only", flawed},
-		{"tells-once", flawed}, {"counts-again", flawed},
+		{"tells-nobody", useless}, {"sum-only", useless}, {"memory-only", violating},
+		{"tells-once", 40}, {"counts-again", violating}, {"stops-after-restart", violating},
+		{"loses-updates", violating}, {"dies-with-lock", violating}, {"dies-between-writes", violating}, {"in-lin-kv", correct},
 	},
 	"5-log": {
-		{"logs-of-its-own", broken}, {"memory-only", flawed}, {"skips-one", broken},
-		{"few-of-many", broken}, {"commits-all", broken}, {"lists-no-commit", flawed},
+		{"logs-of-its-own", 10}, {"memory-only", violating}, {"skips-one", violating},
+		{"few-of-many", violating}, {"commits-all", violating}, {"lists-no-commit", 50},
+		{"loses-updates", violating}, {"dies-with-lock", violating}, {"dies-between-writes", violating}, {"in-lin-kv", correct},
 	},
 	"6-store": {
-		{"memory-only", flawed}, {"never-syncs", flawed}, {"syncs-now-and-then", flawed},
-		{"ignores-from", broken}, {"keeps-the-first", flawed},
+		{"memory-only", 40}, {"never-syncs", violating}, {"syncs-now-and-then", violating},
+		{"ignores-from", violating}, {"keeps-the-first", violating},
 	},
 	"7-replicated-store": {
-		{"one-is-enough", flawed}, {"first-decides", flawed}, {"trusts-itself", broken},
-		{"reads-its-own", flawed}, {"memory-only", flawed},
+		{"one-is-enough", violating}, {"first-decides", 80}, {"trusts-itself", violating},
+		{"reads-its-own", violating}, {"memory-only", violating},
 	},
+}
+
+// raftChanges add the classic mistakes of Raft to the store in labs/maelstrom/testdata/raft.
+var raftChanges = []change{
+	{`func check(`, `func wrong(mistake string) bool { return os.Args[1] == mistake }
+
+func check(`},
+	{`		if b.Term == n.term && n.voted == "" && newer {`, `		if wrong("longest-log-wins") {
+			newer = b.Index >= last
+		}
+		free := n.voted == "" || wrong("votes-twice")
+		if b.Term == n.term && free && (newer || wrong("no-election-restriction")) {`},
+	{`b.Term == n.term && b.Yes &&`, `(b.Term == n.term || wrong("counts-old-votes")) && b.Yes &&`},
+	{`		if b.Term == n.term {
+			n.leader,`, `		if wrong("accepts-old-leader") {
+			ok.Term = b.Term
+		}
+		if b.Term == ok.Term {
+			n.leader,`},
+	{`&& n.log[b.Index].Term == b.Last`, `&& (n.log[b.Index].Term == b.Last || wrong("no-log-matching"))`},
+	{`			if n.merge(b) {`, `			if wrong("always-truncates") {
+				n.log, n.saved = n.log[:b.Index+1], b.Index
+			}
+			if n.merge(b) && !wrong("follower-not-saved") {`},
+	{`			b.Term = n.term
+`, `			if wrong("local-reads") && b.Type == "read" && n.waits[b.asked] {
+				n.answer(b.asked, n.do(b))
+				return
+			}
+			b.Term = n.term
+`},
+	{`n.term, n.voted = m.Body.Term, m.Body.Voted`, `n.term, n.voted = m.Body.Term, m.Body.Voted
+		if wrong("vote-not-saved") {
+			n.voted = ""
+		}
+		if wrong("term-not-saved") {
+			n.term, n.voted = 0, ""
+		}
+		if m.Body.Index >= len(n.log) {
+			continue // a follower has not saved the entries before these
+		}`},
+	{`n.leader, n.log = n.id, append(n.log, body{Term: n.term})`, `if n.leader = n.id; !wrong("commits-old-terms") {
+				n.log = append(n.log, body{Term: n.term})
+			}`},
+	{`n.log[at].Term == n.term {`, `n.log[at].Term == n.term || wrong("commits-old-terms") {`},
+}
+
+var raftMistakes = []string{
+	"longest-log-wins", "no-election-restriction", "votes-twice", "counts-old-votes", "accepts-old-leader", "no-log-matching",
+	"always-truncates", "follower-not-saved", "local-reads", "vote-not-saved", "term-not-saved", "commits-old-terms",
 }

@@ -11,10 +11,10 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {E1: 60}
+    points: {F1: 60}
 search:
   points: 40
   guarantees: [E1, M1, R1]
-  requires: E1
+  requires: F1
   faults: [kill, pause, stall, starve:kill=false]
   work: {public: 1s, secret: 2s}

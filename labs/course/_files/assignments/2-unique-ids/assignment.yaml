@@ -11,18 +11,20 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {U1: 45}
+    points: {F1: 45}
   - name: partitions
     nemesis: partition
     availability: 1
-    needs: U1
+    requires: F1
     points: {D1: 15}
 search:
   points: 40
   guarantees: [U1, M1, R1]
-  requires: U1
+  requires: F1
   faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
   work: {public: 4s, secret: 16s}
   variants:
-    - {time: 5s, share: 2}
-    - {preset: noise, time: 5s}
+    - {time: 5s, share: 3}
+    - {preset: noise, time: 5s, share: 2}
+    - {preset: sweep, faults: [kill, power-loss, stall], time: 5s, rate: 50, share: 2}
+    - {preset: conflicts, time: 3s}

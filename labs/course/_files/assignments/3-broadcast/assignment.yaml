@@ -12,17 +12,21 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {B1: 10, B2: 30}
-  - name: partitions
-    nemesis: partition
-    points: {B2: 20}
+    points: {F1: 40}
+  - name: partition
+    plan: partition.yaml
+    points: {F2: 20}
 search:
   points: 40
   guarantees: [B1, B2, M1, R1]
-  requires: B2
+  requires: F1
   faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
   work: {public: 8s, secret: 40s}
   variants:
-    - {rate: 25, share: 3}
-    - {preset: noise, share: 2}
-    - {preset: outages, faults: [partition, kill], rate: 20, share: 2}
+    - {rate: 25, share: 4}
+    - {preset: noise, share: 3}
+    - {preset: outages, faults: [partition, kill], rate: 20, share: 3}
+    - {preset: sweep, faults: [kill, power-loss, stall], time: 5s, rate: 25, share: 2}
+    # It has no delays, because those would hit the services too.
+    - {preset: message-types, faults: [loss], time: 6s, rate: 25}
+    - {preset: conflicts, time: 5s}

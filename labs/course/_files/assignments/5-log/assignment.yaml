@@ -11,14 +11,20 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {K1: 50, K2: 10}
+    points: {F1: 50, F2: 10}
 search:
   points: 40
   guarantees: [K1, K2, M1, R1]
-  requires: K1
+  requires: F1
   faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
   work: {public: 8s, secret: 40s}
   variants:
-    - {rate: 25, share: 3}
-    - {preset: noise, share: 2}
-    - {preset: outages, faults: [partition, kill], rate: 20, share: 2}
+    - {rate: 25, share: 4}
+    - {preset: noise, share: 3}
+    - {preset: outages, faults: [partition, kill], rate: 20, share: 3}
+    - {preset: sweep, faults: [kill, power-loss, stall], time: 5s, rate: 25, share: 2}
+    # It has no delays, because those would hit the services too.
+    - {preset: message-types, faults: [loss], time: 6s, rate: 25}
+    - {preset: conflicts, time: 5s}
+    # It kills a node between two requests to a service.
+    - {preset: message-types, faults: [kill], time: 4s, rate: 50, share: 3}

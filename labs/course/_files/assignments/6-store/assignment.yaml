@@ -12,16 +12,18 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {L1: 40}
-  - name: kills
-    nemesis: kill
-    points: {L1: 20}
+    points: {F1: 40}
+  - name: restart
+    plan: restart.yaml
+    points: {F2: 20}
 search:
   points: 40
   guarantees: [L1, M1, R1]
-  requires: L1
+  requires: F1
   faults: [kill, power-loss, pause, stall, starve:kill=false]
   work: {public: 8s, secret: 40s}
   variants:
-    - {share: 2}
-    - {preset: noise, time: 5s}
+    - {share: 4}
+    - {preset: noise, time: 5s, share: 2}
+    - {preset: sweep, faults: [kill, power-loss, stall], time: 5s, share: 2}
+    - {preset: conflicts, time: 5s}

@@ -13,21 +13,38 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {L1: 40}
+    points: {F1: 40}
   - name: one node down
     plan: one-node-down.yaml
     availability: 0.78
     rate: 20
     time: 27s
-    needs: L1
+    requires: F1
     points: {D1: 20}
+  # These tasks test your consensus where the search seldom gets. A violation in them costs the points of the search.
+  - name: split votes
+    plan: split-votes.yaml
+    time: 12s
+    seeds: {public: [1, 2], secret: 2}
+    fallback: {nemesis: [scenarios, partition, kill], seeds: {public: [1]}}
+    points: {L1: 0}
+  - name: diverging logs
+    plan: diverging-logs.yaml
+    time: 22s
+    rate: 30
+    seeds: {public: [1, 2], secret: 3}
+    fallback: {nemesis: [scenarios, partition, pause], seeds: {public: [1]}}
+    points: {L1: 0}
 search:
   points: 40
   guarantees: [L1, M1, R1]
-  requires: L1
+  requires: F1
   faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
-  work: {public: 8s, secret: 100s}
+  work: {public: 8s, secret: 75s}
   variants:
-    - {time: 15s, rate: 25, share: 4}
-    - {preset: noise, share: 2}
-    - {preset: outages, faults: [partition, kill], rate: 20}
+    - {time: 15s, rate: 25, share: 7}
+    - {preset: noise, share: 3}
+    - {preset: outages, faults: [partition, kill], rate: 20, share: 2}
+    - {preset: sweep, faults: [kill, power-loss, stall], time: 5s, rate: 25}
+    - {preset: message-types, faults: [loss, slow], time: 6s, rate: 25}
+    - {preset: conflicts, time: 4s}

@@ -1,0 +1,3 @@
+rules:
+  reply-type: {wrong: wrong-type}
+  same-payload: {wrong: one-behind}
