@@ -133,11 +133,21 @@ func TestAReplyNeedsOneResultForEachStep(t *testing.T) {
 	}
 }
 
+func TestOnlyAReadStepReturnsAList(t *testing.T) {
+	for step, want := range map[Op]history.Verdict{read("A/1"): history.Pass, add("A/1", 7): history.Fail} {
+		s := &script{}
+		s.call(numbered(1, step), committed([]int64{7}))
+		if got := judge("M1", s); got.Verdict != want {
+			t.Errorf("%s: M1 is %v (%s), want %v", step.F, got.Verdict, got.Reason, want)
+		}
+	}
+}
+
 func TestAKeyThatRefusesEveryFinalTryIsLocked(t *testing.T) {
 	for timeouts, want := range map[int]history.Verdict{finalTries - 1: history.Pass, finalTries: history.Fail} {
 		s := &script{phase: history.Final}
 		s.call(numbered(1, add("A/1", 1)), committed(nil))
-		for n := range finalTries {
+		for n := range finalTries + 1 {
 			if request := numbered(2+n, add("B/1", int64(n))); n < timeouts {
 				s.call(request, nil)
 			} else {

@@ -116,8 +116,14 @@ func (t Txn) ranges() []string {
 // malformed returns why a reply does not fit its request, or "".
 func malformed(in, out any) string {
 	t, _ := in.(Txn)
-	if reply, ok := out.(TxnOK); ok && len(reply.Results) != len(t.Ops) {
+	reply, ok := out.(TxnOK)
+	if ok && len(reply.Results) != len(t.Ops) {
 		return fmt.Sprintf("results must have one object for each step (%d), but has %d", len(t.Ops), len(reply.Results))
+	}
+	for i, result := range reply.Results {
+		if f := t.Ops[i].F; f != stepRead && len(result.List) > 0 {
+			return fmt.Sprintf("step %d is an %s step, so its result must be the empty object", i+1, f)
+		}
 	}
 	return ""
 }

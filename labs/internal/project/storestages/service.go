@@ -19,6 +19,7 @@ const (
 	faultGrace = 4 * time.Second        // for a group to get over the start or the end of a fault
 
 	stuckAfter = 10 // unserved transactions in a row, after which their key counts as locked
+	finalTries = 5  // the same, in the final phase
 
 	localPerMille = 900
 	localLeast    = 10 // transactions that are needed to judge one range in one group
@@ -150,17 +151,25 @@ func mustServe(cluster project.Cluster, h *history.History, op *history.Op, grou
 	return op.Phase != history.WarmUp && !excused && cluster.Reaches(checker.Faults{Active: near}, op.Node, groups)
 }
 
-// checkUnlocked judges the final phase, in which each transaction uses one key.
+// checkUnlocked judges the new transactions of the final phase that append to a key and read it.
 func checkUnlocked(h *history.History) history.Result {
 	tries, free := map[string][]int{}, 0
+	sent := map[txnID]bool{}
 	for i := range h.Ops {
-		if op := &h.Ops[i]; op.Phase == history.Final {
-			key := op.In.(Txn).Ops[0].Key
+		op := &h.Ops[i]
+		t, _ := op.In.(Txn)
+		resent := sent[t.id()]
+		sent[t.id()] = true
+		if op.Phase != history.Final || resent || len(t.Ops) > 2 || !t.appends() {
+			continue
+		}
+		switch key := t.Ops[0].Key; {
+		case len(tries[key]) == finalTries: // a later success is too late
+		case op.Outcome == history.OK:
+			delete(tries, key)
+			free++
+		default:
 			tries[key] = append(tries[key], op.Index)
-			if op.Outcome == history.OK {
-				delete(tries, key)
-				free++
-			}
 		}
 	}
 	stuck := slices.DeleteFunc(slices.Sorted(maps.Keys(tries)), func(key string) bool { return len(tries[key]) < finalTries })

@@ -36,7 +36,6 @@ const (
 	txnsPerSession = 8
 	resendPercent  = 15 // of the requests
 	expectPercent  = 20 // of the transactions that append
-	finalTries     = 5  // for each key
 
 	moveEvery = 3 * time.Second
 	moveRetry = 500 * time.Millisecond
@@ -54,9 +53,9 @@ type submission struct {
 
 // A clientState is the state of one client.
 type clientState struct {
-	sent  int    // new transactions, over all its sessions
-	key   string // in the final phase: the key that it still has to check
-	tries int    // of that key
+	sent   int           // new transactions, over all its sessions
+	check  finalCheck    // in the final phase: the check that is not served yet, or nil
+	giveUp time.Duration // when it stops trying that check
 }
 
 type workload struct {
@@ -68,7 +67,8 @@ type workload struct {
 	used    map[string]int  // transactions, by range
 	lengths map[string]int  // acknowledged appends, by key; it has every key that was used
 	stalled map[string]bool // by key: its latest request was not served
-	keys    []string        // the keys that the final phase has yet to check
+	keys    []string        // in the order of first use
+	checks  []finalCheck    // those that no client has started; nil before the final phase
 
 	submissions []*submission
 	byID        map[txnID]*submission
@@ -103,7 +103,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	var body any
 	switch {
 	case phase == history.Final:
-		body = w.finalTxn(c)
+		body = w.finalRequest(c)
 	case w.moveIsDue(phase):
 		w.moving, w.moveDue = true, w.now+moveRetry
 		body = moveTo(w.epoch + 1)
@@ -124,8 +124,8 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if !served(op) {
 		w.troubled = op.Return
 	}
-	if op.Phase == history.Final && op.Outcome == history.OK {
-		w.clients[c.ID].key = ""
+	if op.Phase == history.Final && served(op) {
+		w.clients[c.ID].check = nil
 	}
 	switch in := op.In.(type) {
 	case MoveRange:
@@ -265,20 +265,6 @@ func (w *workload) window(name string, shared bool) []string {
 }
 
 func keyName(rangeName string, n int) string { return fmt.Sprintf("%s/%d", rangeName, n) }
-
-// finalTxn returns a transaction that checks one key, or nil if none is left. It appends as well as reads, so that it
-// conflicts with any kind of lock.
-func (w *workload) finalTxn(c *labs.Client) any {
-	state := w.clients[c.ID]
-	if state.key == "" || state.tries == finalTries {
-		if len(w.keys) == 0 {
-			return nil
-		}
-		state.key, state.tries, w.keys = w.keys[0], 0, w.keys[1:]
-	}
-	state.tries++
-	return w.submit(c, []Op{w.appendTo(state.key), {F: stepRead, Key: state.key}})
-}
 
 // appendsTo counts the steps that append to a key.
 func appendsTo(key string, steps []Op) (n int) {

@@ -3,6 +3,7 @@ package storestages
 import (
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -75,6 +76,41 @@ func TestAFewFailedRequestsDoNotPreventMoves(t *testing.T) {
 		}
 		if epoch != step.epoch {
 			t.Errorf("after the phase %v, the range is in epoch %d, want %d", step.phase, epoch, step.epoch)
+		}
+	}
+}
+
+// TestRefusingARareRequestViolatesR1 uses a node that serves the whole load, and then refuses some final requests.
+func TestRefusingARareRequestViolatesR1(t *testing.T) {
+	across := func(t Txn) bool { return len(t.ranges()) > 1 }
+	mustAbort := func(t Txn) bool { return slices.ContainsFunc(t.Ops, func(op Op) bool { return op.F == stepExpect }) }
+	for name, refuses := range map[string]func(t Txn, resent bool) bool{
+		"nothing":              func(Txn, bool) bool { return false },
+		"one key":              func(t Txn, _ bool) bool { return len(t.Ops) > 0 && t.Ops[0].Key == "B/1" },
+		"resends":              func(t Txn, resent bool) bool { return resent && t.appends() },
+		"reads across ranges":  func(t Txn, _ bool) bool { return across(t) && !t.appends() },
+		"aborts across ranges": func(t Txn, resent bool) bool { return across(t) && mustAbort(t) && !resent },
+		"old moves":            func(t Txn, _ bool) bool { return t.Ops == nil },
+	} {
+		r := rand.New(rand.NewPCG(1, 2))
+		w, c := Project().Stages[4].Workload(r), &labs.Client{Member: nodes.Member{ID: "c1", Zone: "n1"}, Rand: r}
+		s, sent := &script{phase: history.Recovery}, map[txnID]bool{}
+		for request, ok := w.Next(c, s.phase); ok; request, ok = w.Next(c, s.phase) {
+			txn, isTxn := request.Body.(Txn)
+			var reply any = MoveRangeOK{}
+			if s.phase == history.Final && refuses(txn, sent[txn.id()]) {
+				reply = wire.Error{Code: wire.Unavailable}
+			} else if isTxn {
+				reply = TxnOK{make([]Result, len(txn.Ops))}
+			}
+			sent[txn.id()] = true
+			w.Done(c, s.call(request.Body, reply))
+			if len(s.Ops) == 300 {
+				s.phase = history.Final
+			}
+		}
+		if got := judge("R1", s); (got.Verdict == history.Fail) == (name == "nothing") {
+			t.Errorf("the node refuses %s: R1 is %v (%s)", name, got.Verdict, got.Reason)
 		}
 	}
 }
