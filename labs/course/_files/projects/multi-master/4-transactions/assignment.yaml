@@ -17,11 +17,13 @@ tasks:
   - name: coordinator down
     plan: coordinator-down.yaml
     time: 11s
+    seeds: {public: [1, 2], secret: 1} # a fault hits a commit in progress only with some seeds
     needs: F1
     requires: F2
     points: {A1: 10}
   - name: cut
     plan: cut.yaml
+    seeds: {public: [1, 2], secret: 1}
     needs: F1
     requires: F2
     points: {F2: 15, A1: 10}
