@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"faultlab/labs"
-	"faultlab/labs/internal/project/queuestages/msg"
 )
 
 // This file has the requests of consumers under the fault client:conflict. Consumers own different shards, so their
@@ -14,7 +13,7 @@ import (
 func (m *consumer) contend(c *labs.Client) any {
 	switch races := m.anyPeer((*consumer).commits); {
 	case m.absent && (races || percent(c.Rand, 10)): // its peers may hang, or have nothing to commit
-		return msg.Join{Group: m.group, Member: m.name()}
+		return m.join()
 	case m.absent:
 		return nil
 	case races && m.assigned.Generation > 0 && !m.anyPeer(func(peer *consumer) bool { return peer.absent }):

@@ -31,7 +31,8 @@ type consumer struct {
 	committing bool // a commit of polled records is in progress
 	absent     bool // it has left, and waits for the moment to join; see contend
 
-	joinsLeft int // in the final phase; -1 before it
+	joinsLeft int   // in the final phase; -1 before it
+	closing   []any // the remaining final requests after those joins
 }
 
 func newConsumer(w *workload, group string, client int) *consumer {
@@ -56,7 +57,7 @@ func (m *consumer) request(c *labs.Client) any {
 	case now < m.wakes:
 		return nil
 	case m.assigned.Generation == 0 || now >= m.joined+heartbeat:
-		return msg.Join{Group: m.group, Member: m.name()}
+		return m.join()
 	case percent(r, 1): // it hangs, and then continues with its old assignment
 		m.wakes, m.joined = now+hang, now+hang
 		return nil
@@ -82,6 +83,8 @@ func (m *consumer) request(c *labs.Client) any {
 	}
 	return m.poll(shard, 1+r.IntN(8))
 }
+
+func (m *consumer) join() msg.Join { return msg.Join{Group: m.group, Member: m.name()} }
 
 func (m *consumer) poll(shard string, most int) msg.Poll {
 	return msg.Poll{Group: m.group, Member: m.name(), Generation: m.assigned.Generation, Shard: shard, After: m.position[shard], Max: most}
@@ -111,17 +114,57 @@ func (m *consumer) restart() {
 // final returns the consumer's next request in the final phase. One consumer of each group joins once and then stops
 // sending, while the others keep joining. Guarantee G4 (rebalances) checks the replies.
 func (m *consumer) final(c *labs.Client) (labs.Request, bool) {
+	if len(m.closing) > 0 {
+		return atHome(c, m.closing[0]), true
+	}
 	if m.joinsLeft < 0 {
 		if m.joinsLeft = finalJoins; !m.w.silenced[m.group] {
 			m.joinsLeft, m.w.silenced[m.group] = 1, true
 		}
 	}
-	r := atHome(c, msg.Join{Group: m.group, Member: m.name()})
-	r.Rest = heartbeat
+	r := atHome(c, m.join())
+	if m.joinsLeft > 1 {
+		r.Rest = heartbeat
+	}
 	return r, m.joinsLeft > 0
 }
 
+// finalDone advances to the next final request, after one was served.
+//
+// The last consumer of a group to finish its joins sends the requests that the load seldom or never has. It sends a leave
+// for each consumer, including the silent one, which is no longer a member. It then joins the empty group under its old
+// name, and polls and commits in its old and its new generation.
+func (m *consumer) finalDone(op *history.Op) {
+	assigned, _ := op.Out.(msg.Assigned)
+	if len(m.closing) > 0 {
+		m.closing = m.closing[1:]
+		if _, rejoined := op.In.(msg.Join); rejoined {
+			shard := m.w.shards[0]
+			m.position[shard] = 0 // behind the cursor
+			m.closing = append(m.closing, m.poll(shard, 1), m.commit(shard, 0))
+			m.assigned = assigned
+			m.closing = append(m.closing, m.poll(shard, 1), m.commit(shard, 0))
+		}
+		return
+	}
+	m.assigned = assigned
+	m.joinsLeft--
+	if m.joinsLeft > 0 || m.anyPeer(func(peer *consumer) bool { return peer.joinsLeft != 0 }) {
+		return
+	}
+	for _, peer := range m.w.members[m.group] {
+		m.closing = append(m.closing, msg.Leave(peer.join()))
+	}
+	m.closing = append(m.closing, m.join())
+}
+
 func (m *consumer) done(op *history.Op) {
+	if op.Phase == history.Final {
+		if served(op) {
+			m.finalDone(op)
+		}
+		return
+	}
 	m.committing = false
 	if isRefusal(op.Out) {
 		m.assigned = msg.Assigned{}
@@ -132,9 +175,6 @@ func (m *consumer) done(op *history.Op) {
 	switch in := op.In.(type) {
 	case msg.Join:
 		m.absent = false
-		if op.Phase == history.Final {
-			m.joinsLeft--
-		}
 		out := op.Out.(msg.Assigned)
 		if out.Generation != m.assigned.Generation {
 			m.processed = ""

@@ -16,6 +16,7 @@ import (
 
 const (
 	takeoverMost   = 2 * time.Second // from the first promote request until the promoted region serves sends
+	nodeOutageMost = 4 * time.Second // twice the limit for a region, because a single node gets few requests
 	servedPerMille = 900
 )
 
@@ -23,8 +24,8 @@ const (
 // availability guarantee A1, it judges reads and sends separately, and allows no time for an election.
 func (s setup) cutGuarantee() labs.Guarantee {
 	statement := fmt.Sprintf("During a partition between the regions, each region serves %s of the reads of "+
-		"its mirrors, and the same share of the sends to its own keyspace.",
-		judging.Percent(servedPerMille))
+		"its mirrors, and the same share of the sends to its own keyspace. No node fails all of either kind for over %s.",
+		judging.Percent(servedPerMille), judging.Limit(nodeOutageMost))
 	if s.promotion {
 		statement += fmt.Sprintf(" Sends to a promoted keyspace count from %s after the promotion request.",
 			judging.Limit(takeoverMost))
@@ -47,7 +48,7 @@ func (x *index) survivesCut() history.Result {
 	sends := checker.Availability{
 		Class: "local sends", Of: x.isLocalSend, Writes: writes,
 		When:   func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), isOther) },
-		Served: func(op *history.Op) bool { return (op.Outcome == history.OK || isRefusal(op.Out)) && !unearned(op) },
+		Served: func(op *history.Op) bool { return served(op) && !unearned(op) },
 		Per: func(op *history.Op) string {
 			return fmt.Sprintf("keyspace %s in group %s", keyspaceOf(op.In), x.groupAt(op))
 		},
@@ -58,7 +59,16 @@ func (x *index) survivesCut() history.Result {
 		read, isRead := op.In.(msg.Read)
 		return isRead && x.groupAt(op) != homeOf(read.Shard) && !project.ClientIsCutOff(f, op)
 	}
-	return checker.All{sends, reads}.Check(x.h)
+	result := checker.All{sends, reads}.Check(x.h)
+	// Clients that wait for timeouts make few requests, so a node that never replies hardly lowers the served share.
+	for _, atNode := range []checker.Availability{sends, reads} {
+		atNode.Per = func(op *history.Op) string { return "node " + op.Node }
+		atNode.Gap = nodeOutageMost
+		if r := atNode.Check(x.h); r.Verdict == history.Fail {
+			return result.Or(r)
+		}
+	}
+	return result
 }
 
 // isLocalSend reports whether an operation is a send that its region must serve by itself during a cut.

@@ -22,15 +22,23 @@ const (
 // groupGuarantees returns the guarantees about consumer groups.
 func (s setup) groupGuarantees() []labs.Guarantee {
 	rebalances := s.guarantee("G4", "rebalances",
-		fmt.Sprintf("Without faults, a consumer that stops sending heartbeats is removed within %s. "+
-			"The remaining consumers share all shards evenly, and the generation stops changing.",
-			judging.Limit(sessionMost)), (*index).rebalances)
+		fmt.Sprintf("Without faults, a consumer that stops sending heartbeats is removed after %s to %s. "+
+			"The members share all shards evenly, and the generation changes only when a member is added or removed.",
+			judging.Limit(sessionLeast), judging.Limit(sessionMost)),
+		func(x *index) history.Result { return x.followsMembers().Or(x.rebalances()) })
 	rebalances.Class = labs.ClassLiveness
 	return []labs.Guarantee{
 		s.guarantee("G1", "one-owner",
 			"Within one generation of a consumer group, each consumer's shards are fixed and no shard has two "+
-				"owners. The generation number never decreases, and it increases when a consumer leaves.",
-			(*index).oneOwner),
+				"owners. The members' numbers of shards differ by at most 1. "+
+				"The generation number never decreases, and it increases when a consumer is added or leaves.",
+			func(x *index) history.Result {
+				owners := x.oneOwner()
+				if owners.Verdict == history.Fail {
+					return owners
+				}
+				return x.evenShares().Or(x.additions()).Or(owners)
+			}),
 		s.guarantee("G2", "fenced",
 			"A poll or commit is refused if and only if its consumer group generation is out of date, "+
 				"or the consumer does not own the shard.",
@@ -170,24 +178,21 @@ type cursorID struct{ group, shard string }
 // handovers fails if a commit was accepted after a later generation had been given the cursor. Unlike the real-time
 // check, it also finds a commit that overlaps the join.
 func (x *index) handovers() history.Result {
-	type owner struct {
-		cursorID
-		generation int
-	}
-	highest := map[owner]mark{} // the highest accepted commit
+	accepted := map[cursorID][]*history.Op{}
 	for _, op := range x.replied {
 		if in, ok := op.In.(msg.Commit); ok {
-			if o := (owner{cursorID{in.Group, in.Shard}, in.Generation}); in.Seq > highest[o].value {
-				highest[o] = mark{in.Seq, op}
-			}
+			id := cursorID{in.Group, in.Shard}
+			accepted[id] = append(accepted[id], op)
 		}
 	}
 	for _, a := range x.assignments() {
 		for _, cursor := range a.op.Out.(msg.Assigned).Shards {
-			// A commit that ended before the join started is reported by guarantee G3 (cursors) instead.
-			if m := highest[owner{cursorID{a.group, cursor.Shard}, a.generation - 1}]; m.op != nil && m.value > cursor.Seq && !m.op.Before(a.op) {
-				return violated("%s moved the cursor of %s in %s to %d in generation %d, after %s had given the cursor %d to generation %d",
-					m.op, a.group, cursor.Shard, m.value, a.generation-1, a.op, cursor.Seq, a.generation)
+			for _, op := range accepted[cursorID{a.group, cursor.Shard}] {
+				// A commit that ended before the join started is reported by guarantee G3 (cursors) instead.
+				if in := op.In.(msg.Commit); in.Generation < a.generation && in.Seq > cursor.Seq && !op.Before(a.op) {
+					return violated("%s moved the cursor of %s in %s to %d in generation %d, after %s had given the cursor %d to generation %d",
+						op, a.group, cursor.Shard, in.Seq, in.Generation, a.op, cursor.Seq, a.generation)
+				}
 			}
 		}
 	}
@@ -237,11 +242,16 @@ func (x *index) cursors() history.Result {
 	return enough(commits, 10, "accepted commit", "moved no cursor back")
 }
 
-// rebalances judges the final phase, in which one member of each group joins once, and the others keep joining.
+// rebalances judges the final phase up to each group's first leave. One member of each group joins once, and the others
+// keep joining. A node that does not serve those joins violates R1.
 func (x *index) rebalances() history.Result {
-	joins := map[string][]assignment{}
+	joins, closed := map[string][]assignment{}, map[string]bool{}
 	for _, a := range x.assignments() {
-		if a.op.Phase == history.Final {
+		switch {
+		case a.op.Phase != history.Final || closed[a.group]:
+		case a.left:
+			closed[a.group] = true
+		default:
 			joins[a.group] = append(joins[a.group], a)
 		}
 	}

@@ -119,6 +119,11 @@ func TestLogGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"Q2", "a record that was only read is lost", "ends at 20", func(s *script) { s.read("n2", 21); s.read("n3", 20) }},
 		{"Q2", "a new record goes before an old one", "put a new record", func(s *script) { s.ack("n2", 41, 20) }},
 		{"Q2", "the final reads stop early", "?final reads failed", func(s *script) { s.ack("n2", 41, 21) }},
+		{"Q2", "a final send need not be read", "", func(s *script) { s.ack("n2", 41, 21).Phase = history.Final }},
+		{"Q2", "a final retry is no read", "?final reads failed", func(s *script) {
+			s.ack("n2", 41, 21)
+			s.ack("n2", 41, 21).Phase = history.Final
+		}},
 		{"Q3", "a retry gets its position", "", func(s *script) { s.ack("n2", 8, 4) }},
 		{"Q3", "a retry is stored again", "and at position 21", func(s *script) { s.ack("n2", 8, 21) }},
 		{"Q3", "a retry is refused", "a retry must get", func(s *script) { s.do("n2", send(8), msg.Refused{}) }},
@@ -137,6 +142,10 @@ func (s *script) join(member string, generation int, digits string, cursor int) 
 	return s.do("n1", msg.Join{Group: "g", Member: member}, out)
 }
 
+func (s *script) leave(member string, generation int) *history.Op {
+	return s.do("n1", msg.Leave{Group: "g", Member: member}, msg.Assigned{Generation: generation})
+}
+
 func (s *script) commit(member string, generation, seq int, out any) *history.Op {
 	return s.do("n1", msg.Commit{Group: "g", Member: member, Generation: generation, Shard: "A/0", Seq: seq}, out)
 }
@@ -152,12 +161,12 @@ func TestGroupGuaranteesJudgeSmallHistories(t *testing.T) {
 		}
 	}
 	leave := func(generation int) func(*script) {
-		return func(s *script) { s.do("n1", msg.Leave{Group: "g", Member: "a"}, msg.Assigned{Generation: generation}) }
+		return func(s *script) { s.leave("a", generation) }
 	}
 	// final lets c fall silent, while a and b keep joining. The generation rises by step each second.
 	final := func(a, b string, step int) func(*script) {
 		return func(s *script) {
-			s.phase = history.Final
+			s.phase, s.Windows = history.Final, []history.Window{{Kind: "kill", End: s.now, Took: true}}
 			s.join("c", 4, "", 0)
 			for i := range 8 {
 				s.join("a", 5+i*step, a, 0)
@@ -173,6 +182,20 @@ func TestGroupGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"G1", "a shard has two owners", "gave it to b", func(s *script) { s.join("b", 3, "0", 10) }},
 		{"G1", "an assignment changes", "needs a new generation", func(s *script) { s.join("a", 3, "0", 10) }},
 		{"G1", "the generation falls", "already returned generation 3", func(s *script) { s.join("a", 2, "0123", 0) }},
+		{"G1", "a new member starts a generation", "", func(s *script) { s.join("b", 4, "01", 10); s.join("c", 5, "0", 10) }},
+		{"G1", "a new member keeps the generation", "adding a member", func(s *script) { s.leave("a", 4); s.join("b", 4, "", 0) }},
+		{"G1", "a removed member is not added again", "adding a member", func(s *script) { s.leave("a", 4); s.join("a", 4, "", 0) }},
+		{"G1", "a repeated first join keeps the generation", "", func(s *script) {
+			s.do("n1", msg.Join{Group: "g", Member: "b"}, wire.Error{Code: wire.Timeout})
+			s.join("a", 4, "01", 10)
+			s.join("b", 4, "23", 0)
+		}},
+		{"G1", "shares differ by 1", "", func(s *script) { s.join("b", 4, "2", 0); s.join("a", 4, "01", 10) }},
+		{"G1", "shares differ by 2", "differ by at most 1", func(s *script) { s.join("b", 4, "", 0); s.join("a", 4, "01", 10) }},
+		{"G2", "a commit follows a handover that skips generations", "had given the cursor 10", func(s *script) {
+			s.commit("a", 3, 11, committed).Return += time.Second
+			s.join("b", 9, "0", 10)
+		}},
 		{"G2", "an unseen generation may cause a refusal", "", func(s *script) { s.commit("a", 3, 11, refused); s.join("a", 5, "0", 10) }},
 		{"G2", "the owner is refused", "still current", func(s *script) { s.commit("a", 3, 11, refused); s.join("a", 3, "0123", 0) }},
 		{"G2", "a stale commit is accepted", "already returned generation 3", func(s *script) { s.commit("a", 2, 11, committed) }},
@@ -194,6 +217,54 @@ func TestGroupGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"G4", "the shares are uneven", "differ by at most 1", final("012", "3", 0)},
 		{"G4", "heartbeats raise the generation", "no member had come or gone", final("02", "13", 1)},
 	})
+}
+
+func TestGenerationsAndAssignmentsFollowTheMembers(t *testing.T) {
+	// In generation 2, a and b own two shards each.
+	start := func(s *script) {
+		s.join("a", 1, "0123", 0)
+		s.join("b", 2, "23", 0)
+		s.join("a", 2, "01", 0)
+	}
+	// heartbeats lets a join n times, at intervals of 500 ms, while b is silent.
+	heartbeats := func(s *script, n int) {
+		for range n {
+			s.now += 480 * time.Millisecond
+			s.join("a", 2, "01", 0)
+		}
+	}
+	for _, c := range []struct {
+		name, want string // want is "" for a pass
+		play       func(*script)
+	}{
+		{"a member leaves twice", "", func(s *script) { s.leave("b", 3); s.leave("b", 3); s.join("a", 3, "0123", 0) }},
+		{"the second leave starts a generation", "no member", func(s *script) { s.leave("b", 3); s.leave("b", 4) }},
+		{"a stranger's leave starts a generation", "no member", func(s *script) { s.leave("c", 3) }},
+		{"a heartbeat starts a generation", "no member", func(s *script) { s.join("a", 3, "01", 0) }},
+		{"a session ends after 2 s", "", func(s *script) { heartbeats(s, 4); s.join("a", 3, "0123", 0) }},
+		{"a session ends after 1.5 s", "no member", func(s *script) { heartbeats(s, 3); s.join("a", 3, "0123", 0) }},
+		{"a session lasts 4.5 s", "", func(s *script) { heartbeats(s, 9) }},
+		{"a session lasts 5.5 s", "no member owns A/2", func(s *script) { heartbeats(s, 11) }},
+		{"a commit renews a session", "", func(s *script) { heartbeats(s, 4); s.commit("b", 2, 0, msg.Refused{}); heartbeats(s, 7) }},
+		{"a shard has no owner", "no member owns A/3", func(s *script) { s.leave("b", 3); s.join("a", 3, "012", 0) }},
+		{"a session ends during a fault", "", func(s *script) {
+			s.Windows = []history.Window{{Kind: "clock", End: s.now, Took: true}}
+			s.join("a", 3, "0123", 0)
+		}},
+		{"an unanswered join takes effect late", "", func(s *script) {
+			s.do("n1", msg.Join{Group: "g", Member: "c"}, wire.Error{Code: wire.Timeout})
+			heartbeats(s, 14)
+			s.join("a", 3, "01", 0)
+		}},
+	} {
+		s := &script{stage: 3, phase: history.Safety}
+		start(s)
+		c.play(s)
+		r := setups()[2].index(&s.History).followsMembers()
+		if (r.Verdict == history.Fail) != (c.want != "") || !strings.Contains(r.Reason, c.want) {
+			t.Errorf("%s: %v: %s, want %q", c.name, r.Verdict, r.Reason, c.want)
+		}
+	}
 }
 
 func TestMirrorGuaranteesJudgeSmallHistories(t *testing.T) {
@@ -275,6 +346,17 @@ func TestPromotionGuaranteesJudgeSmallHistories(t *testing.T) {
 			}
 		}
 	}
+	// silentNode is like cut, but every 20th read goes to n6, which does not reply until a given time.
+	silentNode := func(until time.Duration) func(*script) {
+		return func(s *script) {
+			first := len(s.Ops)
+			cut("")(s)
+			for i := first + 2; i < len(s.Ops) && s.Ops[i].Call < until; i += 60 {
+				op := &s.Ops[i]
+				op.Node, op.Out, op.Outcome = "n6", nil, history.Unknown
+			}
+		}
+	}
 	judge(t, 5, start, []scenario{
 		{"Q1", "epoch 2 reuses a position of the tail", "", func(s *script) { s.ack("n4", 41, 19) }},
 		{"Q1", "epoch 2 replaces an inherited record", "position 18", func(s *script) { s.ack("n4", 41, 18) }},
@@ -300,6 +382,8 @@ func TestPromotionGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"A2", "the promoted region does not serve", "were served", cut("n4")},
 		{"A2", "the old home stops serving", "were served", cut("n1")},
 		{"A2", "the mirror cannot be read", "reads of a mirror", cut("n5")},
+		{"A2", "one node fails a few reads", "", silentNode(3 * time.Second)},
+		{"A2", "one node fails all reads", "node n6", silentNode(10 * time.Second)},
 		{"A2", "a sender is cut off", "", cutClient("n4", "c2")},
 		{"A2", "a reader is cut off", "", cutClient("n5", "c2")},
 		{"A2", "another sender is cut off", "were served", cutClient("n4", "c3")},

@@ -91,18 +91,18 @@ func (x *index) nothingLost() history.Result {
 	return x.readBack()
 }
 
-// readBack passes if the final reads reached every acknowledged position. Records that a promotion left behind are
-// checked by guarantee P3 (tail-reported) instead.
+// readBack passes if the final reads reached every position that was acknowledged under load. Records that a promotion
+// left behind are checked by guarantee P3 (tail-reported) instead. A node that withholds the final reads violates R1.
 func (x *index) readBack() history.Result {
 	reached := map[logID]int{}
 	for _, s := range x.sightings {
-		if s.op.Phase == history.Final {
+		if s.op.Phase == history.Final && !isSend(s.op) {
 			reached[s.log] = max(reached[s.log], s.Seq)
 		}
 	}
 	acknowledged := 0
 	for _, e := range x.extents {
-		if e.isRead || e.log.epoch == 1 && x.promoting(e.log.shard) {
+		if e.isRead || e.op.Phase == history.Final || e.log.epoch == 1 && x.promoting(e.log.shard) {
 			continue
 		}
 		if acknowledged++; e.end > reached[e.log] {

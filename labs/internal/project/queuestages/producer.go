@@ -89,7 +89,7 @@ func (p *producer) read(c *labs.Client) msg.Read {
 	return msg.Read{Shard: shard, After: after, Max: 1 + c.Rand.IntN(12)}
 }
 
-// final makes one producer at each node read every shard from the start.
+// final makes one producer at each node read every shard from the start, and then send the rare requests.
 func (p *producer) final(c *labs.Client) (labs.Request, bool) {
 	if node := project.Home(c); !p.w.audited[node] {
 		p.w.audited[node] = true
@@ -99,6 +99,7 @@ func (p *producer) final(c *labs.Client) (labs.Request, bool) {
 		if p.w.operator != nil {
 			p.audit = append(p.audit, p.w.operator.request(p.w.groupOf(c)))
 		}
+		p.audit = append(p.audit, p.rareRequests(c)...)
 	}
 	if len(p.audit) == 0 {
 		return labs.Request{}, false
@@ -106,9 +107,21 @@ func (p *producer) final(c *labs.Client) (labs.Request, bool) {
 	return atHome(c, p.audit[0]), true
 }
 
+// rareRequests returns a read beyond the end, a new send, an overtaken send and a retry. With two regions, the new send
+// must be forwarded. Under load, each case is so rare that a node could fail it and still serve the share that R1 requires.
+func (p *producer) rareRequests(c *labs.Client) []any {
+	shard := p.w.shards[0]
+	if len(p.w.cluster) > 1 {
+		shard = p.w.keyspace(otherGroup(p.w.groupOf(c)))[0]
+	}
+	overtaken := p.number(c, shard)
+	overtaking := p.number(c, shard)
+	return []any{msg.Read{Shard: shard, After: p.w.sent[shard] + 1, Max: 1}, overtaking, overtaken, p.sends[0]}
+}
+
 func (p *producer) done(op *history.Op) {
-	if op.Outcome != history.OK {
-		if send, ok := op.In.(msg.Send); ok && !isRefusal(op.Out) {
+	if !served(op) {
+		if send, ok := op.In.(msg.Send); ok {
 			p.unanswered = &send
 		}
 		return

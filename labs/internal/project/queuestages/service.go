@@ -8,6 +8,11 @@ import (
 	"faultlab/labs/internal/project/queuestages/msg"
 )
 
+// served reports whether an operation succeeded, or was refused as the protocol allows.
+func served(op *history.Op) bool {
+	return op.Outcome == history.OK || op.Outcome == history.Failed && isRefusal(op.Out)
+}
+
 // unearned returns a test for the replies that show no work although some was owed:
 //   - an empty read or poll of records that the region must have;
 //   - a refusal without a higher sequence number, a newer generation or another owner;

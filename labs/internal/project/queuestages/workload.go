@@ -1,6 +1,7 @@
 package queuestages
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -13,8 +14,9 @@ import (
 	"faultlab/nodes"
 )
 
-// finalFailures is the number of failed requests after which a client gives up its final requests.
-const finalFailures = 10
+// finalTimeout is how long a client repeats an unserved final request. It exceeds the recovery time of guarantee R1, so a
+// client gives up only after R1 has been violated.
+const finalTimeout = 10 * time.Second
 
 // A role is the behavior of one client.
 type role interface {
@@ -27,10 +29,10 @@ type role interface {
 type workload struct {
 	setup
 	roles    map[nodes.ID]role
-	members  map[string][]*consumer // by consumer group
-	failures map[nodes.ID]int       // by client, in the final phase
-	now      time.Duration          // when the last operation returned
-	sent     map[string]int         // the number of different records, by shard
+	members  map[string][]*consumer     // by consumer group
+	unserved map[nodes.ID]time.Duration // by client: the first call of a final request that is still unserved
+	now      time.Duration              // when the last operation returned
+	sent     map[string]int             // the number of different records, by shard
 	audited  map[nodes.ID]bool
 	silenced map[string]bool // the consumer groups in which a member stops in the final phase
 	operator *operator       // nil before stage 5
@@ -38,7 +40,7 @@ type workload struct {
 
 func newWorkload(s setup, r *rand.Rand) *workload {
 	w := &workload{
-		setup: s, roles: map[nodes.ID]role{}, members: map[string][]*consumer{}, failures: map[nodes.ID]int{},
+		setup: s, roles: map[nodes.ID]role{}, members: map[string][]*consumer{}, unserved: map[nodes.ID]time.Duration{},
 		sent: map[string]int{}, audited: map[nodes.ID]bool{}, silenced: map[string]bool{},
 	}
 	if s.promotion {
@@ -61,7 +63,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		w.roles[c.ID] = w.newRole(c)
 	}
 	if phase == history.Final {
-		if w.failures[c.ID] >= finalFailures {
+		if since, waits := w.unserved[c.ID]; waits && w.now >= since+finalTimeout {
 			return labs.Request{}, false
 		}
 		return w.roles[c.ID].final(c)
@@ -77,8 +79,10 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 // Done implements labs.Workload.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	w.now = op.Return
-	if op.Phase == history.Final && op.Outcome != history.OK {
-		w.failures[c.ID]++
+	if served(op) {
+		delete(w.unserved, c.ID)
+	} else if op.Phase == history.Final {
+		w.unserved[c.ID] = cmp.Or(w.unserved[c.ID], op.Call)
 	}
 	if w.operator != nil {
 		w.operator.done(op)
