@@ -13,12 +13,13 @@ tasks:
   - name: no faults
     nemesis: none
     seeds: {public: [1, 2]}
-    points: {F1: 30}
+    needs: F1
+    points: {F1: 25, L1: 5}
   - name: region cut
     plan: cut.yaml
     time: 12s
     needs: F1
-    points: {F1: 20, A2: 15}
+    points: {F1: 20, A2: 10, A1: 5}
 {{- if .Go}}
   # The search seldom gets to this situation. A violation in it costs the points of the search.
   - {name: lost majority, plan: lost-majority.yaml, time: 16s, seeds: {public: [1], secret: 1}, points: {R1: 0}}
