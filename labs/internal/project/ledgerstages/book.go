@@ -21,6 +21,7 @@ type book struct {
 	journals []*journal               // in the order of the cluster's groups
 	ok       []*history.Op            // the operations that succeeded
 	writes   map[string][]*history.Op // all operations that may write an entry, by key
+	seen     map[*journal]sightings
 }
 
 // read collects the final journals, and checks that they contain everything that clients saw. It returns the result of
@@ -43,7 +44,11 @@ func (s stage) read(h *history.History) (*book, history.Result) {
 		var longest []Entry
 		for _, node := range g.Members {
 			entries, complete := b.finalEntries(node)
-			if !complete {
+			if !complete && len(entries) > 2*len(b.writes) { // a key has at most a reserve and a final entry
+				return nil, history.Refuted(nil, "the journal of %s does not end: the final reads returned %s for only %s",
+					node, judging.Count(len(entries), "entry"), judging.Count(len(b.writes), "key"))
+			}
+			if !complete { // R1 fails if the node kept refusing the reads
 				return nil, history.Doubted("%s did not serve its whole journal at the end of the run; check get_entries, M1 and R1", node)
 			}
 			if len(entries) > len(longest) {
@@ -56,6 +61,10 @@ func (s stage) read(h *history.History) (*book, history.Result) {
 		if why := b.lost(op); why != "" {
 			return nil, refuted(op, "%s", why)
 		}
+	}
+	b.seen = map[*journal]sightings{}
+	for _, j := range b.journals {
+		b.seen[j] = b.sightingsOf(j)
 	}
 	return b, history.Passed("the final journal agrees with %s", judging.Count(len(b.ok), "reply"))
 }

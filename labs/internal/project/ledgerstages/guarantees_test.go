@@ -83,6 +83,13 @@ func (s *script) hold(key, account string, on bool) {
 	s.op(group, in, HoldSet{Index: e.Index})
 }
 
+// refuse adds n requests to group B that get error 11.
+func (s *script) refuse(n int, in any) {
+	for range n {
+		s.op("B", in, wire.Error{Code: wire.Unavailable})
+	}
+}
+
 // root returns the root of some entries of group A.
 func (s *script) root(from, to int) string {
 	var tree merkle.Builder
@@ -163,6 +170,30 @@ func TestCorrectHistoriesPassEveryGuarantee(t *testing.T) {
 			s.hold("l", "B/dara", false)
 			s.pay("k", "B/anna:-1 B/dara:1", "B posted")
 		},
+		"the other group records the home group's parked": func(s *script) {
+			s.pay("k", "B/dara:1 A/anna:-1", "B parked", "A parked")
+		},
+		"a rejected key is used again": func(s *script) { s.pay("unbalanced", "A/@bank:-1 A/anna:1", "A posted") },
+		"a payment has no receipt until its entry is shown": func(s *script) {
+			p := s.pay("k", "A/anna:-1 A/ben:1")
+			s.write(p, "A posted")
+			s.op("A", GetReceipt{"k"}, wire.Error{Code: wire.KeyNotFound})
+		},
+		"a node that is behind cannot prove a size": func(s *script) {
+			s.op("A", GetConsistency{1, 2}, wire.Error{Code: wire.Unavailable})
+		},
+		"a size that no reply has shown is denied": func(s *script) {
+			s.op("A", GetConsistency{1, s.size("A") + 1}, wire.Error{Code: wire.Malformed})
+		},
+		"a rare request is refused twice": func(s *script) { s.refuse(leastUnserved-1, GetBalance{"B/unused"}) },
+		"a rare request is served once": func(s *script) {
+			s.refuse(leastUnserved, GetBalance{"B/unused"})
+			s.op("B", GetBalance{"B/unused"}, Balance{0, s.size("B")})
+		},
+		"a rare request is refused near a fault": func(s *script) {
+			s.h.Windows = []history.Window{{Kind: "partition", Start: 12500 * time.Millisecond, End: time.Minute}}
+			s.refuse(leastUnserved, GetBalance{"B/unused"})
+		},
 		"payments expire near a fault": func(s *script) {
 			s.h.Windows = []history.Window{{Kind: "partition", Start: 12600 * time.Millisecond, End: time.Minute}}
 			for i := range 20 {
@@ -193,6 +224,16 @@ func TestEachViolationFailsItsGuarantee(t *testing.T) {
 		{"L1", "matches no request", func(s *script) { s.write(Pay{"k", legs(local)}, "A posted") }},
 		{"L1", "gave A/anna the balance 99", func(s *script) { s.op("A", GetBalance{"A/anna"}, Balance{99, s.size("A")}) }},
 		{"L1", "must be error 12", func(s *script) { s.op("A", Pay{"k", legs("A/anna:-1 A/ben:2")}, Conflict{}) }},
+		{"L1", "was error 12, but", func(s *script) { s.op("A", Pay{"k", legs(local)}, wire.Error{Code: wire.Malformed}) }},
+		{"L1", "n4 served none of the unbalanced", func(s *script) { s.refuse(leastUnserved, Pay{"k", legs("B/anna:-1 B/ben:2")}) }},
+		{"L1", "the cluster served none of the reads of an unused", func(s *script) {
+			for _, node := range lastStage().cluster[0].Members {
+				s.op("A", GetBalance{"A/unused"}, nil).Node = string(node)
+			}
+		}},
+		{"L1", "none of the reads past the end", func(s *script) { s.refuse(leastUnserved, GetEntries{farAhead, 1}) }},
+		{"L2", "between regions may be expired", func(s *script) { s.pay("k", local, "A expired") }},
+		{"L2", "between regions may be reserved", func(s *script) { s.pay("k", local, "A reserved", "A posted") }},
 		{"L2", "group B never posted", func(s *script) { s.pay("k", cross, "A posted") }},
 		{"L2", "disagrees with", func(s *script) { s.pay("k", cross, "A reserved", "B posted", "A expired") }},
 		{"L2", "has no leg in group B", func(s *script) { s.pay("k", local, "A posted", "B posted") }},
@@ -204,9 +245,21 @@ func TestEachViolationFailsItsGuarantee(t *testing.T) {
 			s.op("A", Pay{"k", legs(local)}, wire.Error{Code: wire.Unavailable})
 			s.write(Pay{"k", legs(local)}, "A posted")
 		}},
+		{"L3", "none of the retries", func(s *script) { s.refuse(leastUnserved, s.pay("k", "B/anna:-1 B/ben:1", "B posted")) }},
+		{"L3", "none of the payments with a known key", func(s *script) {
+			s.pay("k", "B/anna:-1 B/ben:1", "B posted")
+			s.refuse(leastUnserved, Pay{"k", legs("B/ben:1 B/anna:-1")})
+		}},
+		{"L4", "denied the size 2", func(s *script) { s.op("A", GetConsistency{1, 2}, wire.Error{Code: wire.Malformed}) }},
 		{"L4", "has the root", func(s *script) { s.op("A", GetHead{}, Head{3, s.root(0, 2)}) }},
 		{"L4", "is a prefix", func(s *script) { s.op("A", GetConsistency{1, 3}, Consistency{[]string{s.root(1, 2)}}) }},
 		{"L5", "was error 20", func(s *script) { s.op("A", GetReceipt{"first"}, wire.Error{Code: wire.KeyNotFound}) }},
+		{"L5", "was error 20", func(s *script) {
+			s.write(s.pay("k", local), "A posted")
+			s.op("A", GetBalance{"A/anna"}, Balance{40, s.size("A")})
+			s.op("A", GetReceipt{"k"}, wire.Error{Code: wire.KeyNotFound})
+		}},
+		{"L5", "receipt of an unknown key", func(s *script) { s.refuse(leastUnserved, GetReceipt{"k"}) }},
 		{"L5", "not the final entry of first", func(s *script) { s.op("A", GetReceipt{"first"}, s.receipt()) }},
 		{"L5", "has the root", func(s *script) {
 			r := s.receipt()
@@ -243,8 +296,9 @@ func TestEachViolationFailsItsGuarantee(t *testing.T) {
 		}},
 		{"L12", "B/dara was held since entry 0", func(s *script) { s.pay("k", "B/anna:-1 B/dara:1", "B posted") }},
 		{"L12", "has no cause", func(s *script) { s.pay("k", local, "A parked") }},
+		{"L12", "has no cause", func(s *script) { s.pay("k", cross, "A reserved", "A expired", "B parked") }},
+		{"L12", "none of the reads of a held account", func(s *script) { s.refuse(leastUnserved, GetBalance{"B/dara"}) }},
 		{"L13", "never followed by a final entry", func(s *script) { s.pay("k", cross, "A reserved", "A expired", "B reserved") }},
-		{"L17", "only a payment between regions may expire", func(s *script) { s.pay("k", local, "A expired") }},
 		{"L17", "2 of 15 payments", func(s *script) {
 			s.pay("k", cross, "A expired")
 			s.pay("l", cross, "A expired")
@@ -269,6 +323,17 @@ func TestNoGuaranteePassesWithoutEvidence(t *testing.T) {
 			if r.Verdict == history.Pass {
 				t.Errorf("%s passes with %s", g.ID, name)
 			}
+		}
+	}
+}
+
+func TestEndlessFinalJournalViolatesDurability(t *testing.T) {
+	for n, want := range map[int]history.Verdict{2: history.Undetermined, 3: history.Fail} {
+		s := &script{journals: map[string][]Entry{}}
+		s.write(s.pay("k", "A/@bank:-1 B/anna:1"), slices.Repeat([]string{"A posted"}, n)...)
+		s.op("A", GetEntries{Count: n}, Entries{s.journals["A"], farAhead}).Phase = history.Final
+		if r := lastStage().durable(&s.h); r.Verdict != want {
+			t.Errorf("with %d entries for one key, L7 is %s: %s; want %s", n, r.Verdict, r.Reason, want)
 		}
 	}
 }
@@ -344,10 +409,11 @@ func TestTheHandoutsVectorsMatchTheChecker(t *testing.T) {
 
 func TestOnlyFirstExpiryOfPaymentIsUnearned(t *testing.T) {
 	s := &script{journals: map[string][]Entry{}}
+	s.pay("a", "A/@bank:-1 B/anna:2")
 	p := s.pay("a", "A/@bank:-1 B/anna:1", "A expired")
 	s.op("A", p, Paid{State: expired})
 	s.pay("b", "A/@bank:-1 B/anna:1", "A posted", "B posted")
-	for i, want := range []bool{true, false, false} {
+	for i, want := range []bool{false, true, false, false} {
 		if got := unearned(&s.h)(&s.h.Ops[i]); got != want {
 			t.Errorf("operation %d is unearned: %v, want %v", i, got, want)
 		}

@@ -2,6 +2,7 @@ package ledgerstages
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 )
@@ -82,6 +83,16 @@ func (j *journal) balance(account string, size int) int {
 		return 0
 	}
 	return changes[n-1].balance
+}
+
+// isHeld reports whether an account has a hold after the first size entries.
+func (j *journal) isHeld(account string, size int) bool {
+	for _, r := range slices.Backward(j.rows[:size]) {
+		if r.isHold() && slices.Contains(r.Legs, Leg{Account: account}) {
+			return r.State == held
+		}
+	}
+	return false
 }
 
 // name describes an entry in a reason.

@@ -52,12 +52,15 @@ func (b *book) sightingsOf(j *journal) sightings {
 	return all
 }
 
+// seenBefore returns the largest size of the journal of an operation's group that a reply showed before the operation.
+func (b *book) seenBefore(op *history.Op) sighting { return b.seen[b.journalAt(op)].before(op.Call) }
+
 // linearizable checks guarantee L9: the journal's order agrees with real time. The journal is the only possible order
 // of the writes, and each read reports its position in the journal.
 func (b *book) linearizable() history.Result {
 	reads := 0
 	for _, j := range b.journals {
-		seen := b.sightingsOf(j)
+		seen := b.seen[j]
 		for _, op := range b.ok {
 			size, isRead := sizeIn(op.Out)
 			if !isRead || b.journalAt(op) != j {

@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
+	"faultlab/nodes/wire"
 )
 
 // doubleEntry checks guarantee L1: every entry records a valid request, and every balance is the sum of the account's
@@ -33,14 +34,20 @@ func (b *book) doubleEntry() history.Result {
 	}
 	for i := range b.h.Ops {
 		op := &b.h.Ops[i]
-		if in, ok := op.In.(Pay); ok && sum(in.Legs) != 0 && op.Out != nil {
-			if _, conflict := op.Out.(Conflict); conflict || op.Outcome == history.OK {
-				return refuted(op, "must be error 12, because the legs of %s sum to %d", in.Key, sum(in.Legs))
-			}
-			if rejected(in, op.Out) {
-				unbalanced++
-			}
+		in, isPay := op.In.(Pay)
+		_, conflict := op.Out.(Conflict)
+		switch {
+		case !isPay:
+		case sum(in.Legs) != 0 && (conflict || op.Outcome == history.OK):
+			return refuted(op, "must be error 12, because the legs of %s sum to %d", in.Key, sum(in.Legs))
+		case isError(op.Out, wire.Malformed) && sum(in.Legs) == 0:
+			return refuted(op, "was error 12, but the legs of %s sum to zero", in.Key)
+		case isError(op.Out, wire.Malformed):
+			unbalanced++
 		}
+	}
+	if r, found := b.neverServed(unbalancedPayments(), b.unusedAccounts(), b.pastTheEnd()); found {
+		return r
 	}
 	r := history.Passed("%s matched the journal, and %s got error 12",
 		judging.Count(balances, "balance"), judging.Count(unbalanced, "unbalanced payment"))
@@ -80,6 +87,9 @@ func (b *book) idempotent() history.Result {
 			}
 		}
 	}
+	if r, found := b.neverServed(b.retries(), b.conflicts()); found {
+		return r
+	}
 	r := history.Passed("%s and %s were answered correctly", judging.Count(retries, "retry"), judging.Count(conflicts, "conflict"))
 	return judging.Enough(judging.Enough(r, retries, 5, "retries were answered"), conflicts, 1, "conflicts were reported")
 }
@@ -91,22 +101,29 @@ func (b *book) funded() history.Result {
 
 // compliant checks guarantee L12: no group admits a payment on an account that has a compliance hold.
 func (b *book) compliant() history.Result {
-	return b.gate(parked, func(r row) string { return r.hold }, "no group had a hold on its accounts where it wrote its parked entry")
+	const noHold = "no group had a hold on its accounts where it wrote its parked entry"
+	result := b.gate(parked, func(r row) string { return r.hold }, noHold)
+	if r, found := b.neverServed(b.heldAccounts()); found {
+		return result.Or(r)
+	}
+	return result
 }
 
 // gate checks one rule for admitting payments. The function obstacle returns why the rule forbids the payment of an
 // entry, or "". A forbidden payment must not be admitted, and only a forbidden payment may end in the state given by
-// the parameter refusal.
+// the parameter refusal. Outside the home group, voided needs no cause, because it may record any abort.
 func (b *book) gate(refusal string, obstacle func(row) string, noObstacle string) history.Result {
 	refusals := 0
 	for j, r := range b.rows {
 		if r.admits() && obstacle(r) != "" {
 			return b.refutedEntry(j, r.Entry, "must be %s: %s", refusal, obstacle(r))
 		}
-		if r.State != refusal || !j.isHome(r.Entry) {
+		if r.State != refusal || r.State == voided && !j.isHome(r.Entry) {
 			continue
 		}
-		refusals++
+		if j.isHome(r.Entry) {
+			refusals++
+		}
 		justifies := func(r *row) bool { return r != nil && r.State == refusal && !r.admitted && obstacle(*r) != "" }
 		elsewhere := func(other *journal) bool { return other != j && justifies(other.final[r.Key]) }
 		if !justifies(&r) && !slices.ContainsFunc(b.journalsOf(r.Legs), elsewhere) {

@@ -3,11 +3,11 @@ package ledgerstages
 import (
 	"encoding/hex"
 	"fmt"
-	"slices"
 
 	"faultlab/checker/history"
 	"faultlab/checker/merkle"
 	"faultlab/labs/internal/judging"
+	"faultlab/nodes/wire"
 )
 
 // leafText returns the bytes of an entry in the Merkle tree, such as "0 k1 posted A/@bank:-30 A/anna:30".
@@ -71,11 +71,20 @@ func (b *book) consistent() history.Result {
 			}
 		}
 	}
+	for i := range b.h.Ops {
+		op := &b.h.Ops[i]
+		in, ok := op.In.(GetConsistency)
+		denied := isError(op.Out, wire.Malformed) || isError(op.Out, wire.KeyNotFound)
+		if s := b.seenBefore(op); ok && denied && s.size >= in.New {
+			return refuted(op, "denied the size %d with error %d, but %s had already shown a journal of size %d; "+
+				"a node that may be behind replies with error 0 or 11", in.New, op.Out.(wire.Error).Code, replyTo(s.op), s.size)
+		}
+	}
 	r := history.Passed("%s and %s verified", judging.Count(heads, "head"), judging.Count(proofs, "consistency proof"))
 	return judging.Enough(judging.Enough(r, heads, 3, "heads were served"), proofs, 5, "consistency proofs were served")
 }
 
-// receipts checks guarantee L5: every acknowledged payment has a receipt with a valid inclusion proof.
+// receipts checks guarantee L5: every payment that was acknowledged or read has a receipt with a valid inclusion proof.
 func (b *book) receipts() history.Result {
 	all := b.roots()
 	receipts := 0
@@ -85,16 +94,19 @@ func (b *book) receipts() history.Result {
 		if !ok {
 			continue
 		}
-		ackedBefore := func(pay *history.Op) bool { return pay.Outcome == history.OK && pay.Return < op.Call }
-		if rejected(in, op.Out) && slices.ContainsFunc(b.writes[in.Key], ackedBefore) {
-			return refuted(op, "was error 20, but the payment %s had already been acknowledged", in.Key)
+		j := b.journalAt(op)
+		final := j.final[in.Key]
+		if s := b.seenBefore(op); rejected(in, op.Out) && final != nil && final.Index < s.size {
+			return history.Refuted([]int{s.op.Index, op.Index},
+				"%s was error 20, but the payment %s ended in entry %d, and %s had already shown a journal of size %d",
+				replyTo(op), in.Key, final.Index, replyTo(s.op), s.size)
 		}
 		if op.Outcome != history.OK {
 			continue
 		}
 		receipts++
-		j, out := b.journalAt(op), op.Out.(Receipt)
-		if final := j.final[in.Key]; final == nil || !final.equal(out.Entry) {
+		out := op.Out.(Receipt)
+		if final == nil || !final.equal(out.Entry) {
 			return refuted(op, "has %s, which is not the final entry of %s in the journal", j.name(out.Entry), in.Key)
 		}
 		if why := wrongRoot(out.Head, all[j]); why != "" {
@@ -104,6 +116,9 @@ func (b *book) receipts() history.Result {
 			return refuted(op, "does not prove that entry %d is in the tree of size %d (the proof has length %d)",
 				out.Entry.Index, out.Head.Size, len(out.Proof))
 		}
+	}
+	if r, found := b.neverServed(b.unknownReceipts()); found {
+		return r
 	}
 	return judging.Enough(history.Passed("%s verified", judging.Count(receipts, "receipt")), receipts, 5, "receipts were served")
 }

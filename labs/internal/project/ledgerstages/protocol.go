@@ -120,13 +120,18 @@ func malformedHashes(texts ...string) string {
 
 // rejected reports whether a reply is a refusal that the protocol prescribes.
 func rejected(in, out any) bool {
-	e, isError := out.(wire.Error)
 	switch in := in.(type) {
 	case Pay:
 		_, conflict := out.(Conflict)
-		return conflict || isError && e.Code == wire.Malformed && sum(in.Legs) != 0
+		return conflict || isError(out, wire.Malformed) && sum(in.Legs) != 0
 	case GetReceipt:
-		return isError && e.Code == wire.KeyNotFound
+		return isError(out, wire.KeyNotFound)
 	}
 	return false
+}
+
+// isError reports whether a reply is an error with the code.
+func isError(out any, code wire.Code) bool {
+	e, ok := out.(wire.Error)
+	return ok && e.Code == code
 }

@@ -17,13 +17,17 @@ const (
 	stallPerExpiry = 100 * time.Millisecond // a stall of this length delays about one payment between regions
 )
 
-// atomic checks guarantee L2: a payment between regions is posted in both journals or in neither.
+// atomic checks guarantee L2: a payment between regions is posted in both journals or in neither, and a local payment is
+// decided at once.
 func (b *book) atomic() history.Result {
 	payments := 0
 	for j, r := range b.rows {
 		involved := b.journalsOf(r.Legs)
 		if !slices.Contains(involved, j) {
 			return b.refutedEntry(j, r.Entry, "has no leg in group %s; each group keeps its own journal", j.group)
+		}
+		if len(involved) == 1 && (r.State == reserved || r.State == expired) {
+			return b.refutedEntry(j, r.Entry, "has all its legs in one group; only a payment between regions may be %s", r.State)
 		}
 		if r.State != posted || len(involved) == 1 {
 			continue
@@ -68,13 +72,7 @@ func (b *book) rarelyExpires() history.Result {
 		if r.State == reserved || !j.isHome(r.Entry) || len(requests) == 0 {
 			continue
 		}
-		if len(groupsOf(r.Legs)) == 1 {
-			if r.State == expired {
-				return b.refutedEntry(j, r.Entry, "has all its legs in one group; only a payment between regions may expire")
-			}
-			continue
-		}
-		if slices.ContainsFunc(requests, b.nearFault) {
+		if len(groupsOf(r.Legs)) == 1 || slices.ContainsFunc(requests, b.nearFault) {
 			continue
 		}
 		payments++
@@ -99,7 +97,7 @@ func (b *book) rarelyExpires() history.Result {
 func unearned(h *history.History) func(*history.Op) bool {
 	first := map[string]time.Duration{} // by key
 	for _, op := range slices.Backward(h.Ops) {
-		if pay, ok := op.In.(Pay); ok {
+		if pay, ok := op.In.(Pay); ok && sum(pay.Legs) == 0 {
 			first[pay.Key] = op.Call
 		}
 	}

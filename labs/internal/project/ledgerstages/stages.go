@@ -66,6 +66,9 @@ func writes(op *history.Op) []string {
 	if pay, ok := op.In.(Pay); ok && sum(pay.Legs) == 0 {
 		return []string{"payments in group " + groupOf(pay.Legs[0].Account)}
 	}
+	if _, ok := op.In.(SetHold); ok {
+		return []string{"set_hold"}
+	}
 	return nil
 }
 
@@ -78,11 +81,13 @@ func (s stage) guarantees() []labs.Guarantee {
 		})
 	}
 	add("L1", "double-entry", (*book).doubleEntry,
-		"Every journal entry records a valid request. A payment whose legs (debits and credits) do not sum to "+
-			"zero is rejected. Every balance is the sum of the account's posted legs.")
+		"Every journal entry records a valid request. A payment gets error 12 if its legs (debits and credits) do not "+
+			"sum to zero, and only then. Every balance is the sum of the account's posted legs. "+
+			"Unused accounts and indexes past the end of the journal can be read.")
 	if s.crossRegion() {
 		add("L2", "all-legs-or-none", (*book).atomic,
-			"A payment between regions is posted in the journals of both regions, or in neither.")
+			"A payment between regions is posted in the journals of both regions, or in neither. "+
+				"A local payment is decided in one entry of its own region, and never expires.")
 	}
 	add("L3", "idempotent-write", (*book).idempotent,
 		"An idempotency key takes effect at most once. A retry gets the same outcome, and a different payment "+
@@ -90,9 +95,10 @@ func (s stage) guarantees() []labs.Guarantee {
 	if s.proofs {
 		add("L4", "append-only", (*book).consistent,
 			"Every tree head has the Merkle root of the journal at the reported size. "+
-				"Every consistency proof verifies.")
+				"Every consistency proof verifies, and no node denies a size that was already reported.")
 		add("L5", "verifiable-receipt", (*book).receipts,
-			"Every acknowledged payment has a receipt, with its final entry and an inclusion proof that verifies against the journal's root.")
+			"Every payment that was acknowledged or read has a receipt, with its final entry and an inclusion proof that "+
+				"verifies against the journal's root. A key without a final entry gets error 20.")
 	}
 	all = append(all, labs.Guarantee{
 		ID: "L7", Name: "durable-journal", Class: labs.ClassSafety, Checker: checker.Func(s.durable),
@@ -105,7 +111,7 @@ func (s stage) guarantees() []labs.Guarantee {
 	if s.holds {
 		add("L12", "compliance-gate", (*book).compliant,
 			"No group admits a payment while one of the payment's accounts in that group has a compliance hold. "+
-				"A payment ends in the state parked only if a hold blocks it.")
+				"A payment ends in the state parked only if a hold blocks it. A held account can be read.")
 	}
 	if s.crossRegion() {
 		class = labs.ClassLiveness

@@ -15,6 +15,7 @@ import (
 const (
 	settleTime = 3 * time.Second // between the last payment and the final reads
 	pageSize   = 200             // entries in one final read
+	farAhead   = 1_000_000       // an index that no journal reaches
 )
 
 // A workload sends each request to the client's own node, and uses that node's group as the home group.
@@ -30,6 +31,7 @@ type workload struct {
 type groupView struct {
 	name       string
 	repeatable []any    // the writes that may be sent again
+	latest     string   // the key of the last new payment, which may still be in progress
 	paid       []string // the keys of acknowledged payments
 	size       int      // the largest size of the journal that a read reported
 	held       string   // the account of the last hold that was sent and not lifted
@@ -110,20 +112,23 @@ func (w *workload) pick(r *rand.Rand, g *groupView) any {
 		return w.proof(r, g)
 	}
 	switch n := r.IntN(100); {
-	case n < 20:
+	case n < 18:
 		return GetBalance{Account: accounts(r, g.name)[0]}
-	case n < 22:
-		return GetBalance{Account: g.name + "/" + []string{bank, "unused"}[r.IntN(2)]}
+	case n < 21:
+		return GetBalance{Account: g.name + "/" + []string{bank, "unused", "unused"}[r.IntN(3)]}
+	case n < 23:
+		return GetEntries{First: farAhead, Count: 1}
 	case n < 28:
 		return GetEntries{First: max(0, g.size+2-r.IntN(12)), Count: 1 + r.IntN(8)}
 	case n < 31:
-		legs := w.legs(r, g.name)
-		legs[1].Amount *= 2
-		return Pay{Key: w.newKey(), Legs: legs}
+		pay := Pay{Key: w.newKey(), Legs: w.legs(r, g.name)}
+		g.repeatable = append(g.repeatable, pay) // the rejection must leave the key free
+		return unbalanced(pay)
 	case n < 48 && len(g.repeatable) > 0:
 		return repeat(r, g.repeatable)
 	}
 	pay := Pay{Key: w.newKey(), Legs: w.legs(r, g.name)}
+	g.latest = pay.Key
 	// Half of the payments are never sent again, so nodes cannot rely on a retry to finish a payment.
 	if r.IntN(2) == 0 {
 		g.repeatable = append(g.repeatable, pay)
@@ -178,7 +183,7 @@ func (w *workload) amount(r *rand.Rand, account string) int {
 }
 
 // repeat returns an earlier write to send again, often the latest, which may still be in progress. It sometimes alters
-// a payment, so that it conflicts with the original.
+// a payment, so that it conflicts with the original or is unbalanced.
 func repeat(r *rand.Rand, earlier []any) any {
 	write := earlier[len(earlier)-1]
 	if r.IntN(2) == 0 {
@@ -189,37 +194,54 @@ func repeat(r *rand.Rand, earlier []any) any {
 		return write
 	}
 	pay.Legs = slices.Clone(pay.Legs)
-	if r.IntN(2) == 0 {
+	first, last := pay.Legs[0], pay.Legs[len(pay.Legs)-1]
+	switch n := r.IntN(8); {
+	case n < 1:
+		return unbalanced(pay)
+	case n < 3:
 		pay.Legs[1].Account = groupOf(pay.Legs[1].Account) + "/eve"
-		return pay
+	case n < 5 && groupOf(first.Account) == groupOf(last.Account): // the home group must stay the same
+		slices.Reverse(pay.Legs)
+	default:
+		for i := range pay.Legs {
+			pay.Legs[i].Amount *= 2
+		}
 	}
-	for i := range pay.Legs {
-		pay.Legs[i].Amount *= 2
-	}
+	return pay
+}
+
+// unbalanced returns a copy of a valid payment whose legs do not sum to zero.
+func unbalanced(pay Pay) Pay {
+	pay.Legs = slices.Clone(pay.Legs)
+	pay.Legs[1].Amount *= 2
 	return pay
 }
 
 func (w *workload) proof(r *rand.Rand, g *groupView) any {
 	switch n := r.IntN(100); {
-	case n < 4:
+	case n < 7:
 		return GetReceipt{Key: w.newKey()}
-	case n < 20 && len(g.paid) > 0:
+	case n < 17 && g.latest != "":
+		return GetReceipt{Key: g.latest}
+	case n < 32 && len(g.paid) > 0:
 		return GetReceipt{Key: g.paid[len(g.paid)-1]}
-	case n < 40 && len(g.paid) > 0:
+	case n < 46 && len(g.paid) > 0:
 		return GetReceipt{Key: g.paid[r.IntN(len(g.paid))]}
 	case n < 80 && g.size > 0:
-		size := 1 + r.IntN(g.size)
+		size := min(g.size, 1+r.IntN(2*g.size)) // often the latest, which a lagging node lacks
 		powerOfTwo := min(size, 1<<r.IntN(7))
 		return GetConsistency{Old: []int{size, powerOfTwo, 1 + r.IntN(size), 1 + r.IntN(size)}[r.IntN(4)], New: size}
 	}
 	return GetHead{}
 }
 
-// hold alternates between setting a hold on a random account and lifting it. It also lifts holds on random accounts, because
-// an earlier request may have been lost.
+// hold alternates between setting a hold on a random account and lifting it. It sometimes sets the same hold twice. It
+// also lifts holds on random accounts, because an earlier request may have been lost.
 func (w *workload) hold(r *rand.Rand, g *groupView) any {
 	request := SetHold{Key: w.newKey(), Account: accounts(r, g.name)[0]}
 	switch {
+	case g.held != "" && r.IntN(5) == 0:
+		request.Account, request.Held = g.held, true
 	case g.held != "":
 		request.Account, g.held = g.held, ""
 	case r.IntN(4) > 0:
