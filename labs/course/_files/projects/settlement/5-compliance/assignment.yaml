@@ -15,10 +15,10 @@ tasks:
     nemesis: none
     seeds: {public: [1, 2]}
     time: 8s
-    points: {F1: 30}
+    points: {F1: 25, L17: 5}
   - name: cut
     plan: cut.yaml
-    time: 11s
+    time: 21s
     needs: F1
     points: {F1: 20, A1: 15}
 {{- if .Go}}
