@@ -66,9 +66,6 @@ func electionSafety() labs.Guarantee {
 						r.when(), s.Node, s.Leader, s.Term, tooFew(len(got), len(h.Members)))
 				}
 			}
-			if len(first) == 0 {
-				return history.Doubted("no node reported a leader")
-			}
 			return confirmLeaders(h, first)
 		}),
 	}
@@ -96,6 +93,9 @@ func confirmLeaders(h *history.History, first map[int]report[State]) history.Res
 			return history.Refuted([]int{op.Index}, "%s answered that %s leads term %d, but no node reported that leader",
 				op.Node, out.Leader, out.Term)
 		}
+	}
+	if len(first) == 0 {
+		return history.Doubted("no node reported a leader")
 	}
 	return history.Passed("%s had one elected leader", judging.Count(len(first), "term"))
 }

@@ -104,6 +104,7 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 	waits := appended(7, 1)
 	waits.Return = 2 * time.Second
 	copied := then(commit, waits, leader.ending(3, 2).committed(2, 2), follower.ending(3, 2))
+	followerCommits := []any{waits, leader.ending(2, 2), follower.ending(2, 2).committed(2, 2)}
 
 	guarantees := Project().Stages[3].Guarantees
 	for _, c := range []struct {
@@ -115,6 +116,7 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"S1", "two leaders", fail, then(elected, votes("n3", 2, "n3"), votes("n2", 2, "n3"), follows("n3", 2, "n3"))},
 		{"S1", "old vote", fail, []any{votes("n2", 1, "n1"), votes("n1", 2, "n1"), votes("n1", 2, "n1"), leader}},
 		{"S1", "no reports", unknown, nil},
+		{"S1", "reply without reports", fail, []any{found("n1", 2), nil}},
 		{"S1", "late vote", fail, []any{votes("n1", 2, "n1"), leader, votes("n2", 2, "n1")}},
 		{"S1", "heard a voter", pass, then(elected, heard("n1", 1))},
 		{"S1", "heard no voter", fail, then(elected, heard("n1", 0))},
@@ -166,6 +168,9 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"S7", "silent followers", fail, then(commit, waits, leader.ending(3, 2), follower.ending(2, 2), nil)},
 		{"S7", "silent leader", fail, then(commit, waits, follower.ending(3, 2), voter.ending(3, 2), nil)},
 		{"S7", "late reports", fail, then(commit, waits, nil, nil, leader.ending(3, 2), follower.ending(3, 2))},
+		{"S7", "append without reports", fail, []any{waits, nil, nil, nil}},
+		{"S7", "only followers ever commit", fail, then(followerCommits, nil)},
+		{"S7", "crash before the leader's first commit", unknown, then(followerCommits, history.Window{Kind: "kill"})},
 		{"S7", "follower", unknown, []any{follower, follower.committed(1, 1)}},
 		{"L1", "one election", pass, then(quiet, follows("n2", 3, "n2"), follows("n1", 3, "n2"))},
 		{"L1", "two elections", fail, then(quiet, follows("n2", 3, "n2"), follows("n1", 4, "n1"))},

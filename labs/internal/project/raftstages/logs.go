@@ -75,7 +75,8 @@ func commitRule() labs.Guarantee {
 		ID: "S7", Name: "commit-rule",
 		Statement: "A leader advances its commit index only to an entry of its own term that a majority has already " +
 			"reported in that term. An append succeeds only if a leader and a majority report a new entry. " +
-			"While no fault is active, some node also reports a higher commit index for the append.",
+			"While no fault is active, some node also reports a higher commit index for the append, " +
+			"and some leader reports a commit in the run.",
 		Checker: checker.Func(func(h *history.History) history.Result {
 			ends := map[int]map[string]int{} // by term and node, the highest index so far of an entry of that term
 			commits := 0
@@ -106,9 +107,6 @@ func commitRule() labs.Guarantee {
 				}
 				commits++
 			}
-			if commits == 0 {
-				return history.Doubted("no leader reported a new commit index")
-			}
 			if op := unreportedAppend(h); op != nil {
 				return history.Refuted([]int{op.Index}, "%s acknowledged an append at %s, but no majority that includes "+
 					"a leader reported a new entry for it", op.Node, judging.Seconds(op.Return))
@@ -117,9 +115,24 @@ func commitRule() labs.Guarantee {
 				return history.Refuted([]int{op.Index}, "%s acknowledged an append at %s, but no node reported "+
 					"a higher commit index for it", op.Node, judging.Seconds(op.Return))
 			}
+			if commits == 0 {
+				return withoutCommits(h)
+			}
 			return history.Passed("every commit was of a replicated entry of the leader's term")
 		}),
 	}
+}
+
+// withoutCommits judges a run in which no leader reported a commit. A follower may commit an append before its leader
+// does, but only a fault can keep the leader from doing so too.
+func withoutCommits(h *history.History) history.Result {
+	for _, op := range settled(h) {
+		if _, appends := op.In.(ListAppend); appends && !disturbed(h, op.Call, op.Return+reportDelay) {
+			return history.Refuted([]int{op.Index}, "%s acknowledged an append at %s, but no leader reported "+
+				"a higher commit index in the whole run", op.Node, judging.Seconds(op.Return))
+		}
+	}
+	return history.Doubted("no leader reported a new commit index")
 }
 
 // unreportedAppend returns the first acknowledged append that the reports do not explain, or nil. Without this check, a
