@@ -22,6 +22,11 @@ tasks:
     requires: F2
     points: {F2: 35}
   # The search seldom gets to these situations. A violation in them costs its points.
+  - {name: split votes, plan: split-votes.yaml, time: 12s, calm: 2s, rate: 20,
+{{- if not .Go}}
+     fallback: {nemesis: [scenarios, partition, kill]},
+{{- end}}
+     seeds: {public: [1]}, points: {S2: 0}}
   - {name: re-elected leader, nemesis: [adversary, partition, clog, slow], nodes: 5, time: 20s,
 {{- if not .Go}}
      fallback: {nemesis: [scenarios, partition, clog, slow]},
