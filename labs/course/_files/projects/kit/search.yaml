@@ -1,10 +1,12 @@
   faults: [{{.Faults}}]
   work:
-    public: {{if .Raft}}8s{{else}}9s{{end}}
-{{- if .Go}}
-    secret: {{if .Raft}}75s{{else if .Replicated}}61s{{else}}29s{{end}}
+    public: {{if and .Replicated (not .Raft)}}11s{{else}}10s{{end}}
+{{- if and .Go .OwnConsensus}}{{/* The tasks for the consensus take the rest of the CPU time. */}}
+    secret: {{if .Regions}}54s{{else}}60s{{end}}
+{{- else if .Go}}
+    secret: {{if .Raft}}86s{{else if .Regions}}66s{{else if .Replicated}}72s{{else}}33s{{end}}
 {{- else}}
-    secret: {{if .Raft}}150s{{else if and .Replicated (not .Regions)}}165s{{else}}103s{{end}}
+    secret: {{if .Raft}}170s{{else if and .Replicated (not .Regions)}}190s{{else}}115s{{end}}
 {{- end}}
   variants:
 {{- $crash := ""}}{{if .Crashes}}{{$crash = ", power-loss"}}{{end}}
@@ -30,6 +32,12 @@
     - {preset: noise, time: 6s, rate: 80, clients: 30, share: 2}
     - {preset: outages, faults: [kill, pause], rate: 20}
 {{- end}}
-{{- if not .Raft}}
-    - {preset: conflicts, faults: [kill{{if .Go}}, starve:kill=false{{end}}], time: 10s{{if not .Regions}}, calm: 2s, rate: 60{{end}}}
+{{- $short := "time: 10s, calm: 2s"}}{{if .Regions}}{{$short = "time: 10s"}}{{end}}
+    - {preset: conflicts, faults: [{{if .Crashes}}kill{{else}}pause{{end}}{{if .Go}}, starve:kill=false{{end}}], {{$short}}
+       {{- if .Raft}}, rate: 20{{else if not .Regions}}, rate: 60{{end}}}
+{{- if .Crashes}}
+    - {preset: sweep, faults: [kill, power-loss, stall], {{$short}}, rate: 20}
+{{- end}}
+{{- if .Replicated}}
+    - {preset: message-types, faults: [loss, slow], {{$short}}, rate: 20}
 {{- end}}
