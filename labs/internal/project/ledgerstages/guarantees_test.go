@@ -12,6 +12,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/merkle"
 	"faultlab/labs/internal/project"
+	"faultlab/nemesis"
 	"faultlab/nodes/wire"
 )
 
@@ -185,9 +186,18 @@ func TestCorrectHistoriesPassEveryGuarantee(t *testing.T) {
 		"a size that no reply has shown is denied": func(s *script) {
 			s.op("A", GetConsistency{1, s.size("A") + 1}, wire.Error{Code: wire.Malformed})
 		},
+		"a person's invalid requests get error 12": func(s *script) {
+			for _, in := range []any{GetConsistency{2, 1}, Pay{"k", legs("A/anna:0")}} {
+				s.op("A", in, wire.Error{Code: wire.Malformed}).ClientFault = nemesis.Manual
+			}
+		},
+		"one node refuses a few rare requests": func(s *script) {
+			s.op("A", GetBalance{"A/unused"}, Balance{0, s.size("A")})
+			s.refuse(leastUnservedAtNode-1, GetBalance{"B/unused"})
+		},
 		"a rare request is refused twice": func(s *script) { s.refuse(leastUnserved-1, GetBalance{"B/unused"}) },
 		"a rare request is served once": func(s *script) {
-			s.refuse(leastUnserved, GetBalance{"B/unused"})
+			s.refuse(leastUnservedAtNode, GetBalance{"B/unused"})
 			s.op("B", GetBalance{"B/unused"}, Balance{0, s.size("B")})
 		},
 		"a rare request is refused near a fault": func(s *script) {
@@ -225,7 +235,9 @@ func TestEachViolationFailsItsGuarantee(t *testing.T) {
 		{"L1", "gave A/anna the balance 99", func(s *script) { s.op("A", GetBalance{"A/anna"}, Balance{99, s.size("A")}) }},
 		{"L1", "must be error 12", func(s *script) { s.op("A", Pay{"k", legs("A/anna:-1 A/ben:2")}, Conflict{}) }},
 		{"L1", "was error 12, but", func(s *script) { s.op("A", Pay{"k", legs(local)}, wire.Error{Code: wire.Malformed}) }},
-		{"L1", "n4 served none of the unbalanced", func(s *script) { s.refuse(leastUnserved, Pay{"k", legs("B/anna:-1 B/ben:2")}) }},
+		{"L1", "n4 served none of the unbalanced", func(s *script) {
+			s.refuse(leastUnservedAtNode, Pay{"k", legs("B/anna:-1 B/ben:2")})
+		}},
 		{"L1", "the cluster served none of the reads of an unused", func(s *script) {
 			for _, node := range lastStage().cluster[0].Members {
 				s.op("A", GetBalance{"A/unused"}, nil).Node = string(node)
@@ -245,10 +257,12 @@ func TestEachViolationFailsItsGuarantee(t *testing.T) {
 			s.op("A", Pay{"k", legs(local)}, wire.Error{Code: wire.Unavailable})
 			s.write(Pay{"k", legs(local)}, "A posted")
 		}},
-		{"L3", "none of the retries", func(s *script) { s.refuse(leastUnserved, s.pay("k", "B/anna:-1 B/ben:1", "B posted")) }},
+		{"L3", "none of the retries", func(s *script) {
+			s.refuse(leastUnservedAtNode, s.pay("k", "B/anna:-1 B/ben:1", "B posted"))
+		}},
 		{"L3", "none of the payments with a known key", func(s *script) {
 			s.pay("k", "B/anna:-1 B/ben:1", "B posted")
-			s.refuse(leastUnserved, Pay{"k", legs("B/ben:1 B/anna:-1")})
+			s.refuse(leastUnservedAtNode, Pay{"k", legs("B/ben:1 B/anna:-1")})
 		}},
 		{"L4", "denied the size 2", func(s *script) { s.op("A", GetConsistency{1, 2}, wire.Error{Code: wire.Malformed}) }},
 		{"L4", "has the root", func(s *script) { s.op("A", GetHead{}, Head{3, s.root(0, 2)}) }},

@@ -12,8 +12,12 @@ import (
 // This file finds kinds of request that a node never serves, such as unbalanced payments. A1 and R1 tolerate 10% of
 // unserved requests, and R1 tells requests apart only by their type. The guarantee about a kind would only lack samples.
 
-// leastUnserved is the number of requests of one kind that must go unserved in fault-free periods for a violation.
-const leastUnserved = 3
+// The number of requests of one kind that must go unserved in fault-free periods for a violation. One node of several often
+// gets only a few requests of a kind in the whole run, and those may all be among the failures that A1 and R1 tolerate.
+const (
+	leastUnserved       = 3
+	leastUnservedAtNode = 5
+)
 
 // A requestKind is a class of requests for which the handouts prescribe a reply.
 type requestKind struct {
@@ -42,7 +46,7 @@ func (b *book) neverServed(kinds ...requestKind) (_ history.Result, found bool) 
 		}
 		for _, scope := range slices.Backward(slices.Sorted(maps.Keys(unserved))) { // the cluster is first
 			ops := unserved[scope]
-			if served[scope] || len(ops) < leastUnserved {
+			if served[scope] || len(ops) < leastUnserved || scope != cluster && len(ops) < leastUnservedAtNode {
 				continue
 			}
 			first, last := &b.h.Ops[ops[0]], &b.h.Ops[ops[len(ops)-1]]
