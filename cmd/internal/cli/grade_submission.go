@@ -115,7 +115,7 @@ func (m *grader) gradeFolder(ctx context.Context, g *grade.Grader, box, root str
 		return result
 	}
 	if !m.check {
-		resembles = grading.Resemblance(m.assignment, os.DirFS(filepath.Dir(m.path)), os.DirFS(root))
+		resembles = grading.Resemblance(m.assignment, os.DirFS(filepath.Dir(m.path)), os.DirFS(module))
 		onTask := g.Told
 		g.Told = func(partial *grade.Grade) error { return onTask(annotate(partial)) }
 	}
