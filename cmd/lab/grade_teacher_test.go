@@ -210,5 +210,10 @@ func TestStoreHasTheSecretRunOfADeduction(t *testing.T) {
 		if !listed || !strings.Contains(x.read(report), "exit") {
 			t.Errorf("%s: %s is not the report of the crash", args, report)
 		}
+		x.grade("a.yaml --trust --key key --store class/ada/runs "+args, cmd.Usage, "could read the secret seeds")
+	}
+	x.grade("a.yaml --trust --key key --store again --all class", cmd.Held)
+	if x.read("again/ada/deductions.txt") == "" {
+		t.Error("a new store is empty, because the class was graded before")
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// This file describes a deduction in words that neither the program nor the seed chooses, so that students may read the
-// description of a secret run.
+// This file describes a deduction with only the lab's names of requests, nodes and faults. It has no text of the program
+// and no time or value from the seed, so students may read the description of a secret run.
 
 // describe sets the fields Expected and Seen of a loss's entry.
 func (g *Grader) describe(l loss) {

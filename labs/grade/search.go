@@ -129,7 +129,8 @@ type searcher struct {
 	runs, served  int            // served counts the runs that served enough requests
 	held, excused map[string]int // by guarantee: the runs in which it held, and those that lacked samples by chance
 	busy          []*labs.Run    // the runs in real time that a busy machine disturbed
-	// gaps has, by guarantee, the first run that did not judge it. Under "", it has the first that served too few requests.
+	// gaps has, by guarantee, a run that did not judge it: the first for which chance is not the cause, if there is one.
+	// Under "", it has the first run that served too few requests.
 	gaps map[string]loss
 }
 

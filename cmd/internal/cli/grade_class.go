@@ -72,7 +72,7 @@ func (m *grader) rulesHash() ([]byte, error) {
 	}
 	h := sha256.New()
 	kits := fmt.Sprint(a.Build) // JSON omits their contents
-	err = json.NewEncoder(h).Encode([]any{a, kits, build, m.public, m.trust, m.store != "", key.Sum(nil)})
+	err = json.NewEncoder(h).Encode([]any{a, kits, build, m.public, m.trust, m.store, key.Sum(nil)})
 	return h.Sum(nil), err
 }
 

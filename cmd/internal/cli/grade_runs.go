@@ -30,12 +30,31 @@ type runKeeper struct {
 	folders map[*labs.Run]string
 }
 
-// createStore creates the folder of --store. Only its owner may read it, because saved runs reveal secret seeds.
+// createStore creates the folder of --store. Only its owner may read it, because saved runs reveal secret seeds. For the
+// same reason it must not be inside the submission, whose files the next grade would give to the student's program.
 func (m *grader) createStore() error {
+	submitted := m.submission
+	if m.all != "" {
+		submitted = []string{m.all}
+	}
+	for _, folder := range submitted {
+		if m.secret != nil && isInside(m.store, folder) {
+			return usage.Errorf("--store %s is inside %s, where a submission could read the secret seeds; "+
+				"choose another folder", m.store, folder)
+		}
+	}
 	if err := os.MkdirAll(m.store, 0o700); err != nil {
 		return usage.Errorf("--store %s: %w", m.store, usage.Cause(err))
 	}
 	return nil
+}
+
+// isInside reports whether path is folder or is below it. It does not follow links, which no submission includes.
+func isInside(path, folder string) bool {
+	path, _ = filepath.Abs(path)
+	folder, _ = filepath.Abs(folder)
+	below, err := filepath.Rel(folder, path)
+	return err == nil && filepath.IsLocal(below)
 }
 
 func (m *grader) newRunKeeper(b *grade.Build) (k *runKeeper, err error) {
