@@ -12,7 +12,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/merkle"
 	"faultlab/labs/internal/project"
-	"faultlab/nemesis"
 	"faultlab/nodes/wire"
 )
 
@@ -186,11 +185,7 @@ func TestCorrectHistoriesPassEveryGuarantee(t *testing.T) {
 		"a size that no reply has shown is denied": func(s *script) {
 			s.op("A", GetConsistency{1, s.size("A") + 1}, wire.Error{Code: wire.Malformed})
 		},
-		"a person's invalid requests get error 12": func(s *script) {
-			for _, in := range []any{GetConsistency{2, 1}, Pay{"k", legs("A/anna:0")}} {
-				s.op("A", in, wire.Error{Code: wire.Malformed}).ClientFault = nemesis.Manual
-			}
-		},
+		"the size 0 is denied": func(s *script) { s.op("A", GetConsistency{}, wire.Error{Code: wire.Malformed}) },
 		"one node refuses a few rare requests": func(s *script) {
 			s.op("A", GetBalance{"A/unused"}, Balance{0, s.size("A")})
 			s.refuse(leastUnservedAtNode-1, GetBalance{"B/unused"})

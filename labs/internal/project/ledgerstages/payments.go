@@ -5,7 +5,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
-	"faultlab/nemesis"
 	"faultlab/nodes/wire"
 )
 
@@ -41,7 +40,6 @@ func (b *book) doubleEntry() history.Result {
 		case !isPay:
 		case sum(in.Legs) != 0 && (conflict || op.Outcome == history.OK):
 			return refuted(op, "must be error 12, because the legs of %s sum to %d", in.Key, sum(in.Legs))
-		case op.ClientFault == nemesis.Manual: // a person's payment may be invalid for other reasons
 		case isError(op.Out, wire.Malformed) && sum(in.Legs) == 0:
 			return refuted(op, "was error 12, but the legs of %s sum to zero", in.Key)
 		case isError(op.Out, wire.Malformed):

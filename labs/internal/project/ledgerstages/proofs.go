@@ -7,7 +7,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/merkle"
 	"faultlab/labs/internal/judging"
-	"faultlab/nemesis"
 	"faultlab/nodes/wire"
 )
 
@@ -75,11 +74,8 @@ func (b *book) consistent() history.Result {
 	for i := range b.h.Ops {
 		op := &b.h.Ops[i]
 		in, ok := op.In.(GetConsistency)
-		if !ok || op.ClientFault == nemesis.Manual { // a person may send invalid sizes
-			continue
-		}
 		denied := isError(op.Out, wire.Malformed) || isError(op.Out, wire.KeyNotFound)
-		if s := b.seenBefore(op); denied && s.size >= in.New {
+		if s := b.seenBefore(op); ok && denied && 0 < in.New && in.New <= s.size {
 			return refuted(op, "denied the size %d with error %d, but %s had already shown a journal of size %d; "+
 				"a node that may be behind replies with error 0 or 11", in.New, op.Out.(wire.Error).Code, replyTo(s.op), s.size)
 		}
