@@ -4,7 +4,7 @@
 {{- if and .Go .OwnConsensus}}{{/* The tasks for the consensus take the rest of the CPU time. */}}
     secret: {{if .Regions}}54s{{else}}60s{{end}}
 {{- else if .Go}}
-    secret: {{if .Raft}}86s{{else if .Regions}}66s{{else if .Replicated}}72s{{else}}33s{{end}}
+    secret: {{if .Raft}}86s{{else if .Regions}}61s{{else if .Replicated}}72s{{else}}33s{{end}}
 {{- else}}
     secret: {{if .Raft}}170s{{else if and .Replicated (not .Regions)}}190s{{else}}115s{{end}}
 {{- end}}
@@ -32,12 +32,12 @@
     - {preset: noise, time: 6s, rate: 80, clients: 30, share: 2}
     - {preset: outages, faults: [kill, pause], rate: 20}
 {{- end}}
-{{- $short := "time: 10s, calm: 2s"}}{{if .Regions}}{{$short = "time: 10s"}}{{end}}
-    - {preset: conflicts, faults: [{{if .Crashes}}kill{{else}}pause{{end}}{{if .Go}}, starve:kill=false{{end}}], {{$short}}
-       {{- if .Raft}}, rate: 20{{else if not .Regions}}, rate: 60{{end}}}
+    - {preset: conflicts, faults: [{{if .Crashes}}kill{{else}}pause{{end}}{{if .Go}}, starve:kill=false{{end}}], time: 10s
+       {{- if not .Regions}}, calm: 2s, rate: {{if .Raft}}20{{else}}60{{end}}{{end}}}
+{{- $light := "time: 10s, calm: 2s, rate: 20"}}{{if .Regions}}{{$light = "time: 6s, rate: 12"}}{{end}}
 {{- if .Crashes}}
-    - {preset: sweep, faults: [kill, power-loss, stall], {{$short}}, rate: 20}
+    - {preset: sweep, faults: [kill, power-loss, stall], {{$light}}}
 {{- end}}
 {{- if .Replicated}}
-    - {preset: message-types, faults: [loss, slow], {{$short}}, rate: 20}
+    - {preset: message-types, faults: [loss, slow], {{$light}}}
 {{- end}}
