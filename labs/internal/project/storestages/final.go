@@ -31,16 +31,19 @@ func (w *workload) finalRequest(c *labs.Client) any {
 	return state.check(c)
 }
 
-// finalChecks returns a check of each key. They are followed by the kinds of request that are so rare under load that a
-// node could refuse them all, and still serve the share that R1 requires.
+// finalChecks returns any unacknowledged move, and a check of each key. They are followed by the kinds of request that are
+// so rare under load that a node could refuse them all, and still serve the share that R1 requires.
 func (w *workload) finalChecks() []finalCheck {
 	all := []finalCheck{}
+	send := func(body any) { all = append(all, func(*labs.Client) any { return body }) }
+	if w.moving { // before the keys, because the range may be unavailable until a resend finishes the move
+		send(moveTo(w.epoch + 1))
+	}
 	for _, key := range w.keys {
 		all = append(all, func(c *labs.Client) any { // the append conflicts with any kind of lock
 			return w.submit(c, []Op{w.appendTo(key), {F: stepRead, Key: key}})
 		})
 	}
-	send := func(body any) { all = append(all, func(*labs.Client) any { return body }) }
 	first, last := w.oldestAnswered()
 	for _, t := range slices.Concat(first, last) {
 		send(t)
@@ -50,9 +53,6 @@ func (w *workload) finalChecks() []finalCheck {
 	}
 	if w.epoch > 1 {
 		send(moveTo(2))
-	}
-	if w.moving {
-		send(moveTo(w.epoch + 1))
 	}
 	return all
 }

@@ -80,6 +80,18 @@ func TestAFewFailedRequestsDoNotPreventMoves(t *testing.T) {
 	}
 }
 
+func TestTheFinalPhaseStartsWithAnUnacknowledgedMove(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	w, c := Project().Stages[4].Workload(r), &labs.Client{Member: nodes.Member{ID: "c1", Zone: "n1"}, Rand: r}
+	for s := (&script{phase: history.Recovery}); s.End < 2*moveEvery; {
+		request, _ := w.Next(c, s.phase)
+		w.Done(c, s.call(request.Body, nil))
+	}
+	if request, _ := w.Next(c, history.Final); !reflect.DeepEqual(request.Body, moveTo(2)) {
+		t.Errorf("the first final request is %+v, want the move to epoch 2", request.Body)
+	}
+}
+
 // TestRefusingARareRequestViolatesR1 uses a node that serves the whole load, and then refuses some final requests.
 func TestRefusingARareRequestViolatesR1(t *testing.T) {
 	across := func(t Txn) bool { return len(t.ranges()) > 1 }
