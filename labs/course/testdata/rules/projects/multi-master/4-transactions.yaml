@@ -34,6 +34,15 @@ rules:
       - file: shard.go
         from: "Blocks(t Txn) bool {"
         to: "Blocks(t Txn) bool {\nfor _, holder := range s.locks { if holder != t.ID() { return true } }"
+  locks-no-sessions:
+    about: The coordinator blocks a session until the other range has logged the decision on its previous transaction.
+    edits:
+      - file: shard.go
+        from: "Blocks(t Txn) bool {"
+        to: "Blocks(t Txn) bool {\nfor id, r := range s.records { if r.Txn.Session == t.Session && id != t.ID() { return true } }"
+      - file: shard.go
+        from: "delete(s.records, c.Txn.ID())"
+        to: "delete(s.records, c.Txn.ID())\nclose(s.unlocked)\ns.unlocked = make(chan struct{})"
   conflict-is-definite:
     about: A node replies with error 30 after a timeout, although the transaction may still commit.
     edits: [{file: main.go, from: "return nil, err", to: "return gaveUp.Reply()"}]
