@@ -251,6 +251,10 @@ func TestGenerationsAndAssignmentsFollowTheMembers(t *testing.T) {
 			s.Windows = []history.Window{{Kind: "clock", End: s.now, Took: true}}
 			s.join("a", 3, "0123", 0)
 		}},
+		{"duplicates of a join renew a session for 20 s", "", func(s *script) {
+			s.Windows, s.Healed = []history.Window{{Kind: "duplicate", Form: "late", End: s.now, Took: true}}, time.Minute
+			heartbeats(s, 40)
+		}},
 		{"an unanswered join takes effect late", "", func(s *script) {
 			s.do("n1", msg.Join{Group: "g", Member: "c"}, wire.Error{Code: wire.Timeout})
 			heartbeats(s, 14)

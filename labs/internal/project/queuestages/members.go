@@ -13,8 +13,8 @@ import (
 
 // This file checks that the generations and assignments of a consumer group follow its members.
 
-// unsettledFor is how long the members of a group are unknown after a fault, or after an unserved join or leave. A copy of
-// a join may arrive 8 s late, and start a session.
+// unsettledFor is how long the members of a group are unknown after a fault, or after an unserved join or leave. It allows
+// 8 s for a delayed join to take effect, and then the session that this join starts.
 const unsettledFor = 8*time.Second + sessionMost
 
 // A consumerID names a consumer in a consumer group.
@@ -85,11 +85,13 @@ type roster struct {
 	group    string
 	requests map[string][]*history.Op // by consumer, in the order of their calls
 	unserved []*history.Op            // joins and leaves
+	faults   *history.History         // its windows include the time in which a late duplicate of a join may arrive
 }
 
 // followsMembers judges the periods in which the requests and the bounds of a session determine a group's members.
 func (x *index) followsMembers() history.Result {
 	rosters := map[string]*roster{}
+	faults := judging.UntilLastCopy(x.h)
 	for i := range x.h.Ops {
 		op := &x.h.Ops[i]
 		id, ok := consumerOf(op.In)
@@ -97,7 +99,7 @@ func (x *index) followsMembers() history.Result {
 			continue
 		}
 		if rosters[id.group] == nil {
-			rosters[id.group] = &roster{index: x, group: id.group, requests: map[string][]*history.Op{}}
+			rosters[id.group] = &roster{index: x, group: id.group, requests: map[string][]*history.Op{}, faults: faults}
 		}
 		r := rosters[id.group]
 		r.requests[id.member] = append(r.requests[id.member], op)
@@ -116,7 +118,7 @@ func (x *index) followsMembers() history.Result {
 func (r *roster) undisturbed(from, to *history.Op) bool {
 	mayApplyLate := func(op *history.Op) bool { return op.Call <= to.Return && from.Call <= op.Return+unsettledFor }
 	faultFree := judging.FaultFree{Of: judging.Any, Grace: unsettledFor - sessionMost}
-	return !slices.ContainsFunc(r.unserved, mayApplyLate) && faultFree.Between(r.h, from.Call-sessionMost, to.Return)
+	return !slices.ContainsFunc(r.unserved, mayApplyLate) && faultFree.Between(r.faults, from.Call-sessionMost, to.Return)
 }
 
 // presence reports whether a consumer was definitely a member, or definitely no member, from the effect of one operation to
