@@ -33,7 +33,7 @@ func (s Stage) recovers() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "R1", Name: "recovers", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("Within %s after the last fault heals, every node serves requests again. "+
-			"From then on, %s of requests are served, and no node keeps refusing a type of request or a client's final requests.",
+			"From then on, %s of requests are served. Every node serves each type of request, and each client's final requests.",
 			judging.Limit(failover), judging.Percent(servedPerMille)),
 		Checker: derived.Checker{From: r, Func: func(h *history.History) history.Result {
 			r := r

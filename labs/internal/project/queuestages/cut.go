@@ -24,7 +24,8 @@ const (
 // availability guarantee A1, it judges reads and sends separately, and allows no time for an election.
 func (s setup) cutGuarantee() labs.Guarantee {
 	statement := fmt.Sprintf("During a partition between the regions, each region serves %s of the reads of "+
-		"its mirrors, and the same share of the sends to its own keyspace. No node fails all of either kind for over %s.",
+		"its mirrors, and the same share of the sends to its own keyspace. "+
+		"At a single node, an outage of these reads or of these sends lasts at most %s.",
 		judging.Percent(servedPerMille), judging.Limit(nodeOutageMost))
 	if s.promotion {
 		statement += fmt.Sprintf(" Sends to a promoted keyspace count from %s after the promotion request.",
