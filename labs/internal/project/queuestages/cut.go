@@ -18,6 +18,8 @@ const (
 	takeoverMost   = 2 * time.Second // from the first promote request until the promoted region serves sends
 	nodeOutageMost = 4 * time.Second // twice the limit for a region, because a single node gets few requests
 	servedPerMille = 900
+
+	nodeOutageRequests = 3 // fewer unserved requests in a row may be among those that servedPerMille allows
 )
 
 // cutGuarantee returns guarantee A2, which covers availability during a partition between regions. Unlike the general
@@ -65,7 +67,7 @@ func (x *index) survivesCut() history.Result {
 	for _, atNode := range []checker.Availability{sends, reads} {
 		atNode.Per = func(op *history.Op) string { return "node " + op.Node }
 		atNode.Gap = nodeOutageMost
-		if r := atNode.Check(x.h); r.Verdict == history.Fail {
+		if r := atNode.Check(x.h); r.Verdict == history.Fail && len(r.Ops) >= nodeOutageRequests {
 			return result.Or(r)
 		}
 	}
