@@ -55,9 +55,9 @@ func (run *Run) Anew() Options {
 
 // A script is a workload that replays the requests of another run. Under load it keeps their order. Each request goes first to
 // the node that it was last sent to, and after a timeout to the other nodes that clients of its region used. In the final phase,
-// each request is repeated until it succeeds. A history does not record retry timeouts, so the script takes its timeout from the
-// lab's current workload, which may not retry at all. A script ignores replies, so it does not follow a protocol in which
-// requests depend on replies.
+// each request is repeated until it succeeds, or fails as it did in that run. A history does not record retry timeouts, so
+// the script takes its timeout from the lab's current workload, which may not retry at all. A script ignores replies, so
+// it does not follow a protocol in which requests depend on replies.
 type script struct {
 	load, final map[nodes.ID][]history.Op // by client
 	asked       map[string][]nodes.ID     // the nodes that each region used, in the order of first use
@@ -119,9 +119,13 @@ func (s *script) Next(c *Client, phase history.Phase) (Request, bool) {
 	return Request{Body: ops[0].In, To: to, Wait: s.wait, Deadline: s.deadline}, true
 }
 
-// Done removes a successful final read from the requests that remain to be replayed.
+// Done removes a final request from those that remain to be replayed, if it succeeded or failed as in the original run.
 func (s *script) Done(c *Client, op *history.Op) {
-	if op.Phase == history.Final && op.Outcome == history.OK && len(s.final[c.ID]) > 0 {
-		s.final[c.ID] = s.final[c.ID][1:]
+	left := s.final[c.ID]
+	if op.Phase != history.Final || len(left) == 0 {
+		return
+	}
+	if op.Outcome == history.OK || op.Outcome == history.Failed && left[0].Outcome == history.Failed {
+		s.final[c.ID] = left[1:]
 	}
 }
