@@ -464,6 +464,10 @@ func check(`},
 	{`n.leader, n.log = n.id, append(n.log, body{Term: n.term})`, `if n.leader = n.id; !wrong("commits-old-terms") {
 				n.log = append(n.log, body{Term: n.term})
 			}`},
+	{`		default:
+			n.send(n.since(`, `		case wrong("no-election-restriction") && rand.N(2) == 0: // logs that never match would flood the network
+		default:
+			n.send(n.since(`},
 	{`n.log[at].Term == n.term {`, `n.log[at].Term == n.term || wrong("commits-old-terms") {`},
 }
 
