@@ -1,8 +1,10 @@
 package raftstages
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"strconv"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -27,16 +29,24 @@ func (leaderQueries) Done(*labs.Client, *history.Op) {}
 // append in any message.
 const paddingMark = "-value-"
 
-// listRequests is a workload of 75% appends and 25% reads. Each client ends with one read.
+// finalTimeout is how long a client repeats an unserved final read. It exceeds the recovery time of guarantee R1, so a
+// client gives up only after R1 has been violated.
+const finalTimeout = 10 * time.Second
+
+// listRequests is a workload of 75% appends and 25% reads. Each client ends with a read, and repeats it if it is unserved.
 type listRequests struct {
 	rand     *rand.Rand
 	padded   bool
-	used     map[int]bool      // by value
-	finished map[nodes.ID]bool // by client
+	used     map[int]bool               // by value
+	finished map[nodes.ID]bool          // by client
+	giveUp   map[nodes.ID]time.Duration // by client, when it stops repeating its final read
 }
 
 func newListRequests(r *rand.Rand, padded bool) *listRequests {
-	return &listRequests{rand: r, padded: padded, used: map[int]bool{}, finished: map[nodes.ID]bool{}}
+	return &listRequests{
+		rand: r, padded: padded,
+		used: map[int]bool{}, finished: map[nodes.ID]bool{}, giveUp: map[nodes.ID]time.Duration{},
+	}
 }
 
 // newValue returns an unused value. It is random, so that a node can neither report a value that it never received,
@@ -73,5 +83,8 @@ func (w *listRequests) padding(value int) string {
 }
 
 func (w *listRequests) Done(c *labs.Client, op *history.Op) {
-	w.finished[c.ID] = op.Phase == history.Final
+	if op.Phase == history.Final {
+		w.giveUp[c.ID] = cmp.Or(w.giveUp[c.ID], op.Call+finalTimeout)
+		w.finished[c.ID] = op.Outcome == history.OK || op.Return >= w.giveUp[c.ID]
+	}
 }
