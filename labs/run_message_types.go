@@ -112,11 +112,12 @@ func samplesTypes(w history.Window) bool {
 	return len(w.Types) > 0 && !slices.ContainsFunc(w.Types, named)
 }
 
-// withoutSamples returns s without the faults whose message types the preset "all" chose. They need not take effect,
-// even if the user listed their kind, because correct nodes may send each other no messages. [Run.MissedFaults] still
-// lists them.
+// withoutSamples returns s without the faults whose message types a preset chose. They need not take effect, even if
+// the user listed their kind, because correct nodes may send each other no messages of these types. [Run.MissedFaults]
+// still lists them.
 func (o Options) withoutSamples(s nemesis.Schedule) nemesis.Schedule {
-	if !slices.Contains(o.Nemesis, "all") || o.namesTypes() {
+	presetSamples := slices.Contains(o.Nemesis, "all") || slices.Contains(o.Nemesis, "message-types")
+	if !presetSamples || o.namesTypes() {
 		return s
 	}
 	return slices.DeleteFunc(slices.Clone(s), func(f nemesis.Fault) bool { return len(f.Types) > 0 })

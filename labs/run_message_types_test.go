@@ -1,6 +1,7 @@
 package labs
 
 import (
+	"strings"
 	"testing"
 
 	"faultlab/checker/history"
@@ -24,6 +25,20 @@ func TestBlockedOperationIsNeitherEffectiveNorMissed(t *testing.T) {
 		run := &Run{Schedule: nemesis.Schedule{{Kind: "ops", Form: "split"}}, History: &history.History{Windows: c.windows}}
 		if took, counted := run.faultEffects()["ops:split"]; took || counted != c.missed {
 			t.Errorf("%s: effective: %t, counted: %t", name, took, counted)
+		}
+	}
+}
+
+func TestOnlyTheSamplesOfAPresetMayHitNothing(t *testing.T) {
+	s := nemesis.Schedule{{Kind: "loss", Types: []string{"25%/7"}}}
+	windows := []history.Window{{Kind: "loss", Types: s[0].Types}}
+	for specs, required := range map[string]bool{
+		"all,loss": false, "message-types": false, "message-types,loss,slow": false,
+		"loss:types=25%/7": true, "message-types,loss:types=25%/7": true, planned: true,
+	} {
+		o := Options{Nemesis: strings.Split(specs, ",")}
+		if why := ineffectiveFaults(o.withoutSamples(s), windows, specs == planned, false); len(why) > 0 != required {
+			t.Errorf("%s: the objections are %q", specs, why)
 		}
 	}
 }
