@@ -145,9 +145,12 @@ func below(dir string) (names []string) {
 }
 
 // render executes an embedded template.
-func render(name string, data any) []byte {
+func render(name string, data any) []byte { return renderWith(ruleMarks(), name, data) }
+
+// renderWith is like render, with other functions in place of [ruleMarks].
+func renderWith(marks template.FuncMap, name string, data any) []byte {
 	var b bytes.Buffer
-	if err := template.Must(template.New(name).Funcs(ruleMarks()).Parse(string(text(name)))).Execute(&b, data); err != nil {
+	if err := template.Must(template.New(name).Funcs(marks).Parse(string(text(name)))).Execute(&b, data); err != nil {
 		panic(err)
 	}
 	return b.Bytes()

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/template"
 
 	"faultlab/labs"
 	"faultlab/labs/grade"
@@ -47,12 +46,7 @@ func (p page) guide() []byte {
 		}
 		return "(" + strings.Join(ids, ", ") + ")"
 	}
-	var b bytes.Buffer
-	guide := template.Must(template.New("guide.md").Funcs(marks).Parse(string(text("projects/kit/guide.md"))))
-	if err := guide.Execute(&b, p); err != nil {
-		panic(err)
-	}
-	return b.Bytes()
+	return renderWith(marks, "projects/kit/guide.md", p)
 }
 
 func (p page) guarantees() []labs.Guarantee {
