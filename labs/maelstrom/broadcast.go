@@ -34,6 +34,7 @@ func BroadcastLab() labs.Lab {
 		},
 		ownGuarantees: func(t nodes.Topology) []labs.Guarantee { return setGuarantees(t, "B", "message", broadcastView) },
 		features:      broadcastFeatures,
+		courseChecks:  []labs.Guarantee{servesFinalReads()},
 		greet:         func(t nodes.Topology, _ nodes.ID) any { return neighbours(t, grid) },
 		asTest: func(p *testPlan) {
 			p.asSet("B", "message", broadcastView)

@@ -74,8 +74,9 @@ func counter(name, about, letter, change string, example int64, draw func(r *ran
 			}
 			return all[:min(len(all), len(t.Members))] // a single node needs no agreement
 		},
-		features: counterFeatures,
-		asTest:   func(p *testPlan) { p.asCounter(letter) },
+		features:     counterFeatures,
+		courseChecks: []labs.Guarantee{servesFinalReads()},
+		asTest:       func(p *testPlan) { p.asCounter(letter) },
 	}.lab()
 }
 

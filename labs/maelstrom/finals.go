@@ -6,8 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 )
 
@@ -70,7 +72,7 @@ func withoutRepeated(h *history.History) *history.History {
 }
 
 // staleFor returns a violation if consecutive final reads of one client were stale for longer than limit, and otherwise
-// the zero Result. The function lacks describes the data that is missing from a read, or returns "".
+// a pass. The function lacks describes the data that is missing from a read, or returns "".
 func staleFor(h *history.History, limit time.Duration, lacks func(*history.Op) string) history.Result {
 	span := func(ops []*history.Op) time.Duration { return ops[len(ops)-1].Call - ops[0].Call }
 	series := map[string][]*history.Op{} // by client
@@ -87,7 +89,7 @@ func staleFor(h *history.History, limit time.Duration, lacks func(*history.Op) s
 		}
 	}
 	if longest == nil || span(longest) <= limit {
-		return history.Result{}
+		return history.Passed("no final read had to be repeated for more than %s", judging.Limit(limit))
 	}
 	first, last := longest[0], longest[len(longest)-1]
 	failed := slices.DeleteFunc(slices.Clone(longest), served)
@@ -96,6 +98,20 @@ func staleFor(h *history.History, limit time.Duration, lacks func(*history.Op) s
 		last.Node, lacks(last), clientOf(last), text(last.In), len(longest),
 		judging.Seconds(first.Call), judging.Seconds(last.Call), judging.Limit(limit), errorcount.Clause(failed))
 	return r.Late(first.Call, last.Call, span(longest)-limit)
+}
+
+// courseCheck returns the check of a rule that the course has, but Maelstrom's specification does not. Because of its
+// tier, it decides the verdict of a third-party node only in a grade, or if --check selects it.
+func courseCheck(id, name, statement string, check checker.Func) labs.Guarantee {
+	return labs.Guarantee{
+		ID: id, Name: name, Statement: statement, Checker: check, Under: under,
+		Tier: labs.TierImplementation, Liveness: true,
+	}
+}
+
+// servesFinalReads returns R2, which covers the reads that R1 leaves out.
+func servesFinalReads() labs.Guarantee {
+	return courseCheck("R2", "serves-final-reads", "No final read stays unserved for 9 s.", unservedFinalRead)
 }
 
 // unservedFinalRead returns a violation if a final read was not served within the recovery time.

@@ -31,28 +31,38 @@ func TestChecksOfFinalReadsAndErrors(t *testing.T) {
 	both := []history.Op{send(0, "7", "0"), send(10, "8", "2"), poll(20, 0, first, second)}
 	stalled := timeline(send(0, "7", "0"), poll(100, 0), poll(11_000, 0))
 	stalled.Stalls = []history.Stall{{Start: time.Second, End: 3 * time.Second}}
+	var sends []history.Op
+	var entries []Entry
+	for i := range int64(10) {
+		sends, entries = append(sends, send(int(5*i), number(i), number(i))), append(entries, Entry{number(i), number(i)})
+	}
+	oneLags := timeline(append(sends, poll(90, 0, entries...), poll(100, 0), poll(10_200, 0))...)
+	oneLags.Ops[len(sends)].Client = "other"
 	type check = func(*history.History) history.Result
 	for name, c := range map[string]struct {
 		check check
 		h     *history.History
 		fails bool
 	}{
-		"polls lag for 10 s":         {checkMessages, timeline(send(0, "7", "0"), poll(100, 0), poll(10_100, 0)), false},
-		"polls lag for longer":       {checkMessages, timeline(send(0, "7", "0"), poll(100, 0), poll(10_200, 0)), true},
-		"a stall explains the lag":   {labs.Guarantee{Checker: checker.Func(checkMessages)}.Judge, stalled, false},
-		"polls are at the end":       {checkMessages, timeline(append(both, poll(100, 3), poll(10_200, 3))...), false},
-		"a poll starts in a gap":     {skippedStart, timeline(append(both[:3:3], poll(30, 1, second))...), false},
-		"a poll skips its start":     {skippedStart, timeline(append(both[:3:3], poll(30, 0, second))...), true},
-		"a commit is reported":       {checkCommits, listed("5", commit(0, 5)), false},
-		"a commit is lost":           {checkCommits, listed(null, commit(0, 5)), true},
-		"a lower commit replaces it": {checkCommits, listed("3", commit(0, 5), commit(10, 3)), false},
-		"the highest commit stays":   {checkCommits, listed("5", commit(0, 5), commit(10, 3)), false},
-		"a later commit is lost":     {checkCommits, listed("3", commit(0, 3), commit(10, 5)), true},
-		"an unknown commit is late":  {checkCommits, listed("3", timedOut(commit(0, 3)), commit(10, 5)), false},
-		"a read is served in time":   {unservedFinalRead, timeline(unserved(0), unserved(8000), finally(seen(9500, "[]"))), false},
-		"a read stays unserved":      {unservedFinalRead, timeline(unserved(0), unserved(9500)), true},
-		"error 22 after a write":     {checkKeys, timeline(timedOut(okAt(0, Write{"1", "1"}, nil)), mismatch), false},
-		"error 22 before any write":  {checkKeys, timeline(mismatch, okAt(20, Write{"1", "1"}, WriteOK{})), true},
+		"polls lag for 10 s":          {checkMessages, timeline(send(0, "7", "0"), poll(100, 0), poll(10_100, 0)), false},
+		"polls lag for longer":        {checkMessages, timeline(send(0, "7", "0"), poll(100, 0), poll(10_200, 0)), true},
+		"a stall explains the lag":    {labs.Guarantee{Checker: checker.Func(checkMessages)}.Judge, stalled, false},
+		"only one client lags":        {checkMessages, oneLags, false},
+		"one client never catches up": {checkCatchUp, oneLags, true},
+		"no poll is answered":         {checkMessages, timeline(send(0, "7", "0"), timedOut(poll(100, 0)), timedOut(poll(10_200, 0))), false},
+		"polls are at the end":        {checkMessages, timeline(append(both, poll(100, 3), poll(10_200, 3))...), false},
+		"a poll starts in a gap":      {skippedStart, timeline(append(both[:3:3], poll(30, 1, second))...), false},
+		"a poll skips its start":      {skippedStart, timeline(append(both[:3:3], poll(30, 0, second))...), true},
+		"a commit is reported":        {checkCatchUp, listed("5", commit(0, 5)), false},
+		"a commit is lost":            {checkCatchUp, listed(null, commit(0, 5)), true},
+		"a lower commit replaces it":  {checkCatchUp, listed("3", commit(0, 5), commit(10, 3)), false},
+		"the highest commit stays":    {checkCatchUp, listed("5", commit(0, 5), commit(10, 3)), false},
+		"a later commit is lost":      {checkCatchUp, listed("3", commit(0, 3), commit(10, 5)), true},
+		"an unknown commit is late":   {checkCatchUp, listed("3", timedOut(commit(0, 3)), commit(10, 5)), false},
+		"a read is served in time":    {unservedFinalRead, timeline(unserved(0), unserved(8000), finally(seen(9500, "[]"))), false},
+		"a read stays unserved":       {unservedFinalRead, timeline(unserved(0), unserved(9500)), true},
+		"error 22 after a write":      {checkKeys, timeline(timedOut(okAt(0, Write{"1", "1"}, nil)), mismatch), false},
+		"error 22 before any write":   {checkKeys, timeline(mismatch, okAt(20, Write{"1", "1"}, WriteOK{})), true},
 	} {
 		if r := c.check(c.h); (r.Verdict == history.Fail) != c.fails {
 			t.Errorf("%s: got %s (%s)", name, r.Verdict, r.Reason)
@@ -69,12 +79,12 @@ func TestFinalReadsWaitForTheRecoveryTime(t *testing.T) {
 		hides func(request any) bool
 		reply any
 	}{
-		{Kafka(), "K1", isA[Poll], PollOK{map[string][]Entry{}}},
-		{Kafka(), "K2", isA[ListCommittedOffsets], ListCommittedOffsetsOK{map[string]JSON{}}},
+		{Kafka(), "K4", isA[Poll], PollOK{map[string][]Entry{}}},
+		{Kafka(), "K4", isA[ListCommittedOffsets], ListCommittedOffsetsOK{map[string]JSON{}}},
 		{BroadcastLab(), "B2", isA[Read], ReadOK{Messages: "[]"}},
 		{PNCounter(), "P1", isA[Read], ReadOK{Value: "0"}},
 		{PNCounter(), "P2", isA[Read], ReadOK{Value: "0"}},
-		{LinKV(), "R1", func(request any) bool { return request == Read{"1"} }, refusal},
+		{LinKV(), "R2", func(request any) bool { return request == Read{"1"} }, refusal},
 	} {
 		const healed = 6 * time.Second
 		for until, want := range map[time.Duration]history.Verdict{healed + 8*time.Second: history.Pass, ever: history.Fail} {
@@ -103,6 +113,22 @@ func TestFinalReadsWaitForTheRecoveryTime(t *testing.T) {
 				t.Errorf("n0 hides data until %s, and %s is %s: %s", until, c.id, j.Verdict, j.Reason)
 			}
 			t.Log(j.Reason)
+		}
+	}
+}
+
+func TestRulesOfTheCourseDecideOnlyIfSelected(t *testing.T) {
+	for _, g := range Kafka().Promises(nodes.Topology{Members: []nodes.Member{{ID: "n0"}}}, labs.Demands{}) {
+		if g.ID != "K4" && g.ID != "R2" {
+			continue
+		}
+		o := labs.Options{Program: []string{"node"}}
+		if o.Tier(g) != labs.TierAdvisory {
+			t.Errorf("%s decides a run by default", g.ID)
+		}
+		o.Check = []string{labs.CheckAll}
+		if o.Tier(g) == labs.TierAdvisory {
+			t.Errorf("%s does not decide a run with all checks", g.ID)
 		}
 	}
 }

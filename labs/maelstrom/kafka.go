@@ -25,6 +25,11 @@ func Kafka() labs.Lab {
 		},
 		asTest:   (*testPlan).asKafka,
 		features: logFeatures,
+		courseChecks: []labs.Guarantee{
+			courseCheck("K4", "catches-up", "Within 10 s, the final reads at each node return every acknowledged message, "+
+				"and every acknowledged commit that no later one has replaced.", checkCatchUp),
+			servesFinalReads(),
+		},
 		ownGuarantees: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{
 				{
@@ -37,9 +42,8 @@ func Kafka() labs.Lab {
 				}, {
 					ID: "K2", Name: "committed",
 					Statement: "A node never reports a committed offset above the highest offset that a client " +
-						"sent in a commit. Nodes may instead report that offset plus 1, if all of them always do. " +
-						"No acknowledged commit is lost, unless a later one replaces it; a final read may lag by 10 s.",
-					Checker: checker.Func(checkCommits),
+						"sent in a commit. Nodes may instead report that offset plus 1, if all of them always do.",
+					Checker: checker.Func(committed),
 					Under:   under,
 				},
 			}
@@ -131,9 +135,7 @@ func newLogWork(t nodes.Topology, pool keyPool, maxEmpty int) *driver {
 		w.logs, w.sent = append(w.logs, w.all), append(w.sent, 0)
 	}
 	w.draw, w.learn, w.last = w.request, w.observe, w.final
-	w.stale = func(op *history.Op) bool {
-		return w.ledger.missingMessage(op) != "" || w.ledger.missingCommit(op) != ""
-	}
+	w.stale = func(op *history.Op) bool { return w.ledger.missing(op) != "" }
 	return w.driver
 }
 

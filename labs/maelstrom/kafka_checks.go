@@ -1,6 +1,7 @@
 package maelstrom
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -55,6 +56,11 @@ func (l *logLedger) record(op *history.Op) {
 	}
 }
 
+// missing names an acknowledged message or commit that a final read lacks, or returns "".
+func (l *logLedger) missing(op *history.Op) string {
+	return cmp.Or(l.missingMessage(op), l.missingCommit(op))
+}
+
 // missingMessage names an acknowledged message that a poll requested, if the poll returned nothing from that log.
 // Otherwise it returns "".
 func (l *logLedger) missingMessage(op *history.Op) string {
@@ -88,12 +94,22 @@ func (l *logLedger) missingCommit(op *history.Op) string {
 func checkMessages(h *history.History) history.Result {
 	r := checker.Log[int64]{View: logView, Allow: []string{checker.RealTimeSend}, AtLeast: 10}.Check(h)
 	r = orViolation(r, skippedStart(h), checker.PollSkip)
-	return orViolation(r, staleFor(h, convergeWithin, newLogLedger(h.Ops).missingMessage), checker.Unseen)
+	if r.Verdict != history.Undetermined { // Maelstrom lets a node lag for any time, if another one returns the message
+		return r
+	}
+	ledger := newLogLedger(h.Ops)
+	withheld := func(op *history.Op) string {
+		if op.Outcome != history.OK { // a failed poll shows no loss of data
+			return ""
+		}
+		return ledger.missingMessage(op)
+	}
+	return orViolation(r, staleFor(h, convergeWithin, withheld), checker.Unseen)
 }
 
-// checkCommits is the checker of K2.
-func checkCommits(h *history.History) history.Result {
-	return orViolation(committed(h), staleFor(h, convergeWithin, newLogLedger(h.Ops).missingCommit), "lost-commit")
+// checkCatchUp is the checker of K4.
+func checkCatchUp(h *history.History) history.Result {
+	return staleFor(h, convergeWithin, newLogLedger(h.Ops).missing)
 }
 
 // skippedStart returns a violation if a poll skipped a message between the requested offset and its first message.

@@ -26,9 +26,10 @@ func LinKV() labs.Lab {
 			}
 			return is[ReadOK](out)
 		},
-		work:     func(t nodes.Topology, _ *rand.Rand) *driver { return newKVWork(t, kvLive) },
-		asTest:   (*testPlan).asLinKV,
-		features: keyValueFeatures,
+		work:         func(t nodes.Topology, _ *rand.Rand) *driver { return newKVWork(t, kvLive) },
+		asTest:       (*testPlan).asLinKV,
+		features:     keyValueFeatures,
+		courseChecks: []labs.Guarantee{servesFinalReads()},
 		ownGuarantees: func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{{
 				ID: "L1", Name: "linearizable",

@@ -14,7 +14,6 @@ import (
 	"faultlab/internal/errorcount"
 	"faultlab/internal/soften"
 	"faultlab/labs"
-	"faultlab/labs/internal/derived"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/project"
 	"faultlab/nemesis"
@@ -60,6 +59,7 @@ type plan struct {
 	ownGuarantees func(t nodes.Topology) []labs.Guarantee
 	demanded      func(d labs.Demands) []labs.Guarantee // nil if only availability can be demanded
 	features      func(t nodes.Topology) featureSet     // nil if no assignment needs F1
+	courseChecks  []labs.Guarantee                      // rules of the course that Maelstrom lacks; see courseCheck
 	models        []string
 	noWrites      bool // no request of this workload changes what another request reads
 	greet         func(t nodes.Topology, id nodes.ID) any
@@ -84,6 +84,7 @@ func (p plan) lab() labs.Lab {
 		Traffic:  func(messages uint64) any { return Traffic{messages} },
 		Guarantees: func(t nodes.Topology) []labs.Guarantee {
 			all := append(p.namingOmissions(p.ownGuarantees(t)), p.answers(), p.recovers())
+			all = append(all, p.courseChecks...)
 			if p.features != nil {
 				f := p.features(t)
 				all = append(all, project.WorkGuarantees(f.work, f.topic, under)...)
@@ -248,12 +249,8 @@ func (p plan) recovers() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "R1", Name: "recovers", Liveness: true,
 		Statement: "Within 9 s after the last fault heals, each node that gets requests serves them and " +
-			"acknowledges each type of write. From then on, at least 90% of requests are served, " +
-			"and no final read stays unserved for 9 s.",
-		Under: under,
-		Checker: derived.Checker{From: c, Func: func(h *history.History) history.Result {
-			return orViolation(c.Check(h), unservedFinalRead(h), "unavailable")
-		}},
+			"acknowledges each type of write. From then on, at least 90% of requests are served.",
+		Under: under, Checker: c,
 	}
 }
 

@@ -25,10 +25,7 @@ func (p plan) payloadOf(g labs.Guarantee) (field payload, ok bool) {
 		return payload{"read_ok", "messages", func(out any) bool { return out.(ReadOK).Messages == "" }}, true
 	case p.name == "g-set", p.name == "lin-kv":
 		return payload{"read_ok", "value", func(out any) bool { return out.(ReadOK).Value == "" }}, true
-	case p.name == "kafka" && g.ID == "K2":
-		absent := func(out any) bool { return out.(ListCommittedOffsetsOK).Offsets == nil }
-		return payload{"list_committed_offsets_ok", "offsets", absent}, true
-	case p.name == "kafka":
+	case p.name == "kafka" && g.ID != "K2": // without committed offsets, K2 is unknown
 		return payload{"poll_ok", "msgs", func(out any) bool { return out.(PollOK).Msgs == nil }}, true
 	}
 	return payload{}, false

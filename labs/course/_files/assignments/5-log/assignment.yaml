@@ -14,7 +14,7 @@ tasks:
     points: {F1: 50, F2: 10}
 search:
   points: 40
-  guarantees: [K1, K2, M1, R1]
+  guarantees: [K1, K2, K4, M1, R1, R2]
   requires: F1
   faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
   work: {public: 8s, secret: 40s}

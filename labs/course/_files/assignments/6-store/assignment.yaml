@@ -18,7 +18,7 @@ tasks:
     points: {F2: 20}
 search:
   points: 40
-  guarantees: [L1, M1, R1]
+  guarantees: [L1, M1, R1, R2]
   requires: F1
   faults: [kill, power-loss, pause, stall, starve:kill=false]
   work: {public: 8s, secret: 40s}

@@ -37,7 +37,7 @@ tasks:
     points: {L1: 0}
 search:
   points: 40
-  guarantees: [L1, M1, R1]
+  guarantees: [L1, M1, R1, R2]
   requires: F1
   faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
   work: {public: 8s, secret: 75s}
