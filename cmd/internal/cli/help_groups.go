@@ -100,7 +100,7 @@ var flagGroups = map[string][]group{
 		{"Submissions", "submission all part jobs trust"},
 		{"Seeds", "public key student"},
 		{"Assignment", "check mutants warm any-version"},
-		{"Output", "to format quiet"},
+		{"Output", "to store format quiet"},
 	},
 }
 
