@@ -141,7 +141,7 @@ func TestAssignmentErrorsNameCauseAndLocation(t *testing.T) {
 		{"one way", "also while links are cut", "two tasks have this name"},
 		{"visibility: after_due_date", "visibility: later", "use one of visible, after_due_date, after_published, hidden"},
 		{"nodes: 25", "nodes: 900", `task "everybody hears everything": nodes: 900: `},
-		{"B2: 5}", "B7: 5}", `task "everybody hears everything": points: lab broadcast has no guarantee B7 (it has B1, B2, M1, R1, F1, F2)`},
+		{"B2: 5}", "B7: 5}", `task "everybody hears everything": points: lab broadcast has no guarantee B7 (it has B1, B2, M1, R1, R2, F1, F2)`},
 		{"nemesis: [none]", "nemesis: [none, kill]", "nemesis: none cannot be combined with other faults"},
 		{"nemesis: [none]", "nemesis: [flood]", "nemesis: "},
 		{"nemesis: [none]", "nemesis: [none], fallback: {}", "fallback must have either nemesis or plan"},
