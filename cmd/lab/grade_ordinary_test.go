@@ -44,7 +44,9 @@ func (x teacher) writeCourseAssignment(head string) {
 	files := course.Files()
 	_, builds, _ := strings.Cut(string(files["python/6-store/assignment.yaml"]), "\nbuild:")
 	x.write("a.yaml", "format: 1\nname: a\nnodes: 1\nrate: 20\ncalm: 2s\nseeds: {public: [1]}\n"+head+"\nbuild:"+builds)
-	x.write("node.py", string(files["python/6-store/node.py"]))
+	for _, name := range []string{"node.py", "restart.yaml"} {
+		x.write(name, string(files["python/6-store/"+name]))
+	}
 }
 
 // gradeOf returns the grade of a submission under a.yaml, and its JSON.

@@ -132,6 +132,8 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 var explained = []string{
 	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
 	"variable | effect",
+	"line | content",
+	"task | mistakes that it exposes | stages",
 	"property | values | fixed by",
 	"client | consent",
 	"`requests-` | default, range | meaning",

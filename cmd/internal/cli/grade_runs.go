@@ -61,7 +61,8 @@ func (m *grader) newRunKeeper(b *grade.Build) (k *runKeeper, err error) {
 	k = &runKeeper{grader: m, build: b, folders: map[*labs.Run]string{}}
 	k.store = store.Store{Dir: m.store, Started: time.Now()}
 	k.store.Command = func(uint64, ...uint64) string { return "" } // save sets it when the folder is known
-	if k.store.Build, err = buildID(); err != nil {
+	k.store.Build, err = buildID()
+	if err != nil {
 		return nil, err
 	}
 	return k, errors.Join(k.store.Open(m.lab.Name), k.writeIndex())
@@ -91,7 +92,8 @@ func (k *runKeeper) save(run *labs.Run) (folder string, err error) {
 			return "", err
 		}
 	}
-	if folder, err = k.saveForReplay(k.store, &saved, k.lab); err != nil {
+	folder, err = k.saveForReplay(k.store, &saved, k.lab)
+	if err != nil {
 		return "", err
 	}
 	return folder, k.store.SetLatest(folder)

@@ -103,7 +103,8 @@ func (m *grader) gradeFolder(ctx context.Context, g *grade.Grader, box, root str
 	}
 	substituted := ""
 	if downloads {
-		if substituted, err = useAllowedVersions(b, module, root); err != nil {
+		substituted, err = useAllowedVersions(b, module, root)
+		if err != nil {
 			return nil, err
 		}
 		ignored += substituted
