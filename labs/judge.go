@@ -12,8 +12,9 @@ import (
 )
 
 // Judge judges a run by its schedule and history alone, so that a run loaded from disk gets its original verdicts. It
-// sets the fields Judged, Verdict, Whole, Reason, Chance and Ineffective. Advisory results affect only Judged.
+// sets the fields Judged, Verdict, Whole, Reason, Chance, Ineffective and Warnings. Advisory results affect no verdict.
 func (run *Run) Judge(lab Lab) {
+	defer run.collectWarnings(lab)
 	run.Judged, run.Verdict, run.Whole, run.Chance = nil, history.NotJudged, history.NotJudged, false
 	run.Ineffective = ""
 	if run.abort != "" {

@@ -153,6 +153,8 @@ type Run struct {
 	Chance   bool            // Reason has only gaps that another seed may not have; see history.Result.Chance
 	Unfit    []string        // ids of the guarantees whose checkers panicked on the nodes' replies or events
 
+	Warnings []Warning // from the checkers and from Lab.Warnings; events of History may add others
+
 	// Ineffective says which faults of a preset had no effect, if the run would be unknown had the user named them. It
 	// does not affect Verdict, but grades and regressions do not count such a run.
 	Ineffective string

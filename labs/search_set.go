@@ -145,6 +145,7 @@ type Line struct {
 	work          time.Duration                // see Run.Work
 	skipped       []string                     // see Run.Skipped
 	warnings      map[string]int               // see Sum.Warnings
+	common        []string                     // see Sum.CommonWarnings
 	unsupported   []string                     // see [Run.Unsupported]
 	interrupted   bool                         // see Run.Stopped
 	chance        bool                         // Reason says only that generated faults never took effect
@@ -168,7 +169,8 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason,
 		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
 		Signatures: run.Signatures(), Faults: len(run.Schedule), interrupted: run.Stopped,
-		Doubted: run.Doubted(), unsupported: run.Unsupported(), skipped: run.Skipped, warnings: run.warnings(),
+		Doubted: run.Doubted(), unsupported: run.Unsupported(), skipped: run.Skipped,
+		warnings: run.countedWarnings(), common: run.commonWarnings(),
 	}
 	line.missed = run.missedRequiredFaults(lab)
 	line.ineffective = run.Ineffective != ""

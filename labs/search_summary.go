@@ -10,7 +10,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
-	"faultlab/labs/internal/judging"
 )
 
 // A Sum aggregates any number of runs of one lab. Adding the sums of parts gives the sum of the whole, on any machine and in any
@@ -41,7 +40,9 @@ type Sum struct {
 	Unsupported []string `json:"unsupported,omitempty"` // of all runs; see [Run.Unsupported]
 	Skipped     []string `json:"skipped,omitempty"`     // of all runs, sorted; see Run.Skipped
 
-	Warnings map[string]int `json:"warnings,omitempty"` // the number of runs with each kind of exit or repair
+	Warnings map[string]int `json:"warnings,omitempty"` // by clause: the number of runs that have the warning
+	// CommonWarnings has the sorted clauses of the warnings with IfAllRuns that all runs have.
+	CommonWarnings []string `json:"common_warnings,omitempty"`
 }
 
 // A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also
@@ -168,6 +169,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		sum.Unsupported = union(sum.Unsupported, l.unsupported)
 		sum.addSkipped(l.skipped)
 		sum.addWarnings(l.warnings)
+		sum.addCommonWarnings(l.common, i == 0)
 		sum.addSamples(l.samples)
 		sum.addExempt(l.exempt)
 		if l.interrupted {
@@ -208,36 +210,6 @@ func (s *Set) sum(should, could []bool) *Sum {
 func (s *Sum) addSkipped(more []string) {
 	all := union(s.Skipped, more)
 	s.Skipped = all[:min(len(all), skippedKept)]
-}
-
-// A summarizedEvent is an event of which a multi-seed run warns, unless its summary is "".
-type summarizedEvent interface{ Summary() string }
-
-// warnings returns Sum.Warnings for this run alone.
-func (run *Run) warnings() map[string]int {
-	all := map[string]int{}
-	for _, j := range run.Judged {
-		clause, warns := j.Evidence[judging.WarningKey].(string)
-		if warns {
-			all[clause] = 1
-		}
-	}
-	for _, e := range run.History.Events {
-		event, is := e.Event.(summarizedEvent)
-		if is && event.Summary() != "" {
-			all[strings.TrimSpace(e.Node+" "+event.Summary())] = 1
-		}
-	}
-	return all
-}
-
-func (s *Sum) addWarnings(more map[string]int) {
-	for text, runs := range more {
-		if s.Warnings == nil {
-			s.Warnings = map[string]int{}
-		}
-		s.Warnings[text] += runs
-	}
 }
 
 func (s *Sum) addExempt(more map[string]map[string]int) {
@@ -401,6 +373,9 @@ func (s *Sum) Add(other *Sum) error {
 	}
 	if s.Faults == nil {
 		s.Faults, s.Reached = map[string]Hit{}, map[string]int{}
+	}
+	if other.Runs > 0 {
+		s.addCommonWarnings(other.CommonWarnings, s.Runs == 0)
 	}
 	s.Runs, s.Passed, s.Drilled = s.Runs+other.Runs, s.Passed+other.Passed, s.Drilled+other.Drilled
 	s.Known = appendNew(slices.Clip(s.Known), other.Known...)

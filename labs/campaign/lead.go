@@ -78,7 +78,8 @@ type Campaign struct {
 
 	MissedFaults []string `json:"missed_faults,omitempty"` // see labs.Sum.MissedFaults
 
-	Warnings map[string]int `json:"warnings,omitempty"` // see labs.Sum
+	Warnings       map[string]int `json:"warnings,omitempty"`        // see labs.Sum
+	CommonWarnings []string       `json:"common_warnings,omitempty"` // see labs.Sum
 }
 
 // A Worker records how many runs one worker has contributed.
@@ -98,6 +99,7 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	c.Skipped = sum.Skipped
 	c.MissedFaults = sum.MissedFaults()
 	c.Warnings = maps.Clone(sum.Warnings)
+	c.CommonWarnings = sum.CommonWarnings
 	known := c.Groups
 	c.Groups = []labs.Group{}
 	for _, g := range sum.Groups() {

@@ -53,9 +53,13 @@ func TestTheHeaderHasTheWarningsAboutTheWholeRun(t *testing.T) {
 	r.History.Events = []history.Event{
 		{At: time.Second, Node: "a1", Event: crashed{}}, {At: r.History.End, Node: "b1", Event: crashed{}},
 	}
+	r.Warnings = []labs.Warning{{Clause: "drops were excused", Detail: "<b>"}}
 	header, _, _ := strings.Cut(write(t, r, given), "</header>")
+	if !strings.Contains(header, "Warning:</strong> drops were excused: &lt;b&gt;.") {
+		t.Errorf("the header lacks the run's own warning:\n%s", header)
+	}
 	if !strings.Contains(header, "Warning:</strong> b1 exited") || strings.Contains(header, "a1 exited") {
-		t.Errorf("the header must have only the warning about b1:\n%s", header)
+		t.Errorf("the header must have the event of b1, and not that of a1:\n%s", header)
 	}
 }
 

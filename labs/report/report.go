@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"faultlab/checker/history"
+	"faultlab/internal/excerpt"
 	"faultlab/internal/policy"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -193,8 +194,11 @@ func newPage(r *labs.Run, o Options) page {
 		}
 		p.Broken = append(p.Broken, broken{string(b.Node), at(b.At), newReason(b.What), b.Stack, lines[max(0, len(lines)-lastLines):]})
 	}
+	for _, w := range r.Warnings {
+		p.Warnings = append(p.Warnings, excerpt.Printable(w.String()))
+	}
 	if policy.Of(r.Traits()).ServerLogs {
-		p.Warnings = finalWarnings(r.History)
+		p.Warnings = append(p.Warnings, finalWarnings(r.History)...)
 		p.draw("the server logs", func() { p.Logs = newLogView(r) })
 		p.draw("the table of server events", func() { p.Events, p.MoreEvents = serverEvents(r) })
 	}

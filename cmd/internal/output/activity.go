@@ -136,14 +136,18 @@ func skippedLines(skipped []string, all bool) (lines []string) {
 	return lines
 }
 
-func (p *printer) setNotes(skipped []string, warnings map[string]int, verbose bool) {
-	for _, line := range append(skippedLines(skipped, verbose), warningLines(warnings)...) {
+func (p *printer) setNotes(skipped []string, warnings setWarnings, verbose bool) {
+	limit := maxWarnings
+	if verbose {
+		limit = 0
+	}
+	for _, line := range append(skippedLines(skipped, verbose), warnings.lines(limit)...) {
 		p.Text(line)
 	}
 }
 
-func (p *markdownPage) setNotes(skipped []string, warnings map[string]int) {
-	for _, line := range append(skippedLines(skipped, false), warningLines(warnings)...) {
+func (p *markdownPage) setNotes(skipped []string, warnings setWarnings) {
+	for _, line := range append(skippedLines(skipped, false), warnings.lines(maxMarkdownWarnings)...) {
 		p.Line("- " + escape.Markdown(line))
 	}
 }

@@ -30,6 +30,7 @@ func markdownRun(w io.Writer, _ terminal.Screen, r Run) error {
 		p.item(r.Run.Whole, "the run as a whole", r.Run.Reason)
 	}
 	p.gaps(r.gaps())
+	p.warnings(r.Run)
 	p.caveat(unsupportedOf(r.Run), r.Run.Failed())
 	p.end(runRows(r.Run), advisoriesOfRun(r.Run), r.Command, r.Run.Failed())
 	return p.Err
@@ -53,7 +54,7 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 	p.gaps(r.gaps())
 	if set.Sum != nil {
 		p.activity(set.Verdict, set.Sum.Activity)
-		p.setNotes(set.Sum.Skipped, set.Sum.Warnings)
+		p.setNotes(set.Sum.Skipped, setWarnings{set.Sum.Warnings, set.Sum.CommonWarnings})
 	}
 	if set.Reason != "" {
 		p.Line("")
@@ -121,7 +122,7 @@ func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 	}
 	p.gaps(r.gaps())
 	p.activity(r.Verdict, r.Activity)
-	p.setNotes(r.Skipped, r.Warnings)
+	p.setNotes(r.Skipped, setWarnings{r.Warnings, r.CommonWarnings})
 	p.caveat(r.Unsupported, r.Failed+r.Doubted > 0)
 	if why := r.unknownReason(); why != "" {
 		p.item(history.Undetermined, "the campaign as a whole", why)

@@ -2,7 +2,6 @@ package output
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -12,8 +11,6 @@ import (
 	"faultlab/cmd/internal/terminal"
 	"faultlab/internal/errorcount"
 	"faultlab/labs"
-	"faultlab/nodes/cluster/docker"
-	"faultlab/nodes/cluster/gosim"
 )
 
 // This file has the lines that only a run of a compose file prints.
@@ -21,53 +18,7 @@ import (
 const (
 	manyErrors    = 20 // errors are listed if at least 5% of the operations have one
 	maxErrorKinds = 3
-	maxWarnings   = 2
 )
-
-// A warningEvent is an event that the summary of a run shows as a warning.
-type warningEvent interface{ Warning() string }
-
-// warnings prints the services whose durability was not tested, and server events that no fault caused, such as an
-// unexpected exit.
-func (p *printer) warnings(h *history.History, verbose bool) {
-	var unwritten, repairs, others []string
-	for _, e := range h.Events {
-		switch w := e.Event.(type) {
-		case gosim.Unsupported: // they have a line of their own
-		case docker.Unwritten:
-			unwritten = append(unwritten, "warning: "+e.Node+" "+w.Warning())
-		case warningEvent:
-			line := fmt.Sprintf("warning: at %.1f s, %s", e.At.Seconds(), strings.TrimSpace(e.Node+" "+w.Warning()))
-			exit, isExit := w.(docker.Exited)
-			if e.Node == "" { // many exits precede a repair, and must not hide it
-				repairs = append(repairs, line)
-			} else if !isExit || exit.Summary() != "" {
-				others = append(others, line)
-			}
-		}
-	}
-	p.firstWarnings(unwritten, verbose)
-	p.firstWarnings(others, verbose)
-	p.firstWarnings(repairs, verbose)
-}
-
-// warningLines returns a line for each entry of labs.Sum.Warnings.
-func warningLines(warnings map[string]int) (lines []string) {
-	for _, text := range slices.Sorted(maps.Keys(warnings)) {
-		lines = append(lines, fmt.Sprintf("warning: in %d of the runs, %s", warnings[text], text))
-	}
-	return lines
-}
-
-func (p *printer) firstWarnings(lines []string, verbose bool) {
-	if most := p.limit(maxWarnings, 1); len(lines) > most && !verbose {
-		lines[most-1] += fmt.Sprintf(" (the report has %d more)", len(lines)-most)
-		lines = lines[:most]
-	}
-	for _, line := range lines {
-		p.Text(line)
-	}
-}
 
 // commonErrors returns the errors of the operations with that outcome, the most frequent first, and their total.
 func commonErrors(ops []history.Op, outcome history.Outcome) (kinds errorcount.Table, total int) {

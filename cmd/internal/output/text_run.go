@@ -80,8 +80,8 @@ func (p *printer) ending(r Run) {
 	}
 	if policy.Of(run.Traits()).ServerLogs {
 		p.clientErrors(run, r.verbose)
-		p.warnings(run.History, r.verbose)
 	}
+	p.warnings(run, r.verbose)
 	if run.Coverage != nil {
 		p.Text("code coverage: " + run.Coverage.Count().String())
 	}

@@ -1,13 +1,43 @@
 package judging
 
-import "maps"
+import (
+	"maps"
+	"slices"
+	"strings"
+)
 
-// WarningKey is the key in a result's Evidence of a clause that the summary of a multi-seed run counts.
-const WarningKey = "warning"
+// The keys of a result's Evidence that hold its warnings.
+const (
+	warningKey = "warning"         // the clauses, one per line
+	detailsKey = "warning_details" // by clause
+)
 
-// WithWarning returns a copy of the evidence with a warning.
+// WithWarning returns a copy of the evidence with one more warning. The clause must be the same for all seeds, because
+// a multi-seed run counts the runs that have it.
 func WithWarning(evidence map[string]any, clause string) map[string]any {
-	all := map[string]any{WarningKey: clause}
+	return WithDetailedWarning(evidence, clause, "")
+}
+
+// WithDetailedWarning is like [WithWarning]. The output of a single run has the detail after the clause.
+func WithDetailedWarning(evidence map[string]any, clause, detail string) map[string]any {
+	clause = strings.Join(strings.Fields(clause), " ")
+	clauses, details := Warnings(evidence)
+	all := map[string]any{}
 	maps.Copy(all, evidence)
+	if !slices.Contains(clauses, clause) {
+		all[warningKey] = strings.Join(append(clauses, clause), "\n")
+	}
+	if detail != "" && details[clause] == "" {
+		more := map[string]string{clause: detail}
+		maps.Copy(more, details)
+		all[detailsKey] = more
+	}
 	return all
+}
+
+// Warnings returns the clauses of the warnings in the evidence, and their details by clause.
+func Warnings(evidence map[string]any) (clauses []string, details map[string]string) {
+	text, _ := evidence[warningKey].(string)
+	details, _ = evidence[detailsKey].(map[string]string)
+	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' }), details
 }

@@ -1,0 +1,123 @@
+package labs
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"faultlab/labs/internal/judging"
+)
+
+// This file collects the warnings of a run, and adds up those of a multi-seed run.
+
+const (
+	maxWarningText = 400 // runes of a clause or a detail
+	warningsKept   = 200 // per Sum
+)
+
+// A Warning names something that a verdict ignores. It does not change the verdict.
+type Warning struct {
+	Clause string // the same for all seeds, so that a multi-seed run can count the runs that have it
+	Detail string // about one run; may be empty
+
+	// IfAllRuns means that a multi-seed run reports the warning only if each of its runs has it.
+	IfAllRuns bool
+}
+
+// String returns the clause, followed by the detail.
+func (w Warning) String() string {
+	if w.Detail == "" {
+		return w.Clause
+	}
+	return w.Clause + ": " + w.Detail
+}
+
+// collectWarnings sets Run.Warnings, after the guarantees were judged.
+func (run *Run) collectWarnings(lab Lab) {
+	run.Warnings = nil
+	if run.History == nil {
+		return
+	}
+	add := func(w Warning) {
+		w.Clause, w.Detail = warningText(w.Clause), warningText(w.Detail)
+		if !slices.Contains(run.Warnings, w) {
+			run.Warnings = append(run.Warnings, w)
+		}
+	}
+	for _, j := range run.Judged {
+		clauses, details := judging.Warnings(j.Evidence)
+		for _, clause := range clauses {
+			add(Warning{Clause: clause, Detail: details[clause]})
+		}
+	}
+	for _, find := range lab.Warnings {
+		for _, w := range find(run) {
+			add(w)
+		}
+	}
+}
+
+// warningText returns the text as one line of bounded length.
+func warningText(text string) string {
+	runes := []rune(strings.Join(strings.Fields(text), " "))
+	if len(runes) > maxWarningText {
+		return string(runes[:maxWarningText]) + "..."
+	}
+	return string(runes)
+}
+
+// A summarizedEvent is an event of which a multi-seed run warns, unless its summary is "".
+type summarizedEvent interface{ Summary() string }
+
+// countedWarnings returns Sum.Warnings for this run alone.
+func (run *Run) countedWarnings() map[string]int {
+	all := map[string]int{}
+	for _, w := range run.Warnings {
+		if !w.IfAllRuns {
+			all[w.Clause] = 1
+		}
+	}
+	for _, e := range run.History.Events {
+		event, is := e.Event.(summarizedEvent)
+		if is && event.Summary() != "" {
+			all[strings.TrimSpace(e.Node+" "+event.Summary())] = 1
+		}
+	}
+	return all
+}
+
+// commonWarnings returns Sum.CommonWarnings for this run alone.
+func (run *Run) commonWarnings() (clauses []string) {
+	for _, w := range run.Warnings {
+		if w.IfAllRuns {
+			clauses = append(clauses, w.Clause)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(clauses)))
+}
+
+// addWarnings adds to s.Warnings. It keeps the first clauses in sorted order, so the order of the runs does not matter.
+func (s *Sum) addWarnings(more map[string]int) {
+	for clause, runs := range more {
+		if s.Warnings == nil {
+			s.Warnings = map[string]int{}
+		}
+		s.Warnings[clause] += runs
+	}
+	if len(s.Warnings) > warningsKept {
+		for _, clause := range slices.Sorted(maps.Keys(s.Warnings))[warningsKept:] {
+			delete(s.Warnings, clause)
+		}
+	}
+}
+
+// addCommonWarnings narrows s.CommonWarnings to those of further runs. first says that s had no run before.
+func (s *Sum) addCommonWarnings(more []string, first bool) {
+	var common []string
+	for _, clause := range more {
+		if first || slices.Contains(s.CommonWarnings, clause) {
+			common = append(common, clause)
+		}
+	}
+	s.CommonWarnings = common
+}
