@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"maps"
 	"os/exec"
 	"path/filepath"
@@ -177,6 +178,25 @@ func TestActionRunsADesign(t *testing.T) {
 			t.Errorf("after a change of %s: compiled is %v, and installed Go is %v", file, j.compiled(), installed)
 		}
 	}
+}
+
+func TestActionExcusesNothingForAnOpenFileThatHolds(t *testing.T) {
+	f := newForge(t)
+	const (
+		name = `regress/a "stale" \read.yaml` // JSON escapes this name
+		open = "format: 1\nlab: multi-master\nopen: later\npromise: O1\nfaults: []\n" +
+			"run: {seed: 1, seeds: 1, time: 1s, clients: 6, check: O1%s}\n"
+		bug = "read-local-no-quorum"
+	)
+	steps := append([]step{checkout()}, documentedYAML[[]step](t, "yaml github design")...)
+	steps = withInputs(steps, "for", "", "flags", "--bug "+bug+" --check O1 --nemesis none --time 1s --clients 6 --seeds 2")
+
+	f.commit(f.project, name, fmt.Sprintf(open, ""))
+	f.run(steps...).expect(red, "### Regressions: pass", "holds now", "remove the field open",
+		"::warning title=lab::An open regression file now holds", "seeds 1 to 2: fail")
+
+	f.commit(f.project, name, fmt.Sprintf(open, ", bug: "+bug), "regress/fixed.yaml", fmt.Sprintf(open, ""))
+	f.run(steps...).expect(green, "breaks still", "holds now")
 }
 
 func TestActionKeepsTheGoOfTheJob(t *testing.T) {
