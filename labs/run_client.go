@@ -99,6 +99,13 @@ type pacer interface {
 	Pace(now, gap time.Duration) time.Duration
 }
 
+// A retryPacer is a Workload whose final reads back off.
+type retryPacer interface {
+	// RetryDelay returns the delay after a final read of a client that did not succeed. It is called after Done. The
+	// client waits for at least finalReadDelay.
+	RetryDelay(client nodes.ID, now time.Duration) time.Duration
+}
+
 // start schedules the next request: at its scripted time, or after a delay that is uniform between 0 and twice the
 // mean, unless the workload is a [pacer] or the client sends in rounds.
 func (c *client) start() {
@@ -265,7 +272,7 @@ func (c *client) answered(reply any, ok bool) {
 	}
 	c.finish(now, reply, outcome)
 	if c.reading && outcome != history.OK {
-		c.e.sendAfter(finalReadDelay, c.next)
+		c.e.sendAfter(c.retryDelay(now), c.next)
 		return
 	}
 	if c.reading && c.request.Rest > 0 {
@@ -273,6 +280,15 @@ func (c *client) answered(reply any, ok bool) {
 		return
 	}
 	c.proceed()
+}
+
+// retryDelay returns how long the client waits after a final read that did not succeed.
+func (c *client) retryDelay(now time.Duration) time.Duration {
+	w, backsOff := c.e.work.(retryPacer)
+	if !backsOff {
+		return finalReadDelay
+	}
+	return max(finalReadDelay, w.RetryDelay(c.ID, now))
 }
 
 // outcome returns what the reply to one attempt shows about its operation. repeated says whether the operation may have

@@ -32,9 +32,6 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 		Assertions: cmp.Or[labs.Assertions](lab.Assertions, sdk.Assertions{}),
 		Nodes:      d.Config.Nodes, Timeout: checkTimeouts * d.Config.Timeout, Retry: d.Config.RecoverWithin,
 	}
-	if d.Simulated {
-		checks.AfterHeal = workload.RedeliveryWait
-	}
 	var guarantees []labs.Guarantee
 	takesOps := map[string]bool{}
 	for _, f := range d.Config.Declared {
@@ -53,6 +50,7 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 	if len(guarantees) == 0 {
 		return
 	}
+	checks.AfterLoad = w.DuplicateWait(d.Config)
 	checks.Request = func(c sdk.Check, h *history.History) any {
 		if takesOps[c.Name] {
 			return checkCall{c.Name, writesOf(lab, h)}

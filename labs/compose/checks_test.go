@@ -100,3 +100,11 @@ def in_driver(node): exec(compile("assert False", "/site-packages/driver.py", "e
 		}
 	}
 }
+
+func TestSettleSetsHowLongChecksLookForDuplicates(t *testing.T) {
+	for settle, want := range map[string]string{"4m": "values-stay pass", "5m": "values-stay fail"} {
+		s, _ := loadSimulated(t, "services: {a: {command: server}}\nx-lab: {workload: set, client: bin/client checks, "+
+			"rate: 20, concurrency: 2, set: {check: slow-redelivery}, options: {settle: "+settle+"}}", nil)
+		expectText(t, rowsOf(mustSimulate(t, s, 6*time.Second, "kill")), want)
+	}
+}

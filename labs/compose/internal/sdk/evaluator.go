@@ -18,8 +18,8 @@ type Checks struct {
 	Nodes   []nodes.ID
 	Timeout time.Duration // of one call
 	Retry   time.Duration // for how long lab repeats the last evaluation if it ends with an error
-	// AfterHeal is the least time from the end of the faults to the last evaluation.
-	AfterHeal time.Duration
+	// AfterLoad is the least time from the end of the load to the last evaluation, in a run with faults.
+	AfterLoad time.Duration
 	// Request returns the request that calls a check. Its reply is an Assertion with only Condition and Details set.
 	Request func(Check, *history.History) any
 }
@@ -88,10 +88,10 @@ func (e *evaluator) startRound() {
 func (e *evaluator) call(round []Check, tried int) {
 	if len(round) == 0 {
 		e.done = e.readsEnd > 0 && !e.waiting
-		earliest := e.history.Healed + e.AfterHeal
+		earliest := e.loadEnd + e.AfterLoad
 		if e.done && len(e.history.Windows) > 0 && e.started < earliest {
 			e.done = false
-			e.due = earliest
+			e.due = min(e.due, earliest)
 		}
 		if !e.done {
 			e.cluster.After(tick, e.startRound)

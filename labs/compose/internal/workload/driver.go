@@ -56,6 +56,7 @@ type driver struct {
 
 	reading     phaseClock    // of the final phase
 	finalServed time.Duration // when a final read last succeeded, on that clock
+	backoff     backoff
 
 	clock time.Duration // when a request last became due
 	idle  [others]idleness
@@ -71,7 +72,7 @@ func newDriver(d definition, s settings, r *rand.Rand) *driver {
 	s.profile = &profile{knobs: s.Knobs, consent: s.Consent.Boundaries, rand: r}
 	return &driver{
 		definition: d, settings: s, generator: d.generator(s), router: newRouter(s.Nodes, d.drains),
-		clients: map[nodes.ID]*clientState{},
+		clients: map[nodes.ID]*clientState{}, backoff: backoff{},
 	}
 }
 
@@ -170,6 +171,7 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 	state := d.clients[c.ID]
 	if op.Phase == history.Final {
 		d.reading.observe(op)
+		d.backoff.observe(c.ID, op)
 		if served(op) {
 			d.finalServed = d.reading.elapsed
 		}

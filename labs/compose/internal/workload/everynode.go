@@ -42,7 +42,7 @@ func (w Workload) OnEveryNode() Workload {
 		About: "Return [position, digest] of the node's own state, without asking other nodes."})
 	w.Bodies = append(slices.Clip(w.Bodies), localState{}, stateAt{})
 	w.Validate = func(c Config) error { return errors.Join(inner.Validate(c), inner.CanSurvey(c)) }
-	w.New = func(c Config, r *rand.Rand) labs.Workload { return newSurveyor(inner.New(c, r), *d, d.settings(c)) }
+	w.New = func(c Config, r *rand.Rand) labs.Workload { return newSurveyor(newDriver(*d, d.settings(c), r)) }
 	w.Request = func(body any) (string, json.RawMessage) {
 		if body == (localState{}) {
 			return stateFunction, json.RawMessage("{}")

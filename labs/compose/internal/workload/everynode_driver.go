@@ -11,10 +11,9 @@ import (
 
 // A surveyor is the labs.Workload of a run with Config.EveryNode. Under load, it replaces some requests with queries
 // for each node's state. After the workload's final reads, one client polls all nodes in rounds until they agree.
+// That client then looks for late duplicates, because an earlier wait would hide a node that catches up too late.
 type surveyor struct {
-	labs.Workload
-	definition definition
-	settings   settings
+	*driver
 
 	ops      []history.Op      // completed before the final phase
 	own      map[nodes.ID]bool // by client: its request is the surveyor's
@@ -29,6 +28,9 @@ type surveyor struct {
 	rounds  int
 	clock   phaseClock // of the rounds
 	reading phaseClock // of the final reads of the workload
+
+	duplicateWait time.Duration // 0 unless the run looks for late duplicates
+	duplicates    *finalReads   // nil until the rounds are over
 }
 
 type question struct {
@@ -39,10 +41,9 @@ type question struct {
 // turnsPerQuestion is chosen so that state queries are about 10% of all requests under load.
 const turnsPerQuestion = 9
 
-func newSurveyor(w labs.Workload, d definition, s settings) *surveyor {
+func newSurveyor(d *driver) *surveyor {
 	return &surveyor{
-		Workload: w, definition: d, settings: s,
-		own: map[nodes.ID]bool{}, finished: map[nodes.ID]bool{}, read: map[string]bool{},
+		driver: d, own: map[nodes.ID]bool{}, finished: map[nodes.ID]bool{}, read: map[string]bool{},
 	}
 }
 
@@ -64,7 +65,7 @@ func (s *surveyor) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		s.planUnderLoad(phase)
 	}
 	if len(s.queue) == 0 || s.polling { // a node that hangs must not occupy more than one client
-		return s.Workload.Next(c, phase)
+		return s.driver.Next(c, phase)
 	}
 	s.polling = true
 	return s.ask(c), true
@@ -98,8 +99,8 @@ func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {
 	}
 	if s.client != c.ID {
 		r, ok := labs.Request{}, false
-		if s.reading.elapsed < s.readingTime() {
-			r, ok = s.Workload.Next(c, history.Final)
+		if s.reading.elapsed < s.driver.FinalTime() {
+			r, ok = s.driver.Next(c, history.Final)
 		}
 		if s.finished[c.ID] = !ok; ok || s.client != "" {
 			return r, ok
@@ -115,13 +116,40 @@ func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {
 		s.planFinal()
 	}
 	if len(s.queue) == 0 {
-		return labs.Request{}, false
+		return s.nextAfterSurvey()
 	}
 	r := s.ask(c)
 	if s.rounds > 1 && (len(s.queue) == 0 || s.queue[0].node != string(r.To[0])) {
 		r.Rest = min(firstRest*time.Duration(s.rounds-1), maxRest) / time.Duration(len(s.settings.Nodes))
 	}
 	return r, true
+}
+
+// nextAfterSurvey returns the next read that looks for late duplicates. No such read is needed if the workload's own
+// final reads have lasted long enough, or if no node has answered them.
+func (s *surveyor) nextAfterSurvey() (labs.Request, bool) {
+	if s.reading.elapsed >= s.duplicateWait || s.driver.finalServed == 0 {
+		return labs.Request{}, false
+	}
+	if s.duplicates == nil {
+		s.duplicates = newFinalReads(s.definition.ledger(s.settings, s.driver.ops), s.settings, 1)
+		s.duplicates.readFor = s.duplicateWait
+		s.duplicates.clock = s.reading
+	}
+	r, ok := s.duplicates.next(0)
+	if !ok {
+		return r, false
+	}
+	body := r.Body.(read)
+	body.AfterSurvey = true
+	r.Body = body
+	r.Deadline = s.settings.Timeout
+	return s.settings.slowed(r, s.duplicates.clock.elapsed), true
+}
+
+func isAfterSurvey(op *history.Op) bool {
+	in, _ := op.In.(read)
+	return in.AfterSurvey
 }
 
 // roundsTimeout returns the time limit for polling the nodes in the final phase. A node that makes progress gets more
@@ -173,9 +201,16 @@ func (s *surveyor) planFinal() {
 
 // Done implements labs.Workload.
 func (s *surveyor) Done(c *labs.Client, op *history.Op) {
+	if op.Phase == history.Final {
+		s.backoff.observe(c.ID, op)
+	}
+	if isAfterSurvey(op) {
+		s.duplicates.done(0, op)
+		return
+	}
 	own := s.own[c.ID]
 	if delete(s.own, c.ID); !own {
-		s.Workload.Done(c, op)
+		s.driver.Done(c, op)
 	}
 	if op.Phase != history.Final {
 		s.ops, s.polling = append(s.ops, *op), s.polling && !own
@@ -193,30 +228,10 @@ func (s *surveyor) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
-// Settled implements labs.Settler.
-func (s *surveyor) Settled() bool {
-	w, ok := s.Workload.(labs.Settler)
-	return ok && w.Settled()
-}
-
-// Demand implements the demandObserver of package labs. A surveyor is no healObserver, because the wait for duplicates
-// would delay its rounds and hide a node that catches up too late.
-func (s *surveyor) Demand(demands labs.Demands) { s.Workload.(*driver).Demand(demands) }
-
-// Pace implements the pacer of package labs.
-func (s *surveyor) Pace(now, gap time.Duration) time.Duration {
-	return s.Workload.(*driver).Pace(now, gap)
-}
+// Healed implements the healObserver of package labs.
+func (s *surveyor) Healed(time.Duration) { s.duplicateWait = s.settings.finalDuplicateWait() }
 
 // FinalTime implements labs.SlowReader. The result includes a margin for the last round of polling the nodes.
 func (s *surveyor) FinalTime() time.Duration {
-	return s.readingTime() + s.roundsTimeout() + 30*time.Second
-}
-
-// readingTime returns the time limit of the workload's own final reads.
-func (s *surveyor) readingTime() time.Duration {
-	if w, ok := s.Workload.(labs.SlowReader); ok {
-		return w.FinalTime()
-	}
-	return 30 * time.Second
+	return s.driver.FinalTime() + s.roundsTimeout() + 30*time.Second
 }

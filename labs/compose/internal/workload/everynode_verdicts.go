@@ -38,7 +38,7 @@ func newVerdicts(d definition, s settings, h *history.History) *verdicts {
 	v.survey = newSurvey(d, s, names, h.Ops)
 	var final []*history.Op
 	for i := range h.Ops {
-		if isFinal(&h.Ops[i]) {
+		if isFinal(&h.Ops[i]) && !isAfterSurvey(&h.Ops[i]) {
 			final = append(final, &h.Ops[i])
 		}
 	}
@@ -130,7 +130,8 @@ func (v *verdicts) lastTrouble(n *surveyed) (at time.Duration) {
 	}
 	for i := range v.h.Ops {
 		op := &v.h.Ops[i]
-		if !isFinal(op) || op.Node != n.name || !isState(op) && v.ledger == nil && !v.allRead {
+		surveyed := isFinal(op) && !isAfterSurvey(op) && op.Node == n.name
+		if !surveyed || !isState(op) && v.ledger == nil && !v.allRead {
 			continue
 		}
 		lags := false
@@ -192,7 +193,7 @@ func (v *verdicts) call(op *history.Op) string {
 func (v *verdicts) exits(n *surveyed) (all []docker.Exited) {
 	var answered time.Duration
 	for i := range v.h.Ops {
-		if op := &v.h.Ops[i]; op.Node == n.name && op.Outcome == history.OK {
+		if op := &v.h.Ops[i]; op.Node == n.name && op.Outcome == history.OK && !isAfterSurvey(op) {
 			answered = op.Call
 		}
 	}

@@ -15,7 +15,7 @@ type finalReads struct {
 	ledger   ledger
 	settle   time.Duration
 	wait     time.Duration // at least settle
-	until    time.Duration // settings.readUntil
+	readFor  time.Duration // as in settings
 	byNode   [][]*lane
 	byClient [][]*lane // a client works on its first lane
 	clock    phaseClock
@@ -52,7 +52,7 @@ const (
 )
 
 func newFinalReads(l ledger, s settings, clients int) *finalReads {
-	f := &finalReads{ledger: l, settle: s.settle(), wait: s.wait(), until: s.readUntil, byClient: make([][]*lane, clients)}
+	f := &finalReads{ledger: l, settle: s.settle(), wait: s.wait(), readFor: s.readFor, byClient: make([][]*lane, clients)}
 	perNode := min(max(clients/len(s.Nodes), 1), len(l.requests))
 	client := 0
 	for _, node := range s.Nodes {
@@ -90,7 +90,7 @@ func (f *finalReads) finished(l *lane) bool {
 	switch {
 	case !l.failed && (l.next > 0 || l.rounds == 0):
 		return false
-	case l.owed == 0 && f.clock.start+f.clock.elapsed < f.until:
+	case l.owed == 0 && f.clock.elapsed < f.readFor:
 		return false
 	case f.anyNode(func(l *lane) bool { return l.owed == 0 }):
 		return l.owed == 0 || f.clock.elapsed >= catchUpWithin

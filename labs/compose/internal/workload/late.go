@@ -11,14 +11,43 @@ import (
 	"faultlab/labs/internal/judging"
 )
 
-// This file tells a late write from a lost one.
+// This file has the horizon: how long after the load lab excuses a late write, and looks for a late duplicate.
 
 // simulatedWait is how much longer than the option "settle" a simulation waits for something that is missing.
 const simulatedWait = 3 * time.Minute
 
-// RedeliveryWait is how long a simulation looks for duplicates after its last fault. Many queues deliver an
-// unacknowledged message again after 30 s, which may repeat its effect.
+// RedeliveryWait is the least time for which a simulation looks for duplicates, even with a shorter horizon. Many queues
+// deliver an unacknowledged message again after 30 s, which may repeat its effect.
 const RedeliveryWait = 45 * time.Second
+
+// horizon returns how long after the load a write may arrive without a failure.
+func (s settings) horizon() time.Duration {
+	if s.Simulated && s.bound() == 0 {
+		return s.settle() + simulatedWait
+	}
+	return s.settle()
+}
+
+// duplicateWait returns how long after the load a run with faults looks for duplicates.
+func (s settings) duplicateWait() time.Duration {
+	if s.Simulated {
+		return max(s.horizon(), RedeliveryWait)
+	}
+	return s.horizon()
+}
+
+// finalDuplicateWait is like duplicateWait, but returns 0 if the consistency model allows duplicates.
+func (s settings) finalDuplicateWait() time.Duration {
+	if s.Consistency != exactlyOnce && s.Consistency != fifo {
+		return 0
+	}
+	return s.duplicateWait()
+}
+
+// DuplicateWait returns how long after the load a run with faults continues to evaluate the client's checks.
+func (w Workload) DuplicateWait(c Config) time.Duration {
+	return w.definition.settings(c).duplicateWait()
+}
 
 // withModel returns s with a consistency model and the extra wait that the model needs. "" keeps the model of s.
 func (d definition) withModel(s settings, model string) settings {
@@ -35,25 +64,20 @@ func (d *driver) Demand(demands labs.Demands) {
 }
 
 // Healed implements the healObserver of package labs.
-func (d *driver) Healed(at time.Duration) {
-	model := d.settings.Consistency
-	if d.settings.Simulated && (model == exactlyOnce || model == fifo) {
-		d.settings.readUntil = at + RedeliveryWait
-	}
-}
+func (d *driver) Healed(time.Duration) { d.settings.readFor = d.settings.finalDuplicateWait() }
 
 // Deadline returns how long lab waits for an eventually check, and a clause for the failure that says why. within is
 // the check's own bound, or 0. A longer wait than the user's bound could not change the verdict.
 func (w Workload) Deadline(c Config, within time.Duration) (wait time.Duration, why string) {
 	s := w.definition.settings(c)
-	wait = cmp.Or(s.settle(), time.Duration(settleOption().value)*time.Second)
+	wait = s.horizon()
 	switch {
 	case within > 0:
 		return within, ", and its bound (within) is " + within.String()
 	case s.bound() > 0:
 		return wait, ", and its bound (x-lab.options.settle) is " + wait.String()
 	case c.Simulated:
-		return wait + simulatedWait, ""
+		return wait, ""
 	}
 	return wait, " (to wait longer, set the check's bound, within)"
 }

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -66,27 +67,64 @@ func TestDemandedModelDecidesTheWaitForALateWrite(t *testing.T) {
 	}
 }
 
-func TestSimulationWaitsForALateDuplicate(t *testing.T) {
-	redelivering := func() behavior {
-		m := newMemoryStore()
-		var held *invocation
-		return func(c testCall) any {
-			if c.Value == 5 {
-				held = &c.invocation
-			} else if held != nil && c.now >= healed+30*time.Second {
-				m.apply(*held)
-				held = nil
-			}
-			return m.apply(c.invocation)
+// redelivering applies the write of the value 5 a second time, at the given time after the faults.
+func redelivering(after time.Duration) behavior {
+	m := newMemoryStore()
+	var held *invocation
+	return func(c testCall) any {
+		if strings.HasSuffix(c.function, " "+stateFunction) {
+			return []any{1, "same"}
 		}
+		if c.Value == 5 {
+			held = &c.invocation
+		} else if held != nil && c.now >= healed+after {
+			m.apply(*held)
+			held = nil
+		}
+		return m.apply(c.invocation)
 	}
+}
+
+func TestRunLooksForDuplicatesUntilTheHorizon(t *testing.T) {
 	o := labs.Options{Rate: 20, Nemesis: []string{"pause"}, Demands: labs.Demands{Consistency: exactlyOnce}}
-	config := Config{Simulated: true, Options: map[string]json.RawMessage{"settle": json.RawMessage("10")}}
-	for name, id := range map[string]string{"set": "C2", "log": "C1", "queue": "C1"} {
-		run := trial{name, redelivering(), config, o}.run(t)
-		expect(t, run, id, history.Fail, "")
-		expect(t, run, "W1", history.Pass, "")
-		expectPass(t, trial{name, correct(), config, o}.run(t))
+	for _, c := range []struct {
+		name      string
+		simulated bool
+		settle    string
+		horizon   time.Duration
+	}{
+		{"simulator", true, "", 195 * time.Second},
+		{"simulator with settle", true, "400", 400 * time.Second},
+		{"simulator with a short settle", true, "10", RedeliveryWait},
+		{"containers", false, "", 15 * time.Second},
+		{"containers with settle", false, "100", 100 * time.Second},
+	} {
+		for _, w := range []struct {
+			name, id  string
+			everyNode bool
+			defined   []string
+		}{
+			{"set", "C2", false, nil}, {"log", "C1", false, nil}, {"queue", "C1", false, nil},
+			{"set", "C2", true, []string{"add", "read"}}, {"log", "C1", true, []string{"append", "read", stateFunction}},
+		} {
+			t.Run(fmt.Sprintf("%s/%s/every_node=%t", c.name, w.name, w.everyNode), func(t *testing.T) {
+				config := Config{Simulated: c.simulated, EveryNode: w.everyNode, Defined: w.defined}
+				horizon := c.horizon
+				if c.settle != "" {
+					config.Options = map[string]json.RawMessage{"settle": json.RawMessage(c.settle)}
+				} else if w.name == "queue" {
+					horizon += 30 * time.Second // its default of settle is longer
+				}
+				run := trial{w.name, redelivering(horizon), config, o}.run(t)
+				expect(t, run, w.id, history.Fail, "")
+				expect(t, run, "W1", history.Pass, "")
+				if w.everyNode {
+					expect(t, run, "R2", history.Pass, "")
+					expect(t, run, "A1", history.Pass, "")
+				}
+				expectPass(t, trial{w.name, redelivering(horizon + 20*time.Second), config, o}.run(t))
+			})
+		}
 	}
 }
 

@@ -16,6 +16,8 @@ import (
 type read struct {
 	Key      int64 `json:"key,omitempty"`
 	Accounts int64 `json:"accounts,omitempty"` // the number of accounts of a bank
+	// AfterSurvey marks a final read that only looks for late duplicates. The guarantees R2 and A1 ignore it.
+	AfterSurvey bool `json:"after_survey,omitempty"`
 }
 
 // found is the reply to a request for one value.

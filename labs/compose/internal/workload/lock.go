@@ -59,7 +59,7 @@ func lock() definition {
 		},
 		bodies:  []any{acquire{}, granted{}, release{}, use{}},
 		models:  []string{fencing, lease},
-		options: []option{{"ttl", wholeSeconds, 3, 1, 3600}},
+		options: []option{{"ttl", wholeSeconds, 3, 1, 3600}, settleOption()},
 		call: func(body any) (string, []any) {
 			switch in := body.(type) {
 			case acquire:

@@ -28,7 +28,7 @@ const (
 	boolean // 0 or 1
 )
 
-// settleOption returns the "settle" option: how many seconds the final reads wait for a missing write.
+// settleOption returns the "settle" option: how many seconds lab waits for a late write or duplicate.
 func settleOption() option { return option{"settle", wholeSeconds, 15, 1, 600} }
 
 // keysOption returns the "keys" option: how many keys are in use at one time.
@@ -39,7 +39,7 @@ type settings struct {
 	Config
 	values    map[string]int64 // by option
 	extraWait time.Duration    // how long the final reads wait beyond the option "settle"
-	readUntil time.Duration    // the time up to which the final reads look for duplicates, even if no write is missing
+	readFor   time.Duration    // how long the final reads look for duplicates, even if no write is missing
 
 	profile *profile // nil outside a driver
 }

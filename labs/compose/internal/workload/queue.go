@@ -184,7 +184,7 @@ func (d *drain) next(client int) (labs.Request, bool) {
 	}
 	empty := !slices.ContainsFunc(d.nodes, func(id nodes.ID) bool { return !d.empty[id] })
 	drained := missing == 0 || empty && d.clock.elapsed >= wait
-	awaitsDuplicates := client == 0 && d.clock.start+d.clock.elapsed < d.settings.readUntil
+	awaitsDuplicates := client == 0 && d.clock.elapsed < d.settings.readFor
 	if len(d.nodes) == 0 || drained && !awaitsDuplicates {
 		return labs.Request{}, false
 	}

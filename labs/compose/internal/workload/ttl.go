@@ -69,7 +69,7 @@ func ttl() definition {
 		models: []string{eventual, strong, bestEffort},
 		options: []option{
 			{"ttl", wholeSeconds, 3, 2, 3600}, {"tolerance", wholeSeconds, 1, 0, 3600}, {"grace", wholeSeconds, 10, 1, 3600},
-			{"leases", number, 8, 1, 1000},
+			{"leases", number, 8, 1, 1000}, settleOption(),
 		},
 		varies: variation{mix: true, optional: "revoke"}, // C3 finds elections by the writes that fail
 		call: func(body any) (string, []any) {

@@ -23,6 +23,7 @@ func uniqueIDs() definition {
 		about:     "No id is issued twice.",
 		functions: []Function{{Name: "generate", Writing: true, About: "Return a new id, such as a number or a string."}},
 		bodies:    []any{generate{}, generated{}},
+		options:   []option{settleOption()},
 		varies:    variation{idleWriters: true},
 		call:      func(any) (string, []any) { return "generate", nil },
 		reply: func(_ any, raw json.RawMessage) (any, error) {

@@ -20,7 +20,8 @@ func valuesStay(node string, ops []Op) error {
 		panic("planted panic")
 	case Set["check"] == "error", Set["check"] == "later-error" && len(ops) > 20:
 		return errors.New("planted error")
-	case Set["check"] == "redelivery" && time.Since(started) > 40*time.Second,
+	case Set["check"] == "redelivery" && time.Since(started) > 3*time.Minute,
+		Set["check"] == "slow-redelivery" && time.Since(started) > 5*time.Minute,
 		Set["check"] == "transient" && time.Since(started).Truncate(time.Minute) == time.Minute:
 		return Violated("planted duplicate")
 	case err != nil:
