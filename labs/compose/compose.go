@@ -90,6 +90,8 @@ type description struct {
 	Command    []string `json:"command,omitempty"`     // see Options
 	FaultsOnly bool     `json:"faults_only,omitempty"` // there is no client and no workload
 
+	Uncalled []string `json:"uncalled,omitempty"` // the client's functions that lab has no use for
+
 	Harness  *harnessSetup `json:"harness,omitempty"`   // nil unless the services bring their own load and checks
 	LinksSDK bool          `json:"links_sdk,omitempty"` // a Go program has assertions, although the file does not say so
 

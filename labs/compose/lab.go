@@ -77,6 +77,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 	d.addHarness(&lab)
 	d.addAssertions(&lab)
 	d.addChecks(&lab, w)
+	d.warnOfUncalled(&lab)
 	return lab
 }
 

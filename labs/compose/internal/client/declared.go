@@ -1,6 +1,7 @@
 package client
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,4 +43,17 @@ func (h Hello) checkDeclared(all []Declaration) error {
 		return &Error{Problem: fmt.Sprintf("the client declares %.60q, but %s", d.Name, problem)}
 	}
 	return nil
+}
+
+// uncalled returns the functions in the handshake reply r that are neither in h.Functions nor declared, sorted.
+func (h Hello) uncalled(r Reply) []string {
+	var names []string
+	_ = json.Unmarshal(r.Value, &names) // [Hello.defined] reports an invalid reply
+	names = slices.DeleteFunc(names, func(name string) bool {
+		_, wanted := h.Functions[name]
+		declared := slices.ContainsFunc(r.declared, func(d Declaration) bool { return d.Name == name })
+		return wanted || declared || name == "hello"
+	})
+	slices.Sort(names)
+	return slices.Compact(names)
 }

@@ -39,6 +39,7 @@ type Pool struct {
 	defined   []string
 	consent   Consent
 	declared  []Declaration
+	uncalled  []string
 }
 
 // NewPool returns a pool without processes. A process must answer hello within helloWithin; 0 means 30 s.
@@ -86,6 +87,13 @@ func (p *Pool) Declared() []Declaration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.declared
+}
+
+// Uncalled returns the client's functions that lab never calls, sorted. It is valid after Start.
+func (p *Pool) Uncalled() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.uncalled
 }
 
 // Begin waits until the processes that were requested have started, and marks the start of the run. Earlier exceptions
@@ -297,6 +305,7 @@ func (p *Pool) greet() (*process, error) {
 		defer p.mu.Unlock()
 		p.defined, p.consent = defined, reply.consent
 		p.declared = reply.declared
+		p.uncalled = p.hello.uncalled(reply)
 		return c, err
 	case <-time.After(p.helloWithin):
 		return nil, p.noHello(c.stack())

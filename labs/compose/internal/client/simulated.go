@@ -20,6 +20,7 @@ type SimulatedPool struct {
 	defined  []string
 	consent  Consent
 	declared []Declaration
+	uncalled []string
 	err      error
 
 	endsOwnCalls bool        // see Reply.timeouts
@@ -82,6 +83,9 @@ func (p *SimulatedPool) Consent() Consent { return p.consent }
 
 // Declared is like [Pool.Declared]. It is valid once Defined is.
 func (p *SimulatedPool) Declared() []Declaration { return p.declared }
+
+// Uncalled is like [Pool.Uncalled]. It is valid once Defined is.
+func (p *SimulatedPool) Uncalled() []string { return p.uncalled }
 
 // Begin marks the start of the run, right after the cluster's Begin. The run starts with a period without faults.
 func (p *SimulatedPool) Begin(faultFree time.Duration) { p.health.begin(p.now(), faultFree) }
@@ -183,6 +187,7 @@ func (p *SimulatedPool) greet(s *session) error {
 		p.defined, c.timeouts = append([]string{}, defined...), reply.timeouts
 		p.endsOwnCalls = reply.timeouts
 		p.consent, p.declared = reply.consent, reply.declared
+		p.uncalled = p.hello.uncalled(*reply)
 		p.release(s)
 	})
 }

@@ -16,6 +16,10 @@ type Check struct {
 	Name string
 	Kind Kind // Always or Eventually
 
+	Nodes int // the number of nodes that lab tries in one round
+	// Recovered reports whether no fault explains the error of a call. lastAnswer is when the check last answered.
+	Recovered func(h *history.History, start, end, lastAnswer time.Duration) bool
+
 	// These fields are for Eventually.
 	Wait time.Duration // from this time after the load, the check must not be false
 	Why  string        // a clause that names the setting behind Wait
@@ -26,6 +30,7 @@ type Evaluation struct {
 	Assertion
 	Waited time.Duration `json:"waited_ns,omitempty"` // from the end of the load to the call
 	Last   bool          `json:"last,omitempty"`      // the call followed the workload's final reads
+	Took   time.Duration `json:"took_ns,omitempty"`   // the duration of a call that ended with an error
 }
 
 // Describe presents the event in a trace.
@@ -48,7 +53,8 @@ func (c Check) Guarantee() labs.Guarantee {
 	}
 	return labs.Guarantee{
 		ID: Assertion{Kind: c.Kind, Key: "client " + c.Name}.ID(), Name: Name(c.Name), Under: AllFaults(),
-		Statement: subject + claim, WholeRun: c.Kind == Eventually, Checker: checker.Func(c.judge),
+		Statement: subject + claim, WholeRun: c.Kind == Eventually,
+		Checker: checker.Func(func(h *history.History) history.Result { return c.withErrors(h, c.judge(h)) }),
 	}
 }
 

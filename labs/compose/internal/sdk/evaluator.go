@@ -104,6 +104,7 @@ func (e *evaluator) call(round []Check, tried int) {
 		result.Waited = e.cluster.Now() - e.loadEnd
 	}
 	from := nodes.Member{ID: "checks", Region: e.history.Members[0].Region, Zone: e.history.Members[0].Zone}
+	called := e.cluster.Now()
 	e.cluster.Call(from, node, e.Request(c, e.history), e.Timeout, func(reply any, _ bool) {
 		switch reply := reply.(type) {
 		case Assertion:
@@ -115,6 +116,9 @@ func (e *evaluator) call(round []Check, tried int) {
 			result.Details = cut(reply.Text, maxDetails)
 		default:
 			result.Details = "no reply within " + e.Timeout.String()
+		}
+		if !result.Hit {
+			result.Took = e.cluster.Now() - called
 		}
 		e.observer.Event(e.cluster.Now(), node, result)
 		if !result.Hit && tried+1 < len(e.Nodes) {

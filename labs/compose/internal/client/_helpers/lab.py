@@ -407,6 +407,21 @@ def _load(path: str, source: bytes, wanted: dict[str, list[str]]) -> dict[str, C
     return functions
 
 
+def _unused(source: bytes, served: dict[str, Callable[..., Any]]) -> list[str]:
+    """Returns the public functions at the top level of the client's file that take a node, and that nothing uses."""
+    statements = ast.parse(source).body
+    used = {name.replace("-", "_") for name in served}
+    defined = []
+    for statement in statements:
+        names = {node.id for node in ast.walk(statement) if isinstance(node, ast.Name)}
+        if isinstance(statement, (ast.FunctionDef, ast.AsyncFunctionDef)):
+            names.discard(statement.name)
+            if statement.args.args and not statement.name.startswith("_"):
+                defined.append(statement.name)
+        used |= names
+    return [name for name in defined if name not in used]
+
+
 def _import_drivers(path: str, source: bytes) -> None:
     """Runs the imports at the top of the client's file, except those of the user's own modules."""
     with contextlib.suppress(Exception):  # _load reports the error
@@ -470,7 +485,8 @@ class _Server:
             reply = {"bug": str(error)} if type(error) is _Bug else _report("bug", error)
             self.send(json.dumps({"id": owed["id"] if owed else 0, **reply}))
             os._exit(1)
-        hello = {"id": 0, "ok": list(functions), "timeouts": self.forks, "declared": [d for _, d in _declared.values()]}
+        names = list(functions) + ([] if owed else _unused(self.source, functions))
+        hello = {"id": 0, "ok": names, "timeouts": self.forks, "declared": [d for _, d in _declared.values()]}
         self.send(json.dumps(owed or {**hello, **_consent}))
         for line in self.requests:
             request = json.loads(line)

@@ -1,0 +1,50 @@
+package sdk
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+)
+
+func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
+	// Each character is one second: + is an answer, e is an error, h is an answer during a half-open fault, and a space
+	// is no call. The system recovers at 4 s.
+	for _, c := range []struct {
+		calls string
+		nodes int
+		want  history.Verdict
+	}{
+		{"+ee+++", 1, history.Pass},
+		{"+++++e+", 1, history.Undetermined},
+		{"+++++e+", 2, history.Pass},
+		{"+++++ee+", 2, history.Undetermined},
+		{"+h+++e+", 1, history.Pass},
+		{"+h+++ee+", 1, history.Undetermined},
+		{"+++++   e+", 1, history.Pass},
+		{"+++++   ee+", 1, history.Undetermined},
+		{"+++++   e   e+", 1, history.Undetermined},
+	} {
+		h := &history.History{}
+		for i, call := range c.calls {
+			e := Evaluation{Assertion: Assertion{Kind: Always, Message: "stock", Hit: true, Condition: true}, Last: true}
+			if call == 'e' {
+				e.Assertion = Assertion{Kind: Always, Message: "stock", Details: "GET 10.0.0.7:80/items/17: status 503"}
+			}
+			if call == 'h' {
+				h.Windows = []history.Window{{Kind: "half-open", Start: time.Duration(i) * time.Second, Took: true}}
+			}
+			if call != ' ' {
+				h.Events = append(h.Events, history.Event{At: time.Duration(i) * time.Second, Node: "a", Event: e})
+			}
+		}
+		recovered := func(_ *history.History, start, _, _ time.Duration) bool { return start >= 4*time.Second }
+		r := Check{Name: "stock", Kind: Always, Nodes: c.nodes, Recovered: recovered}.Guarantee().Checker.Check(h)
+		clauses, _ := judging.Warnings(r.Evidence)
+		if r.Verdict != c.want || r.Chance || !strings.Contains(strings.Join(clauses, ""), `"GET N:N/items/N: status 503"`) {
+			t.Errorf("%q on %d nodes: %s: %s; warnings %q", c.calls, c.nodes, r.Verdict, r.Reason, clauses)
+		}
+	}
+}

@@ -1,0 +1,37 @@
+//go:build linux && (amd64 || arm64)
+
+package compose
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+func TestRunNamesAnUncalledFunctionAndTheErrorOfACheck(t *testing.T) {
+	needPython(t)
+	s, _ := loadSimulated(t, "services: {a: {command: server}}\n"+
+		"x-lab: {workload: custom, client: client.py, rate: 10, concurrency: 1}", map[string]string{
+		"wire.py": pythonModule, "client.py": `import lab, wire
+@lab.operation
+def place(node, value): wire.send(node, f"add {value}")
+def forgotten(node): assert False
+@lab.always
+def short(node, ops):
+    if 20 < len(ops) < 45: raise ValueError("backlog")
+@lab.always
+def early(node, ops):
+    if len(ops) < 25: raise ValueError("not yet")
+`})
+	run := mustSimulate(t, s, 4*time.Second, "none")
+	saved, err := restore(run.Description)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		expectText(t, rowsOf(run)+fmt.Sprint(run.Warnings), "short unknown", "the system had recovered", "early pass",
+			`the check short was "ValueError: backlog"`, `the check early was "ValueError: not yet"`,
+			`lab never calls the client's function "forgotten"`)
+		run.Judge(saved)
+	}
+}
