@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/gateway"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -169,8 +170,11 @@ func (run *Run) missedRequiredFaults(lab Lab) []string {
 
 // mayMissFaults reports whether the run can pass although some of its faults had no effect.
 func (run *Run) mayMissFaults(lab Lab) bool {
-	took := func(w history.Window) bool { return w.Took && !isClientFault(w) }
-	if lab.FaultsListed && !slices.ContainsFunc(run.History.Windows, took) {
+	// Every declared dependency gets HTTP faults, although it may be a database.
+	tookOrCannot := func(w history.Window) bool {
+		return w.Took && !isClientFault(w) || strings.HasSuffix(w.Why, gateway.NotPlain)
+	}
+	if lab.FaultsListed && !slices.ContainsFunc(run.History.Windows, tookOrCannot) {
 		return false
 	}
 	return run.Options.presetChoosesFaults() && run.mostlyServed() && len(run.missedRequiredFaults(lab)) == 0

@@ -25,6 +25,7 @@ func newAdversary(seed seed, g Ground, specs []string, over time.Duration, clust
 	a.diskErrors = only(repeatable, g.isDiskError)
 	a.http = only(repeatable, func(x *source) bool { return x.kind.Name == httpFault.Name && !x.kind.set.has(nameFor) })
 	a.rollouts = only(repeatable, func(x *source) bool { return x.kind.Name == rollingRestart.Name && x.kind.targeted })
+	a.silences = only(repeatable, isSilence)
 	a.corrupting = d.corruptions(a.specs)
 	a.patience = a.duration(2*time.Second, longestPatience)
 	a.waitsForAll = g.policy().Servers && a.chance(50)
@@ -87,6 +88,7 @@ type adversary struct {
 	skipped                []string // see Draw
 	diskErrors, corrupting []*source
 	http, rollouts         []*source
+	silences               []*source
 
 	row         situation     // of the current round
 	number      uint64        // see Situation.Draw

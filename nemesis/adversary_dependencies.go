@@ -34,6 +34,21 @@ func (a *adversary) misbehave() {
 	a.recover(16)
 }
 
+// isSilence reports whether the faults of x leave a connection silent, and a round may choose their duration.
+func isSilence(x *source) bool {
+	return x.kind.Name == halfOpen.Name && x.kind.set.apply(Fault{}).Outlast && !x.kind.set.has(nameFor)
+}
+
+func (a *adversary) hasSilences() bool { return len(a.silences) > 0 }
+
+// silence leaves connections silent. It waits for some messages first, so that it also hits the later calls of a
+// transaction. Its row has no crash, because a restart would cure a caller that hangs.
+func (a *adversary) silence() {
+	a.wait(upTo(a.count(8), a.messageCue(), time.Second))
+	a.stopAfter(a.start(a.slot(oneOf(a.r, a.silences)).fault), a.duration(250*time.Millisecond, 2*time.Second))
+	a.recover(16)
+}
+
 // prolongRequests slows the links in half of the rounds, so that stop signals also interrupt the requests of a fast service.
 func (a *adversary) prolongRequests() {
 	if a.chance(50) {

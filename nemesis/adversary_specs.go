@@ -7,7 +7,7 @@ import "slices"
 func AdversaryOmits(g Ground, specs []string, cluster any) []string {
 	a := newAdversary(seed{}, g, specs, 0, cluster)
 	return a.omitted(slices.Concat(stalls, []string{starve.Name, halfOpen.Name, rollingRestart.Name}),
-		slices.Concat(a.corrupting, a.http, a.rollouts))
+		slices.Concat(a.corrupting, a.http, a.silences, a.rollouts))
 }
 
 // SweepOmits is like [AdversaryOmits] for [Sweep].

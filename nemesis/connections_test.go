@@ -36,6 +36,24 @@ func (c *fake) HalfOpen(id nodes.ID, _ ...nodes.ID) (func() int, error) {
 	return func() int { return 1 }, c.does("half-open %s", id)
 }
 
+func (c *fake) SilenceConnections(id nodes.ID, _ ...nodes.ID) (func() int, error) {
+	return func() int { return 1 }, c.does("silence %s", id)
+}
+
+func TestOnlyTheTargetOfASpecGetsSilentConnections(t *testing.T) {
+	g := services("a b")
+	g.Services.Simulated = true
+	const over = 15 * time.Second
+	specs := []string{"half-open", "half-open:a", "half-open:b:outlast=true"}
+	if s := scheduleOf("silent connections", 1, g, specs[:2], over, newComposed()); len(s) > 0 {
+		t.Errorf("without outlast, the schedule is %v", s)
+	}
+	s := scheduleOf("silent connections", 1, g, specs, over, newComposed())
+	if len(s) < 2 || slices.ContainsFunc(s, func(f Fault) bool { return !f.Outlast || join(f.Nodes) != "b" }) {
+		t.Errorf("the schedule is %v", s)
+	}
+}
+
 func TestRollingRestartWaitsForEachNodeAndReportsTheRest(t *testing.T) {
 	c := newFake()
 	var got Strike

@@ -56,6 +56,7 @@ func TestScheduleHonoursEveryOptionOfEveryKind(t *testing.T) {
 		"kill:graceful":        {"true", func(f Fault) bool { return f.Graceful }},
 		"http:status":          {"504", func(f Fault) bool { return f.Status == 504 }},
 		"http:per-mille":       {"123", func(f Fault) bool { return f.PerMille == 123 }},
+		"half-open:outlast":    {"true", func(f Fault) bool { return f.Outlast }},
 		"starve:kill":          {"false", func(f Fault) bool { return !f.Starvation.Kill }},
 		"upgrade:bin":          {"/bin/other", func(f Fault) bool { return f.Bin == "/bin/other" }},
 	}

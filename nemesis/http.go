@@ -14,7 +14,7 @@ import (
 	"faultlab/nodes"
 )
 
-const takesStatus = "502, 503, 504 or 429"
+const takesStatus = "500, 502, 503, 504 or 429"
 
 // httpForms ends with NoAnswer, as [adversary.misbehave] requires.
 var httpForms = []string{gateway.ErrorBefore, gateway.ErrorAfter, gateway.CutBody, gateway.NoAnswer}

@@ -44,6 +44,7 @@ type Fault struct {
 	Starvation *nodes.Starvation `json:"starvation,omitempty"` // starve: its intensity
 	Graceful   bool              `json:"graceful,omitempty"`   // kill: the service gets its stop signal first
 	DropAll    bool              `json:"drop_all,omitempty"`   // power-loss: no unsynced data survives
+	Outlast    bool              `json:"outlast,omitempty"`    // half-open: one connection of each caller stays silent afterwards
 	Spare      bool              `json:"spare,omitempty"`      // Assume does not move it to an exempt service
 
 	Status   int `json:"status,omitempty"`    // http: the status of the error; 0 means 503

@@ -68,6 +68,9 @@ func (f Fault) Onset() string {
 	if f.Graceful {
 		words = append(words, "gracefully")
 	}
+	if f.Outlast {
+		words = append(words, "leaving connections silent")
+	}
 	if build := cmp.Or(f.Bin, f.Image); build != "" {
 		words = append(words, "as "+build)
 	}

@@ -43,6 +43,7 @@ var faultAbout = map[string]string{
 	"thin":       "true reduces the load during a long fault",
 	"status":     "for http: " + takesStatus + "; the default is 503",
 	"per_mille":  "for http: how many of 1000 requests are hit; the default is all",
+	"outlast":    "for half-open: hit one connection of each caller, which stays silent after the fault",
 	"anytime":    "true allows a start outside the fault phase",
 }
 

@@ -103,6 +103,7 @@ func table() map[string][]situation {
 			{name: "restart during requests", round: a.redeployNamed, when: a.hasRollouts},
 			{name: "HTTP faults among tactics", round: a.misbehave, when: a.hasHTTP, mixes: 1},
 		},
+		situations.Silence: {{name: "silent connections", round: a.silence, when: a.hasSilences}},
 		situations.Connections: {
 			{name: "rolling restart", round: a.redeploy, kinds: of(rollingRestart.Name)},
 			{name: "half-open connections", round: a.interrupt, kinds: of(halfOpen.Name)},

@@ -43,7 +43,7 @@ func Situations(family string, g Ground, specs []string, over time.Duration, clu
 func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
 	return newAdversary(seedOf(r), g, specs, over, cluster).
 		anyOf(situations.Simple, situations.Tactics, situations.Operations, situations.Corruption,
-			situations.Dependencies, situations.Connections)
+			situations.Dependencies, situations.Silence, situations.Connections)
 }
 
 // Sweep is like [Adversary], but each round injects a fault at one of the least tried call sites: a crash, a stall of

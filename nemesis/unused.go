@@ -69,6 +69,7 @@ func (f Fault) unusedFields() (names []string) {
 		{"graceful", f.Graceful, f.Kind == kill.Name},
 		{"status", f.Status != 0, f.Form == gateway.ErrorBefore || f.Form == gateway.ErrorAfter},
 		{"per_mille", f.PerMille != 0, f.Kind == httpFault.Name},
+		{"outlast", f.Outlast, f.Kind == halfOpen.Name},
 		{"drop_all", f.DropAll, f.Kind == powerLoss.Name},
 		{"bin", f.Bin != "", f.Kind == upgrade.Name},
 		{"image", f.Image != "", f.Kind == upgrade.Name},

@@ -108,6 +108,7 @@ var faultFields = []field[Fault]{
 	flag("anytime", func(f *Fault) *bool { return &f.Anytime }),
 	integer("status", func(f *Fault) *int { return &f.Status }),
 	integer("per_mille", func(f *Fault) *int { return &f.PerMille }),
+	flag("outlast", func(f *Fault) *bool { return &f.Outlast }),
 }
 
 var stepFields = []field[Step]{

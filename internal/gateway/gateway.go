@@ -23,7 +23,10 @@ const NotPlain = " got traffic, but no plain HTTP/1: lab cannot read TLS, HTTP/2
 
 // StatusText returns the reason phrase of a status, or "" if a Fault cannot have that status.
 func StatusText(status int) string {
-	return map[int]string{429: "Too Many Requests", 502: "Bad Gateway", 503: "Service Unavailable", 504: "Gateway Timeout"}[status]
+	return map[int]string{
+		429: "Too Many Requests", 500: "Internal Server Error", 502: "Bad Gateway", 503: "Service Unavailable",
+		504: "Gateway Timeout",
+	}[status]
 }
 
 // A Fault hits the first request of its callers, and a share of the later ones.

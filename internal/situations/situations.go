@@ -22,6 +22,7 @@ const (
 	Conflicts  = "conflicts"
 
 	Dependencies = "dependencies"
+	Silence      = "silence"
 	Connections  = "connections"
 	MessageTypes = "message types"
 	ServiceCalls = "service calls"
@@ -47,6 +48,7 @@ func Families() []Family {
 		{Operations, "around administrative operations", "adversary", 0, 0, 7},
 		{Corruption, "damaged files on one node", "adversary", 0, 0, 7},
 		{Dependencies, "HTTP faults, and restarts of services that must drain", "adversary", 0, 0, 9},
+		{Silence, "connections to dependencies that stay silent", "adversary", 0, 0, 2},
 		{Connections, "rolling restarts and half-open connections", "adversary", 0, 0, 2},
 		{Long, "outages of up to 20 minutes", "outages", 3, 2, 2},
 		{Noise, "jitter, duplicates and starvation at once", "noise", 0, 4, 0},

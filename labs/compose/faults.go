@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/checker/history"
 	"faultlab/internal/gateway"
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/file"
@@ -94,6 +95,7 @@ func (d description) addFaults(lab *labs.Lab) {
 		}
 		return cmp.Or(why, d.untestedDurability(run), d.unreadableDependency(run))
 	}
+	lab.Warnings = append(lab.Warnings, d.dependenciesWithoutHTTP)
 	lab.PollsLeader = d.definesLeader()
 	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{
 		labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}, docker.Exited{}, docker.Unwritten{},
@@ -105,14 +107,26 @@ func (d description) addFaults(lab *labs.Lab) {
 	d.addDrains(lab)
 }
 
-// unreadableDependency returns a reason if an HTTP fault found only other protocols at a declared dependency.
+// unreadableDependency returns a reason if --nemesis names the HTTP fault, and the fault found only other protocols at
+// a declared dependency. Without that request, a dependency may have any protocol.
 func (d description) unreadableDependency(run *labs.Run) string {
-	for _, w := range run.History.Windows {
-		if name, found := strings.CutSuffix(w.Why, gateway.NotPlain); found && slices.Contains(d.Settings.Dependencies, name) {
-			return "x-lab.dependencies: " + w.Why
+	isHTTP := func(spec string) bool { return spec == "http" || strings.HasPrefix(spec, "http:") }
+	unreadable := d.dependenciesWithoutHTTP(run)
+	if len(unreadable) == 0 || !slices.ContainsFunc(run.Options.Nemesis, isHTTP) {
+		return ""
+	}
+	return unreadable[0].Clause
+}
+
+// dependenciesWithoutHTTP warns of each declared dependency at which an HTTP fault found only other protocols.
+func (d description) dependenciesWithoutHTTP(run *labs.Run) (all []labs.Warning) {
+	for _, name := range d.Settings.Dependencies {
+		why := name + gateway.NotPlain
+		if slices.ContainsFunc(run.History.Windows, func(w history.Window) bool { return w.Why == why }) {
+			all = append(all, labs.Warning{Clause: "x-lab.dependencies: " + why})
 		}
 	}
-	return ""
+	return all
 }
 
 func (d description) definesLeader() bool { return slices.Contains(d.Config.Defined, "leader") }
@@ -175,6 +189,9 @@ func (d description) defaultFaults() []string {
 	more := slices.Clip(d.Settings.Tolerated)
 	for _, name := range d.Settings.Dependencies {
 		more = append(more, "http:"+name)
+		if !slices.Contains(d.Settings.Exempt["half-open"], name) {
+			more = append(more, "half-open:"+name+":outlast=true")
+		}
 	}
 	if len(d.Settings.Drains) > 0 {
 		more = append(more, rollingRestart+":"+strings.Join(d.Settings.Drains, "+"))

@@ -31,6 +31,7 @@ func TestDependencyFaultsFailOnlyTheBuggyService(t *testing.T) {
 		signature  string
 	}{
 		{"http:status=429", `429 ""`, newKey, ""},
+		{"http:status=500", `500 ""`, newKey, "C2/duplicate"},
 		{"http:status=504", `504 ""`, newKey, "C2/duplicate"},
 		{"hits", `"" <nil>`, newKey, "C2/duplicate"},
 		{"http:cut-body", `200 "pa" unexpected EOF`, newKey, "C2/duplicate"},

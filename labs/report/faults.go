@@ -143,6 +143,9 @@ func how(f nemesis.Fault) string {
 	if f.Graceful {
 		ws = append(ws, "stop signal first")
 	}
+	if f.Outlast {
+		ws = append(ws, "connections stay silent")
+	}
 	return list(ws)
 }
 

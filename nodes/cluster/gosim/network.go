@@ -20,6 +20,7 @@ type link interface {
 	powerOn()
 	reset(spared []netip.Addr) // breaks the TCP connections to other machines, except the spared ones
 	HalfOpen(spared []netip.Addr) (heal func() int)
+	Silence(callers []netip.Addr) (heal func() int)
 	gateway() *gateway.Gateway
 	// files returns the files that configure name resolution, such as /etc/hosts.
 	files() []Mount
@@ -54,6 +55,22 @@ func (c *Cluster) HalfOpen(id nodes.ID, spared ...nodes.ID) (heal func() (connec
 		return nil, err
 	}
 	return m.link.HalfOpen(c.addressesOf(spared)), nil
+}
+
+// SilenceConnections is like HalfOpen for one connection of each service that is not spared: the next on which that
+// service sends data. Its packets on the connection get no reply even after heal is called.
+func (c *Cluster) SilenceConnections(id nodes.ID, spared ...nodes.ID) (heal func() (connections int), err error) {
+	m, err := c.service("silence connections of", id)
+	if err != nil {
+		return nil, err
+	}
+	var callers []netip.Addr
+	for _, caller := range c.machines[:len(c.services)] {
+		if !slices.Contains(spared, caller.service.ID) {
+			callers = append(callers, caller.Address)
+		}
+	}
+	return m.link.Silence(callers), nil
 }
 
 // Gateway returns the proxy that sees the HTTP requests to a service, or nil if there is no such service.

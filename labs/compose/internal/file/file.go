@@ -88,7 +88,7 @@ type Settings struct {
 	Exempt  map[string][]string `json:"exempt,omitempty"`  // by kind of fault, further services that it spares
 	Quorums [][]string          `json:"quorums,omitempty"` // groups of services of which the system needs a majority
 
-	Dependencies []string `json:"dependencies,omitempty"` // they get HTTP faults under --nemesis all
+	Dependencies []string `json:"dependencies,omitempty"` // they get HTTP faults and silent connections under --nemesis all
 	Drains       []string `json:"drains,omitempty"`       // they must answer their accepted requests before they stop
 
 	Tolerated []string `json:"tolerated,omitempty"` // the faults that x-lab.tolerates adds to --nemesis all

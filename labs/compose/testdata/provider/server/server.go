@@ -44,8 +44,16 @@ func main() {
 	}
 }
 
+var oneAtATime sync.Mutex
+
 func charge(path string) bool {
-	reply, err := (&http.Client{Timeout: time.Second}).Post("http://provider/charge/"+path, "", nil)
+	client := &http.Client{Timeout: time.Second}
+	if os.Getenv("BUG") == "no-timeout" { // a call that hangs then blocks all others, as in a worker
+		oneAtATime.Lock()
+		defer oneAtATime.Unlock()
+		client = http.DefaultClient
+	}
+	reply, err := client.Post("http://provider/charge/"+path, "", nil)
 	if err != nil {
 		log.Print(err)
 		return false

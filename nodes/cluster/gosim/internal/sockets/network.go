@@ -69,6 +69,8 @@ type Host struct {
 	connections        map[flow]*tcpSocket
 	resolver           *tcpSocket
 	halfOpen           []*halfOpen
+	silencers          []*silencer
+	silent             map[flow]bool // lost connections whose packets never get a reply
 	abstractNames      map[abstractName]*unixSocket
 	rightsInFlight     []*rights
 	unixSockets        map[uint64]*unixSocket // by inode
@@ -84,7 +86,7 @@ func (n *Network) Attach(m *kernel.Machine, random *rand.Rand, paths Paths) *Hos
 		network: n, machine: m, rand: random, routes: map[*Host]Route{},
 		tcpPorts: portTable{}, udpPorts: portTable{}, connections: map[flow]*tcpSocket{},
 		paths: paths, abstractNames: map[abstractName]*unixSocket{}, unixSockets: map[uint64]*unixSocket{},
-		lastInode: firstInode,
+		lastInode: firstInode, silent: map[flow]bool{},
 	}
 	h.Gateway = gateway.Gateway{Now: h.now, Rand: random}
 	m.NetworkTables = h.tables()

@@ -199,6 +199,7 @@ func (s *tcpSocket) begin(state tcpState) {
 	s.connection = connection{state: state, peer: h.find(s.remote.Addr())}
 	s.sendNext, s.rto = h.rand.Uint64()>>2, initialRTO
 	h.connections[flow{s.local, s.remote}] = s
+	delete(h.silent, flow{s.local, s.remote})
 }
 
 // end ends the connection without sending a packet. Data that was received in order can still be read.

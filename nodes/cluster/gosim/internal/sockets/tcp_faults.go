@@ -51,9 +51,59 @@ func (h *Host) HalfOpen(spared []netip.Addr) (heal func() int) {
 func (f *halfOpen) take(s *tcpSocket) {
 	if s.breakable(f.spared) && !s.orphan {
 		f.lost[flow{s.local, s.remote}] = true
-		s.sendAck() // a peer that waits for a reply then has nothing to retransmit
-		s.end(unix.ECONNRESET)
+		s.forget()
 	}
+}
+
+// forget ends the connection at this end only.
+func (s *tcpSocket) forget() {
+	s.sendAck() // a peer that waits for a reply then has nothing to retransmit
+	s.end(unix.ECONNRESET)
+}
+
+// ignores reports whether the packets of a connection that the host has lost get no reset.
+func (h *Host) ignores(lost flow) bool {
+	return h.silent[lost] || slices.ContainsFunc(h.halfOpen, func(f *halfOpen) bool { return f.lost[lost] })
+}
+
+// A silencer is an active fault of [Host.Silence].
+type silencer struct {
+	callers []netip.Addr // those that have lost no connection yet
+}
+
+// Silence makes the host lose one connection of each caller: the next on which the caller sends data before heal is
+// called. The caller's packets on that connection never get a reply, even after heal or a reboot. heal returns the
+// number of connections.
+func (h *Host) Silence(callers []netip.Addr) (heal func() int) {
+	f := &silencer{slices.Clone(callers)}
+	h.silencers = append(h.silencers, f)
+	return func() int {
+		h.silencers = slices.DeleteFunc(h.silencers, func(other *silencer) bool { return other == f })
+		return len(callers) - len(f.callers)
+	}
+}
+
+// silences reports whether a [silencer] takes the connection at the arrival of p, and handles p in that case.
+//
+// A connection that has carried data was lost while it was idle, so the caller retransmits p until TCP gives up. A new
+// connection is lost just after p was acknowledged, so only keep-alive probes can end it.
+func (h *Host) silences(s *tcpSocket, p *tcpPacket) bool {
+	isCaller := func(a netip.Addr) bool { return a == s.remote.Addr().Unmap() }
+	i := slices.IndexFunc(h.silencers, func(f *silencer) bool { return slices.ContainsFunc(f.callers, isCaller) })
+	if i < 0 || len(p.data) == 0 || p.seq != s.receiveNext || s.peer == h || s.orphan {
+		return false
+	}
+	if s.receiveNext == s.receiveFirst+1 {
+		s.handle(p)
+		s.setTimer()
+		if s.state != established {
+			return true
+		}
+	}
+	h.silencers[i].callers = slices.DeleteFunc(h.silencers[i].callers, isCaller)
+	h.silent[flow{s.local, s.remote}] = true
+	s.forget()
+	return true
 }
 
 // intercept passes bytes of the peer through the gateway, and returns the bytes that the program gets.

@@ -45,6 +45,9 @@ func (h *Host) receiveTCP(p *tcpPacket) {
 		s.end(0)
 		s = nil
 	}
+	if s != nil && h.silences(s, p) {
+		return
+	}
 	if s != nil {
 		s.handle(p)
 		s.setTimer()
@@ -54,7 +57,7 @@ func (h *Host) receiveTCP(p *tcpPacket) {
 			}
 		}
 	} else if !opens {
-		if !slices.ContainsFunc(h.halfOpen, func(f *halfOpen) bool { return f.lost[flow{p.to, p.from}] }) {
+		if !h.ignores(flow{p.to, p.from}) {
 			h.refuse(p)
 		}
 	} else if listener := h.listenerFor(p); listener != nil {
