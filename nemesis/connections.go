@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"faultlab/internal/gateway"
 	"faultlab/nodes"
 )
 
@@ -31,12 +32,14 @@ type trafficFault func(id nodes.ID, spared ...nodes.ID) (heal func() int, err er
 // hitTraffic starts a fault at each target of f. If it hits nothing, it has no effect, and whyNone gives the reason.
 func (t Target) hitTraffic(f Fault, noun string, start trafficFault, whyNone func([]nodes.ID) string) (func(context.Context) error, Strike, error) {
 	ids, why := t.aim(f)
-	var heals []func() int
+	var started, missed []nodes.ID
+	var heals []func() int // by index in started
 	var errs []error
 	for _, id := range ids {
 		heal, err := start(id, t.Ground.sparedPeers(f.Kind, ids)...)
 		errs = append(errs, err)
 		if err == nil {
+			started = append(started, id)
 			heals = append(heals, heal)
 		}
 	}
@@ -44,14 +47,21 @@ func (t Target) hitTraffic(f Fault, noun string, start trafficFault, whyNone fun
 	late := func(w *Strike) {
 		if hits > 0 {
 			w.Why = fmt.Sprintf("%s hit: %d", noun, hits)
+			if len(missed) > 0 {
+				w.Why += gateway.NoneHitAt + join(missed)
+			}
 		} else if hits == 0 && w.Took {
 			w.Took, w.Why = false, whyNone(ids)
 		}
 	}
 	return func(context.Context) error {
-		hits = 0
-		for _, heal := range heals {
-			hits += heal()
+		hits, missed = 0, nil
+		for i, heal := range heals {
+			n := heal()
+			hits += n
+			if n == 0 {
+				missed = append(missed, started[i])
+			}
 		}
 		return nil
 	}, Strike{Nodes: ids, Took: len(ids) > 0, Why: why, late: late}, errors.Join(errs...)

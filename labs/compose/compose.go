@@ -105,6 +105,8 @@ type description struct {
 	// Images has the digest of each image of a simulation, by the name of its service.
 	Images map[string]string `json:"images,omitempty"`
 
+	Ignored []string `json:"ignored,omitempty"` // the sorted names of the settings that the runtime does not apply
+
 	Flags flags `json:"flags,omitzero"`
 }
 

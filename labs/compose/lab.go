@@ -73,6 +73,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		}
 	}
 	d.addFaults(&lab)
+	d.addWarnings(&lab)
 	d.addCommand(&lab)
 	d.addHarness(&lab)
 	d.addAssertions(&lab)

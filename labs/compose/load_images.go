@@ -125,6 +125,7 @@ func (s *System) dropHealthCheck(name string) {
 	services := s.file.Project.Services
 	if service := services[name]; service.HealthCheck != nil {
 		s.noteOnce("the image of an x-lab-go service has only its program, so its healthcheck does not run")
+		s.file.Ignored = append(s.file.Ignored, "healthcheck")
 		service.HealthCheck = nil
 		services[name] = service
 	}

@@ -190,6 +190,9 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 	if e.Status == 0 && (s.job || mayFinish && !exit.Restarts) {
 		s.wanted, s.finished = false, true
 		note("finished with status 0")
+		if c.output.begun && !s.job && !s.mayFinish {
+			c.output.Event(c.Now(), id, exit.AsJob())
+		}
 		return
 	}
 	c.output.note(c.Now(), id, fmt.Sprint(tracetext.ExitNote, "status ", e.Status))

@@ -26,6 +26,8 @@ type File struct {
 	SparesNone bool
 	// Warnings are for the user, one line each: an unset variable, an override file that was found automatically.
 	Warnings []string
+	// Ignored names the settings of Warnings that lab does not apply, without their services and values.
+	Ignored []string
 
 	// Simulated is true if the services run in the simulator; see Options.
 	Simulated bool

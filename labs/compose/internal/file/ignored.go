@@ -2,6 +2,7 @@ package file
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"runtime"
 	"slices"
@@ -55,22 +56,20 @@ func (f *File) IgnoredKeys(service string, runsImage bool) (ignored []string) {
 
 // warnWithoutEffect warns of each key that would change what a service sees, but that neither runtime applies.
 func (l *loading) warnWithoutEffect(p *types.Project) {
-	warn := func(set bool, field string) {
-		if set {
-			l.warn(l.documents.locate(field, ""), "%s: lab ignores this key", field)
-		}
-	}
 	for _, name := range p.ServiceNames() {
 		s, field := p.Services[name], "services."+name
-		if d := s.Deploy; d != nil && d.RestartPolicy != nil {
-			warn(d.RestartPolicy.Delay != nil, field+".deploy.restart_policy.delay")
-			warn(d.RestartPolicy.Window != nil, field+".deploy.restart_policy.window")
+		warn := func(set bool, key string) {
+			if set {
+				l.ignore(field+"."+key, key, "lab ignores this key")
+			}
 		}
-		if d := s.Deploy; d != nil && d.Resources.Reservations != nil {
-			warn(d.Resources.Reservations.NanoCPUs != 0, field+".deploy.resources.reservations.cpus")
+		if d := s.Deploy; d != nil {
+			l.warnRestartPolicy(s, field)
+			warn(d.UpdateConfig != nil, "deploy.update_config")
+			warn(d.Resources.Reservations != nil && d.Resources.Reservations.NanoCPUs != 0, "deploy.resources.reservations.cpus")
 		}
 		for _, key := range slices.Sorted(maps.Keys(s.Networks)) {
-			warn(s.Networks[key] != nil && s.Networks[key].GatewayPriority != 0, field+".networks."+key+".gw_priority")
+			warn(s.Networks[key] != nil && s.Networks[key].GatewayPriority != 0, "networks."+key+".gw_priority")
 		}
 		for _, ref := range s.Configs {
 			l.warnFileAccess(types.FileReferenceConfig(ref), p.Configs[ref.Source].File, field+".configs")
@@ -80,13 +79,51 @@ func (l *loading) warnWithoutEffect(p *types.Project) {
 		}
 	}
 	for _, name := range p.NetworkNames() {
-		n, field := p.Networks[name], "networks."+name
-		warn(len(n.DriverOpts) > 0, field+".driver_opts")
-		warn(bool(n.External), field+".external")
-		warn(n.EnableIPv4 != nil && !*n.EnableIPv4, field+".enable_ipv4")
-		warn(n.EnableIPv6 != nil && *n.EnableIPv6, field+".enable_ipv6")
-		warn(n.Ipam.Driver != "" && n.Ipam.Driver != "default", field+".ipam.driver")
+		n := p.Networks[name]
+		warn := func(set bool, key string) {
+			if set {
+				l.ignore("networks."+name+"."+key, "networks."+key, "lab ignores this key")
+			}
+		}
+		warn(len(n.DriverOpts) > 0, "driver_opts")
+		warn(bool(n.External), "external")
+		warn(n.EnableIPv4 != nil && !*n.EnableIPv4, "enable_ipv4")
+		warn(n.EnableIPv6 != nil && *n.EnableIPv6, "enable_ipv6")
+		warn(n.Ipam.Driver != "" && n.Ipam.Driver != "default", "ipam.driver")
 	}
+}
+
+// ignore warns of a field, and adds a name for it to File.Ignored.
+func (l *loading) ignore(field, name, why string) {
+	l.warn(l.documents.locate(field, ""), "%s: %s", field, why)
+	l.ignored = append(l.ignored, name)
+}
+
+// warnRestartPolicy warns of the settings that [applyDeploy] drops when it translates a service's restart policy.
+func (l *loading) warnRestartPolicy(s types.ServiceConfig, field string) {
+	const parent = "deploy.restart_policy."
+	policy := s.Deploy.RestartPolicy
+	if policy == nil {
+		return
+	}
+	warn := func(set bool, key, why string) {
+		if set {
+			l.ignore(field+"."+key, key, why)
+		}
+	}
+	warn(policy.Delay != nil, parent+"delay", "lab ignores this key")
+	warn(policy.Window != nil, parent+"window", "lab ignores this key")
+	warn(policy.MaxAttempts != nil && policy.Condition != types.RestartPolicyOnFailure, parent+"max_attempts",
+		"lab ignores this key unless the condition is on-failure")
+	valid := []string{"", "any", "on-failure", "none", "always", "unless-stopped", "no"}
+	if !slices.Contains(valid, policy.Condition) {
+		l.ignore(field+"."+parent+"condition", "an invalid "+parent+"condition", fmt.Sprintf(
+			"%q is invalid, so lab always restarts the service: use any, on-failure or none", policy.Condition))
+	}
+	own := s.Restart
+	applyDeploy(&s)
+	alike := own == s.Restart || own == types.RestartPolicyUnlessStopped && s.Restart == types.RestartPolicyAlways
+	warn(own != "" && !alike, "restart", "lab ignores this key, because deploy.restart_policy replaces it")
 }
 
 // warnFileAccess warns if a service sets the mode or the owner of a config or secret that is a file of the host.
@@ -94,5 +131,6 @@ func (l *loading) warnFileAccess(ref types.FileReferenceConfig, file, field stri
 	if file != "" && (ref.Mode != nil || ref.UID != "" || ref.GID != "") {
 		l.warn(l.documents.locate(field, ref.Source),
 			"%s: as in Docker Compose, mode, uid and gid do not apply to %s, which comes from a file", field, ref.Source)
+		l.ignored = append(l.ignored, "the mode and owner of a config or secret from a file")
 	}
 }

@@ -158,3 +158,25 @@ secrets: {key: {file: key}}
 		}
 	}
 }
+
+func TestDroppedPartsOfARestartPolicyAreNamed(t *testing.T) {
+	for settings, want := range map[string]string{
+		"deploy: {restart_policy: {condition: on-failure, max_attempts: 2}}":  "",
+		"deploy: {restart_policy: {condition: any}}, restart: unless-stopped": "",
+		"deploy: {restart_policy: {max_attempts: 2}}":                         "deploy.restart_policy.max_attempts",
+		"deploy: {restart_policy: {condition: any, max_attempts: 2}}":         "deploy.restart_policy.max_attempts",
+		"deploy: {restart_policy: {condition: on_failure}}":                   "an invalid deploy.restart_policy.condition",
+		"deploy: {restart_policy: {condition: none}}, restart: always":        "restart",
+		"deploy: {update_config: {order: start-first}}":                       "deploy.update_config",
+	} {
+		f := files{"compose.yaml": "services:\n  s: {image: x, " + settings + "}\n"}.load(t, Options{})
+		if got := strings.Join(f.Ignored, ", "); got != want || len(f.Warnings) != len(f.Ignored) {
+			t.Errorf("%s: lab ignores %q, with the warnings %q", settings, got, f.Warnings)
+		}
+		for _, warning := range f.Warnings {
+			if !strings.Contains(warning, "compose.yaml:2: services.s.") {
+				t.Errorf("%s: the warning %q lacks the line or the service", settings, warning)
+			}
+		}
+	}
+}

@@ -31,6 +31,7 @@ type loading struct {
 	inEnv     []string        // the variables that env files refer to
 	expanded  int64           // the bytes that the substitution of variables has handled
 	warnings  []string
+	ignored   []string // see File.Ignored
 	problems  []error
 	simulated bool
 	programs  map[string]Program // by service
@@ -132,6 +133,7 @@ func (l *loading) load(ctx context.Context, paths []string) (_ *File, err error)
 			"majority in x-lab.quorums, or remove failover_within")
 	}
 	f.Warnings = l.warnings
+	f.Ignored = l.ignored
 	return f, nil
 }
 

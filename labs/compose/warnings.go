@@ -1,0 +1,99 @@
+package compose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/internal/gateway"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
+	"faultlab/nodes/cluster/docker"
+)
+
+// This file has the warnings about the services and their settings.
+
+func (d description) addWarnings(lab *labs.Lab) {
+	lab.System.Bodies = append(lab.System.Bodies, docker.JobFinished{})
+	lab.Warnings = append(lab.Warnings, d.suspectJobs, d.missedDependencies, d.ignoredSettings)
+}
+
+// suspectJobs warns of each service that lab took for a finished job, although a fault may have caused its exit.
+func (d description) suspectJobs(run *labs.Run) (all []labs.Warning) {
+	for _, e := range run.History.Events {
+		job, is := e.Event.(docker.JobFinished)
+		if !is {
+			continue
+		}
+		w, found := d.faultBefore(run.History, e.Node, e.At-job.Ran, e.At)
+		if !found {
+			continue
+		}
+		when := "during " + w.Kind
+		if e.At > w.End {
+			when = fmt.Sprintf("%s after %s", judging.Seconds(e.At-w.End), w.Kind)
+		}
+		detail := fmt.Sprintf("at %s, %s", judging.Seconds(e.At), when)
+		if job.LastLine != "" {
+			detail += "; its last line: " + job.LastLine
+		}
+		all = append(all, labs.Warning{
+			Clause: e.Node + " exited by itself with status 0 during or after a fault, and stayed down " +
+				"(list a one-shot job in x-lab.spare)",
+			Detail: detail,
+		})
+	}
+	return all
+}
+
+// faultBefore returns the fault that ended last among those that may have caused the exit of a service's process. A fault
+// counts until recover_within after its end. It does not count if it only restarted that service.
+func (d description) faultBefore(h *history.History, service string, started, exited time.Duration) (last history.Window, found bool) {
+	for _, w := range h.Windows {
+		recent := w.Start <= exited && exited <= w.End+w.Backoff+d.Config.RecoverWithin
+		onlyRestarted := slices.Equal(w.Down, []string{service}) && started >= w.Start
+		mayCause := w.Took && w.Kind != nemesis.Client && recent && !onlyRestarted
+		if mayCause && (!found || w.End > last.End) {
+			last, found = w, true
+		}
+	}
+	return last, found
+}
+
+// missedDependencies warns of each declared dependency whose callers no fault has tested. Under a preset, only a fault
+// that hit a request or a connection counts, because other faults also take effect on a service that nothing calls.
+func (d description) missedDependencies(run *labs.Run) (all []labs.Warning) {
+	preset, _, _ := nemesis.SplitPreset(run.Options.Nemesis) // a plan may leave the list empty
+	if preset == "none" {
+		return nil
+	}
+	for _, name := range d.Settings.Dependencies {
+		var tried, hit, targeted bool
+		for _, w := range run.History.Windows {
+			if !slices.Contains(w.Nodes, name) {
+				continue
+			}
+			if w.Kind == "http" || w.Kind == "half-open" {
+				_, missed, _ := strings.Cut(w.Why, gateway.NoneHitAt)
+				tried = true
+				hit = hit || w.Took && !slices.Contains(strings.Fields(missed), name)
+			}
+			targeted = targeted || w.Took && (preset == "" || w.Kind == nemesis.Custom)
+		}
+		if !hit && (tried || !targeted) {
+			all = append(all, labs.Warning{Clause: "no HTTP or half-open fault hit the dependency " + name, IfAllRuns: true})
+		}
+	}
+	return all
+}
+
+// ignoredSettings warns of the settings of the compose files that the runtime did not apply.
+func (d description) ignoredSettings(*labs.Run) []labs.Warning {
+	if len(d.Ignored) == 0 {
+		return nil
+	}
+	return []labs.Warning{{Clause: "lab ignores these compose settings: " + strings.Join(d.Ignored, ", "), IfAllRuns: true}}
+}
