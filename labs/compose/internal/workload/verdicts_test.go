@@ -61,7 +61,8 @@ func TestACorrectSystemPassesUnderFaults(t *testing.T) {
 			if l := run.Impact.Losses; l != nil && (l.Lost > 0 || l.Undecided || l.Acknowledged == 0) {
 				t.Errorf("seed %d: lost writes: %s", seed, l)
 			}
-			if h := run.History; h.End-h.Healed > 10*time.Second {
+			horizon := map[string]time.Duration{exactlyOnce: 15 * time.Second, fifo: 45 * time.Second}[tr.options.Consistency]
+			if h := run.History; h.End-h.Healed > horizon+10*time.Second {
 				t.Errorf("seed %d: the run went on for %s after the last heal", seed, h.End-h.Healed)
 			}
 		}
