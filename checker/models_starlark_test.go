@@ -184,6 +184,46 @@ func TestABugInAStarlarkModelIsNoVerdict(t *testing.T) {
 	}
 }
 
+func TestABareReturnInStepBlamesTheModel(t *testing.T) {
+	const register = `init = None
+def step(value, op, result):
+    def verify():
+        if result == value:
+            return
+        fail("the value is", value)
+    if op["f"] == "write":
+        return op["value"]
+    if op["f"] == "delete":
+        return
+    if op["f"] == "add":
+        return value + op["value"]
+    if verify() == None:
+        return value
+`
+	const write, remove, read = "write|1|ok|1", "delete|null|ok|null", "read|null|ok|1"
+	forgetful := strings.TrimSuffix(register, " value\n") + "\n"
+	explicit := strings.Replace(register, "\"delete\":\n        return", "\"delete\":\n        return None", 1)
+	for name, c := range map[string]struct {
+		model   string
+		ops     []string
+		verdict history.Verdict
+		bug     string
+	}{
+		"rejection follows": {forgetful, []string{write, read, read}, history.NotJudged, "m.star:14: return has no value"},
+		"error follows":     {forgetful, []string{write, read, "add|1|ok|1"}, history.NotJudged, "m.star:14: return has no value"},
+		"None is meant":     {register, []string{write, remove, "read|null|ok|null"}, history.Pass, ""},
+		"no state is lost":  {register, []string{remove, read}, history.Fail, ""},
+		"not executed":      {register, []string{write, read, "read|null|ok|2"}, history.Fail, ""},
+		"explicit None":     {explicit, []string{write, remove, read}, history.Fail, ""},
+	} {
+		j, err := judgeStarlark(t, c.model, sequentialEvents(c.ops...), Question{})
+		blamed := errors.Is(err, ErrModelBug) && strings.Contains(err.Error(), c.bug)
+		if j.Verdict != c.verdict || blamed != (c.bug != "") {
+			t.Errorf("%s: verdict %v, error %v", name, j.Verdict, err)
+		}
+	}
+}
+
 func TestAStarlarkModelMayBeSavedOnWindows(t *testing.T) {
 	crlf := strings.ReplaceAll(stockModel, "\n", "\r\n")
 	utf16 := "\xff\xfe" + strings.Join(strings.Split(crlf, ""), "\x00") + "\x00"

@@ -27,7 +27,10 @@ type Input struct {
 // An output is an operation's result, encoded as a string.
 type output string
 
-var unknownResult, _ = encode(unknown)
+var (
+	unknownResult, _ = encode(unknown)
+	noneState, _     = encode(starlark.None)
+)
 
 // HasKey reports whether the file defines key(op).
 func (p *Program) HasKey() bool { return p.key != nil }
@@ -89,25 +92,38 @@ func (p *Program) initial(key string) (state string, err error) {
 	return state, nil
 }
 
+// A transition is the effect of one call of the model's step().
+type transition struct {
+	next     []string // the possible states, encoded
+	cost     int      // the number of interpreter steps used
+	bareLine int      // of a return statement without a value that replaced the state with None, or 0
+}
+
 // apply calls the model's step() with encoded values. An error means that the model rejected the operation or has a
-// bug. cost is the number of interpreter steps used.
-func (p *Program) apply(state, op, result string) (next []string, cost int, err error) {
+// bug.
+func (p *Program) apply(state, op, result string) (t transition, err error) {
 	args := func() starlark.Tuple { return starlark.Tuple{decode(state), decode(op), decode(result)} }
 	thread := newThread()
 	v, err := starlark.Call(thread, p.step, args(), nil)
 	const callCost = 20
-	cost = callCost + int(thread.ExecutionSteps()) + starmeter.Elements(thread) + len(state) + len(result)
+	t.cost = callCost + int(thread.ExecutionSteps()) + starmeter.Elements(thread) + len(state) + len(result)
 	if why, ok := errors.AsType[rejection](err); ok {
 		if why == "" {
 			why = rejection(fmt.Sprintf("%s:%d rejects it in the state %s", p.Name, lineOf(err, 1), show(state)))
 		}
-		return nil, cost, why
+		return t, why
 	}
 	if err != nil {
-		return nil, cost, p.explain(err, thread, int(p.step.Position().Line), ", in step"+arguments(args()))
+		return t, p.explain(err, thread, int(p.step.Position().Line), ", in step"+arguments(args()))
 	}
 	if v == noReturn {
-		return nil, cost, p.bugIn(p.step, "step%s ended without returning the next state", arguments(args()))
+		return t, p.bugIn(p.step, "step%s ended without returning the next state", arguments(args()))
+	}
+	if bare, ok := v.(bareReturn); ok {
+		v = starlark.None
+		if state != noneState {
+			t.bareLine = bare.line
+		}
 	}
 	states := starlark.Tuple{v}
 	if several, ok := v.(alternatives); ok {
@@ -116,11 +132,13 @@ func (p *Program) apply(state, op, result string) (next []string, cost int, err 
 	for _, s := range states {
 		text, err := encode(s)
 		if err != nil {
-			return nil, cost, p.bugIn(p.step, "step%s returned an invalid state: %v", arguments(args()), err)
+			t.next = nil
+			return t, p.bugIn(p.step, "step%s returned an invalid state: %v", arguments(args()), err)
 		}
-		next, cost = append(next, text), cost+len(text)
+		t.next = append(t.next, text)
+		t.cost += len(text)
 	}
-	return next, cost, nil
+	return t, nil
 }
 
 func show(encoded string) string { return brief(decode(encoded).String()) }
@@ -152,6 +170,7 @@ type object struct {
 	left      int // steps of the interpreter
 	bug       error
 	unhandled error  // step rejects UNKNOWN; that bug can cause a wrong failure, but not a wrong pass
+	bare      error  // a return without a value discarded the state; a model that passes may have meant None
 	inert     string // a function that changes the state with a result, but not with UNKNOWN
 }
 
@@ -184,11 +203,16 @@ func (o *object) apply(state, op, result string) ([]string, error) {
 	if o.bug != nil || o.left < 0 {
 		return nil, errStopped
 	}
-	next, cost, err := o.program.apply(state, op, result)
-	if o.left -= cost; errors.Is(err, ErrBug) {
-		o.bug = err
+	t, err := o.program.apply(state, op, result)
+	o.left -= t.cost
+	if t.bareLine > 0 && o.bare == nil {
+		o.bare = o.program.bugAt(t.bareLine, "return has no value, so step discards the state %s: "+
+			"return the next state, even if it is unchanged or None", show(state))
 	}
-	return next, err
+	if errors.Is(err, ErrBug) {
+		o.bug = cmp.Or(o.bare, err)
+	}
+	return t.next, err
 }
 
 // Each key may use stepsPerSearchStep steps of the interpreter for each step in the budget of the search.
@@ -288,6 +312,8 @@ func (c *checking) check(ops []linear.Op, objects ...*object) (history.Result, e
 		case report.Verdict != history.Fail:
 		case o.left < 0:
 			return history.Doubted("the search gave up after %d steps of Starlark", c.limit), nil
+		case o.bare != nil:
+			return history.Result{}, o.bare
 		case o.unhandled != nil:
 			return history.Result{}, o.unhandled
 		case o.inert != "":
@@ -330,13 +356,13 @@ func (c *checking) confirm(ops []linear.Op, report linear.Report) {
 			if left < 0 || own < 0 {
 				panic(errStopped) // Confirm recovers; an error would count as a rejection
 			}
-			next, cost, err := c.program.apply(state, in.(Input).op, result)
+			t, err := c.program.apply(state, in.(Input).op, result)
 			if errors.Is(err, ErrBug) {
 				panic(err)
 			}
-			left -= cost
-			own -= cost
-			return next, err
+			left -= t.cost
+			own -= t.cost
+			return t.next, err
 		}
 		return m
 	}, ops, report, c.budget)

@@ -242,12 +242,12 @@ func (p *Program) Rehearse() ([]Function, error) {
 				return nil, err
 			}
 		}
-		next, _, err := p.apply(state, in.op, unknownResult)
+		t, err := p.apply(state, in.op, unknownResult)
 		if errors.Is(err, ErrBug) {
 			return nil, err
 		}
-		if i := slices.IndexFunc(next, func(s string) bool { return s != state }); i >= 0 {
-			states[in.key] = next[i]
+		if i := slices.IndexFunc(t.next, func(s string) bool { return s != state }); i >= 0 {
+			states[in.key] = t.next[i]
 			functions[slices.IndexFunc(functions, func(f Function) bool { return f.Name == op.F })].Writing = true
 		}
 	}

@@ -58,6 +58,12 @@ func (m marker) Freeze()               {}
 func (m marker) Truth() starlark.Bool  { return true }
 func (m marker) Hash() (uint32, error) { return starlark.String(m).Hash() }
 
+// A bareReturn is the result of a return statement without a value in step.
+type bareReturn struct {
+	marker
+	line int
+}
+
 // An alternatives value lists the possible states of an object, which may be in any one of them.
 type alternatives struct{ starlark.Tuple }
 
@@ -118,8 +124,8 @@ func Load(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, p.syntaxError(text, err)
 	}
-	rejects := p.prepare(file)
 	builtins := predeclared()
+	rejects := p.prepare(file, builtins)
 	compiled, err := starmeter.Compile(file, builtins)
 	if err != nil {
 		return nil, p.syntaxError(text, err)
@@ -158,9 +164,9 @@ func (p *Program) decode(source []byte) (string, error) {
 	return text, nil
 }
 
-// prepare rewrites the model's step() to return noReturn where it would return None implicitly, because None is also a
-// valid state. It reports whether the file refers to fail().
-func (p *Program) prepare(file *syntax.File) (rejects bool) {
+// prepare rewrites the model's step() to return a marker where it would return None implicitly, because None is also a
+// valid state. It adds those markers to builtins, and reports whether the file refers to fail().
+func (p *Program) prepare(file *syntax.File, builtins starlark.StringDict) (rejects bool) {
 	syntax.Walk(file, func(n syntax.Node) bool {
 		switch n := n.(type) {
 		case *syntax.Ident:
@@ -172,11 +178,25 @@ func (p *Program) prepare(file *syntax.File) (rejects bool) {
 	})
 	for _, statement := range file.Stmts {
 		if def, ok := statement.(*syntax.DefStmt); ok && def.Name.Name == "step" {
+			markBareReturns(def, builtins)
 			result := &syntax.Ident{NamePos: def.Def, Name: string(noReturn)}
 			def.Body = append(def.Body, &syntax.ReturnStmt{Return: def.Def, Result: result})
 		}
 	}
 	return rejects
+}
+
+// markBareReturns makes each return statement without a value return a bareReturn. It skips nested functions.
+func markBareReturns(def *syntax.DefStmt, builtins starlark.StringDict) {
+	syntax.Walk(def, func(n syntax.Node) bool {
+		if r, ok := n.(*syntax.ReturnStmt); ok && r.Result == nil {
+			name := fmt.Sprintf("<return %d>", r.Return.Line)
+			builtins[name] = bareReturn{marker(name), int(r.Return.Line)}
+			r.Result = &syntax.Ident{NamePos: r.Return, Name: name}
+		}
+		inner, isDef := n.(*syntax.DefStmt)
+		return !isDef || inner == def
+	})
 }
 
 // bind finds the globals that lab calls, and checks their parameters.
