@@ -47,6 +47,7 @@ func TestExitsAndRepairsDecideTheSignature(t *testing.T) {
 		"declared loop":      {worker: loops, settings: "exits: {worker: lock}", signature: loop},
 		"hang":               {db: "-locked hang", settings: unlock, signature: "R1/unavailable"},
 		"crash":              {worker: panics, signature: crash, text: declared},
+		"declared function":  {worker: panics, settings: "exits: {worker: main.main}"},
 		"declared crash":     {worker: panics, settings: declared},
 		"other crash":        {worker: panics, settings: "exits: {worker: started at, db: stale lock}", signature: crash},
 		"repair":             {db: loops, settings: unlock, text: "needed the repair unlock"},
@@ -74,6 +75,10 @@ func TestExitsAndRepairsDecideTheSignature(t *testing.T) {
 			}
 			expectText(t, strings.Join(run.Signatures, "\n"), c.signature)
 			expectText(t, text, c.text)
+			needsRepair := c.signature == loop && !strings.Contains(c.settings, "repairs")
+			if strings.Contains(text, "repairs: {NAME: {on: "+string(victim)) != needsRepair {
+				t.Errorf("only a crash loop without a repair must suggest one: %s", text)
+			}
 			former := labs.Known{{Signature: "R1"}}
 			if former.Covers(run.Signatures) != strings.HasPrefix(c.signature, "R1/") {
 				t.Errorf("the former signature R1 leaves %q of %q", former.New(run.Signatures), run.Signatures)

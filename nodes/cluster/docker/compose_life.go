@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -50,10 +51,25 @@ func (l *Life) expects(text string) bool {
 // Earlier output explains only SIGABRT, which a program raises on purpose and which has no message.
 func (l *Life) Crashed(crash *nodes.Broken, status int) (expected bool) {
 	l.crash = crash
-	text := strings.ReplaceAll(strings.TrimPrefix(crash.Cause, "SIGABRT: exit: "), "$", "$$")
-	crash.Advice = fmt.Sprintf("if this exit is expected, add to x-lab: exits: {%s: %q}", l.Name, text)
+	crash.Advice = "if this exit is expected, add to x-lab: " + l.entries(crash)
 	aborted := postmortem.FaultName(status) == "SIGABRT"
 	return l.expects(crash.What) || l.expects(crash.Cause) || aborted && l.explained > 0
+}
+
+// entries returns the entries of x-lab.exits that would declare a crash. The message of panic(err) varies with the
+// error, so the first entry for such a panic names only its function.
+func (l *Life) entries(crash *nodes.Broken) string {
+	text := strings.ReplaceAll(strings.TrimPrefix(crash.Cause, "SIGABRT: exit: "), "$", "$$")
+	exact := fmt.Sprintf("exits: {%s: %q}", l.Name, text)
+	function, _, hasMessage := strings.Cut(text, ": ")
+	if !hasMessage || !strings.Contains(function, ".") || !postmortem.CalledPanic(crash.What) {
+		return exact
+	}
+	if strings.ContainsAny(function, "[]{},") { // the name of a generic function is not a plain YAML scalar
+		function = strconv.Quote(function)
+	}
+	return fmt.Sprintf("exits: {%s: %s} for every crash in that function, or %s for this message only",
+		l.Name, function, exact)
 }
 
 // Ended counts the exit of the current process, and completes its event. exit has the status and the log.

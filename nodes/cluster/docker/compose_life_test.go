@@ -1,8 +1,11 @@
 package docker
 
 import (
+	"regexp"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v3"
 
 	"faultlab/nodes"
 )
@@ -43,5 +46,33 @@ func TestSuggestedTextDeclaresOnlyItsAbort(t *testing.T) {
 	}
 	if life.Crashed(abort("assertion failed"), status) {
 		t.Error("another abort is expected too")
+	}
+}
+
+func TestSuggestedEntryCoversThePanicWithAnotherError(t *testing.T) {
+	const status = 2
+	crash := func(function, message string) *nodes.Broken {
+		return crashOf(Exited{Status: status},
+			[]string{"panic: " + message, "", "goroutine 1 [running]:", function + "()", "\t/app/main.go:9 +0x1"})
+	}
+	for _, function := range []string{"main.worker", "main.(*Pool).run", "main.poll[...]"} {
+		life, first := Life{Name: "worker"}, crash(function, "connection refused")
+		life.Crashed(first, status)
+		var entry struct{ Exits map[string]string }
+		if err := yaml.Unmarshal([]byte(regexp.MustCompile(`exits: \{.*?\}`).FindString(first.Advice)), &entry); err != nil {
+			t.Fatalf("%s: %v", first.Advice, err)
+		}
+		life.Expected = []string{entry.Exits["worker"]}
+		if !life.Crashed(crash(function, "context deadline exceeded"), status) {
+			t.Errorf("another error is not expected after the advice %q", first.Advice)
+		}
+		if life.Crashed(crash("main.serve", "connection refused"), status) {
+			t.Errorf("the panic of another function is expected after the advice %q", first.Advice)
+		}
+	}
+	life, bug := Life{Name: "worker"}, crash("main.worker", "runtime error: integer divide by zero")
+	life.Crashed(bug, status)
+	if !strings.HasSuffix(bug.Advice, `x-lab: exits: {worker: "main.worker: integer divide by zero"}`) {
+		t.Errorf("the advice for a runtime error is %q", bug.Advice)
 	}
 }

@@ -56,6 +56,11 @@ func StartsCrash(line string) bool {
 	return strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")
 }
 
+// CalledPanic reports whether the message of a crash is from the program's own call of panic, and not from the runtime.
+func CalledPanic(message string) bool {
+	return strings.HasPrefix(message, "panic: ") && !strings.HasPrefix(message, "panic: runtime error: ")
+}
+
 func (c Crash) shortened() Crash {
 	message := []rune(cmp.Or(c.Message, "the Go runtime crashed"))
 	if c.Message = string(message); len(message) > maxMessage {

@@ -89,11 +89,13 @@ func Restarting(h *history.History, now time.Duration) bool {
 // withExits adds the exits of services to the verdict on the requests. Each cause has its own anomaly.
 func (s settings) withExits(h *history.History, requests history.Result) history.Result {
 	var reasons, anomalies, blamed []string
+	evidence := requests.Evidence
 	blame := func(e exit) {
 		if !slices.Contains(blamed, e.node) {
 			blamed = append(blamed, e.node)
 			anomalies = append(anomalies, e.anomaly())
 			reasons = append(reasons, e.reason())
+			evidence = e.withRepairAdvice(h, evidence)
 		}
 	}
 	exits := exitsSince(h, 0)
@@ -112,6 +114,7 @@ func (s settings) withExits(h *history.History, requests history.Result) history
 	result := requests
 	if len(blamed) > 0 {
 		result = history.Refuted(nil, "%s", strings.Join(reasons, "; ")).As(strings.Join(anomalies, ","))
+		result.Evidence = evidence
 		if !certain {
 			result = result.Late(h.Healed, h.End, s.RecoverWithin)
 		}
@@ -138,6 +141,7 @@ func (s settings) withExits(h *history.History, requests history.Result) history
 	}
 	requests.Reason = strings.Join(append(reasons, requests.Reason), "; ")
 	requests.Anomaly = strings.Join(anomalies, ",")
+	requests.Evidence = evidence
 	for i := range requests.Further {
 		requests.Further[i].Anomaly = requests.Anomaly
 	}
@@ -193,6 +197,20 @@ func (e exit) reason() string {
 		what = fmt.Sprintf("stays down under restart: %q", e.Policy)
 	}
 	return fmt.Sprintf("%s %s: at %s it %s", e.node, what, judging.Seconds(e.at), e.Warning())
+}
+
+// withRepairAdvice suggests a repair for a crash loop, unless one has been tried on the service. The advice is a
+// warning, because the output has only the reason of the first violation, which may be an effect of the loop.
+func (e exit) withRepairAdvice(h *history.History, evidence map[string]any) map[string]any {
+	tried := slices.ContainsFunc(h.Events, func(event history.Event) bool {
+		r, is := event.Event.(Repaired)
+		return is && slices.Contains(r.Services, nodes.ID(e.node))
+	})
+	if tried || !e.Restarts {
+		return evidence
+	}
+	return judging.WithWarning(evidence, fmt.Sprintf("%s keeps exiting; if an operator would fix that, "+
+		"add to x-lab: repairs: {NAME: {on: %[1]s, exec: COMMAND}}", e.node))
 }
 
 // excusesExit reports whether a correct service may stay down after an exit: a repair followed, a fault had destroyed
