@@ -245,6 +245,9 @@ func (s *System) chooseWorkload(hint string) (err error) {
 			d.Config.Consistency = ""
 		}
 	}
+	if len(s.workload.Models) < 2 && s.file.HasVariable("x-lab.workload") {
+		d.Config.Consistency = "" // it is for another value of the variable, and this workload offers no choice
+	}
 	if d.Config.EveryNode {
 		if err := s.workload.CanSurvey(d.Config); err != nil {
 			return s.file.Errorf("x-lab.every_node", "%s", err)

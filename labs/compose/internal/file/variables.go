@@ -3,6 +3,7 @@ package file
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/dotenv"
@@ -76,4 +77,15 @@ func (l *loading) checkEntry(at position, entry string, lookup func(string) (str
 
 func interpolate(text string, variables types.Mapping) (string, error) {
 	return template.SubstituteWithOptions(text, variables.Resolve, template.WithoutLogging)
+}
+
+// HasVariable reports whether the value of a dotted field refers to a variable, in the last file that has the field.
+func (f *File) HasVariable(field string) bool {
+	for _, d := range slices.Backward(f.documents) {
+		n, rest := descend(d.root, field)
+		if rest == "" && !d.base {
+			return strings.Contains(n.text, "$")
+		}
+	}
+	return false
 }
