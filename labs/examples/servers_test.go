@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"faultlab/internal/rotation"
@@ -132,6 +133,16 @@ func TestServersTheRaftStoreIsLinearizableOnlyIfReadsUseTheLog(t *testing.T) {
 	p.lab(passed, "run", "compose.yaml", "--nemesis", "kill:one")
 	p.contains(p.logs("n1", "n2", "n3"), "snapshot complete", "Installed remote snapshot")
 	p.contains(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition", "--set", "reads=local"), "C1 violated")
+}
+
+func TestServersAStoreThatForgetsDeletesFails(t *testing.T) {
+	p, _ := newServer(t, "go-libraries")
+	args := []string{"run", "compose.yaml", "--set", "store=bbolt,workload=queue", "--nemesis", "none", "--time", "3s"}
+	p.lab(passed, args...)
+	const path, remove = "current/server/store.go", "return tx.Delete(key)"
+	forget := "if deletes++; deletes%5 == 0 { return nil }; " + remove
+	p.write(path, strings.Replace(p.read(path), remove, forget, 1)+"var deletes int\n")
+	p.contains(p.lab(failed, args...), "C1 violated")
 }
 
 func TestServersGiveTheSameBytesTwice(t *testing.T) {

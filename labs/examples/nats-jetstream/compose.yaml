@@ -30,12 +30,14 @@ configs:
 
 x-lab:
   workload: set
+  consistency: exactly-once # not strong, because a consumer may read from a replica that lags
   client: ./2.15.3/client
   rate: 50
   set:
     nats: 2.15.3      # or 2.10.22, or 2.10.23: the folder of the release's module
     sync_interval: 2m # the server's default; always: fsync before each acknowledgement
     debug: "false"    # true: the servers also log the steps of Raft
+    message_ids: "true" # false: JetStream may store a message twice, as in reports/rejected-update-applied.md
     max_catchup: ""   # empty: the server's default, 64 MB
   knobs:
     max_catchup: {min: 1KB, max: 65536KB} # unacknowledged bytes that a leader sends to replicas that catch up

@@ -2,5 +2,5 @@
 # A stream with work-queue retention deletes each message when a worker acknowledges it.
 x-lab:
   workload: queue
-  consistency: at-least-once # JetStream delivers a message again if its acknowledgement is missing after 30 s
+  consistency: exactly-once # JetStream promises that for messages with an ID and a confirmed acknowledgement
   client: ./2.15.3/queue

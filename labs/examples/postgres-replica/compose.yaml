@@ -38,6 +38,7 @@ volumes: {primary: {}, replica: {}}
 
 x-lab:
   workload: set
+  consistency: exactly-once # each insert commits at most once; not strong, because the replica may lag
   client: client.py
   # An empty knob leaves PostgreSQL's default. The size of the WAL does not vary, because the replica has no slot.
   set: {synchronous_commit: local, shared_buffers: "", wal_buffers: "", checkpoint_timeout: ""}

@@ -8,7 +8,7 @@ format: 1
 lab: compose-nats-jetstream
 promise: C1 one-order
 compose: [../compose.yaml, ../five.yaml, ../log.yaml]
-run: {on: sim, seed: 1, seeds: 6, time: 60s, rate: 5}
+run: {on: sim, seed: 1, seeds: 6, time: 60s, rate: 5, set: message_ids=false}
 faults:
   - {kind: partition, nodes: [n1, n2], at: 32s, for: 12s}
   - {kind: power-loss, nodes: [n3], at: 43900ms, for: 1s}

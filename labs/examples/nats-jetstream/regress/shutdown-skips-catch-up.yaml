@@ -8,7 +8,8 @@ format: 1
 lab: compose-nats-jetstream
 promise: C1 one-order
 compose: [../compose.yaml, ../log.yaml, ../no-preemption.yaml]
-run: {on: sim, seed: 1, seeds: 6, time: 20s, rate: 10, set: "nats=2.10.25,sync_interval=always,debug=true"}
+run: {on: sim, seed: 1, seeds: 6, time: 20s, rate: 10,
+      set: "nats=2.10.25,sync_interval=always,message_ids=false,debug=true"}
 faults:
   - {kind: kill, nodes: [n1], at: 0s, for: 100ms, graceful: true}
   - {kind: kill, nodes: [n2], at: 1s, for: 100ms, graceful: true}

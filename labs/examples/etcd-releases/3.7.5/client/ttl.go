@@ -24,6 +24,9 @@ func grant(ctx context.Context, node string, _, ttl int64) (etcd.LeaseID, error)
 		return 0, err
 	}
 	_, err = client.Put(ctx, leaseKey(lease.ID), "", etcd.WithLease(lease.ID))
+	if errors.Is(err, rpctypes.ErrLeaseNotFound) {
+		return lease.ID, nil // the grant succeeded, so the next call must show lab that the lease is gone
+	}
 	return lease.ID, err
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -62,15 +63,16 @@ func enqueue(ctx context.Context, node string, value int) error {
 	if err != nil {
 		return err
 	}
-	_, err = js.Publish(ctx, stream, fmt.Append(nil, value), jetstream.WithRetryAttempts(0))
+	text := strconv.Itoa(value)
+	_, err = js.Publish(ctx, stream, []byte(text), jetstream.WithMsgID(text), jetstream.WithRetryAttempts(0))
 	if errors.Is(err, jetstream.ErrNoStreamResponse) {
 		return Fail(err) // the server knew no leader of the stream, and dropped the message
 	}
 	return err
 }
 
-// dequeue fetches one message and acknowledges it. Its errors are definite, because only an acknowledgement removes a
-// message. It returns the value even if the acknowledgement fails, which can only cause another delivery.
+// dequeue fetches one message and acknowledges it. Only an acknowledgement removes a message, so earlier errors are
+// definite. After the server has confirmed the acknowledgement, it must not deliver the message again.
 func dequeue(ctx context.Context, node string) (string, error) {
 	js, err := db(node)
 	if err != nil {
@@ -88,9 +90,9 @@ func dequeue(ctx context.Context, node string) (string, error) {
 	if !received {
 		return "", Fail(batch.Error())
 	}
-	confirmation, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
-	defer cancel()
-	_ = message.DoubleAck(confirmation)
+	if err := message.DoubleAck(ctx); err != nil {
+		return "", fmt.Errorf("acknowledge %s: %w", message.Data(), err) // the message may be gone, or may return
+	}
 	return string(message.Data()), nil
 }
 
