@@ -79,6 +79,7 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 	if err := s.fixProfile(profile); err != nil {
 		return nil, errors.Join(&labs.Invalid{Err: err}, s.Close())
 	}
+	s.about.Ignored = s.ignoredKeys()
 	s.fingerprint = s.computeFingerprint()
 	return s, nil
 }

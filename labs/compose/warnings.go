@@ -97,3 +97,23 @@ func (d description) ignoredSettings(*labs.Run) []labs.Warning {
 	}
 	return []labs.Warning{{Clause: "lab ignores these compose settings: " + strings.Join(d.Ignored, ", "), IfAllRuns: true}}
 }
+
+// ignoredKeys returns description.Ignored, once the services are prepared.
+func (s *System) ignoredKeys() []string {
+	keys := slices.Clone(s.file.Ignored)
+	if s.Simulated() {
+		keys = append(keys, s.unsimulatedKeys()...)
+		for _, service := range s.simulation.services {
+			if s.simulation.plans[service.ID].unchecked {
+				keys = append(keys, "healthcheck")
+			}
+			for name, limit := range service.Program.Ulimits {
+				enforced, _ := limit.Check(name) // planService has reported any error
+				if !enforced {
+					keys = append(keys, "ulimits."+name)
+				}
+			}
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(keys)))
+}
