@@ -177,5 +177,20 @@ func (run *Run) mayMissFaults(lab Lab) bool {
 	if lab.FaultsListed && !slices.ContainsFunc(run.History.Windows, tookOrCannot) {
 		return false
 	}
-	return run.Options.presetChoosesFaults() && run.mostlyServed() && len(run.missedRequiredFaults(lab)) == 0
+	served := run.mostlyServed() || run.Traits().policy().OwnFaults && run.mostlyServedWithoutFaults()
+	return run.Options.presetChoosesFaults() && served && len(run.missedRequiredFaults(lab)) == 0
+}
+
+// mostlyServedWithoutFaults reports whether some operations met no fault, and at least half of those succeeded. Dense
+// faults interrupt most requests of a correct service if its requests are slow.
+func (run *Run) mostlyServedWithoutFaults() bool {
+	var undisturbed Operations
+	for i := range run.History.Ops {
+		op := &run.History.Ops[i]
+		meets := func(w history.Window) bool { return w.Took && w.Start <= op.Return && op.Call <= w.End }
+		if !slices.ContainsFunc(run.History.Windows, meets) {
+			undisturbed.record(op.Outcome)
+		}
+	}
+	return undisturbed.Asked > 0 && undisturbed.mostlyOK()
 }

@@ -19,6 +19,7 @@ const (
 type Warning struct {
 	Clause string // the same for all seeds, so that a multi-seed run can count the runs that have it
 	Detail string // about one run; may be empty
+	Cases  int    // how often it applies in the run, if a multi-seed run should add that up; otherwise 0
 
 	// IfAllRuns means that a multi-seed run reports the warning only if each of its runs has it.
 	IfAllRuns bool
@@ -86,6 +87,17 @@ func (run *Run) countedWarnings() map[string]int {
 	return all
 }
 
+// warningCases returns Sum.WarningCases for this run alone.
+func (run *Run) warningCases() map[string]int {
+	all := map[string]int{}
+	for _, w := range run.Warnings {
+		if w.Cases > 0 && !w.IfAllRuns {
+			all[w.Clause] += w.Cases
+		}
+	}
+	return all
+}
+
 // commonWarnings returns Sum.CommonWarnings for this run alone.
 func (run *Run) commonWarnings() (clauses []string) {
 	for _, w := range run.Warnings {
@@ -109,6 +121,17 @@ func (s *Sum) addWarnings(more map[string]int) {
 			delete(s.Warnings, clause)
 		}
 	}
+}
+
+// addWarningCases adds to s.WarningCases, for the clauses that s.Warnings has kept.
+func (s *Sum) addWarningCases(more map[string]int) {
+	for clause, cases := range more {
+		if s.WarningCases == nil {
+			s.WarningCases = map[string]int{}
+		}
+		s.WarningCases[clause] += cases
+	}
+	maps.DeleteFunc(s.WarningCases, func(clause string, _ int) bool { return s.Warnings[clause] == 0 })
 }
 
 // addCommonWarnings narrows s.CommonWarnings to those of further runs. first says that s had no run before.

@@ -38,6 +38,7 @@ func TestSumOfWarningsIsBoundedAndDoesNotDependOnTheOrder(t *testing.T) {
 		{Runs: 2, CommonWarnings: []string{"b", "c"}, Warnings: map[string]int{}},
 		{Runs: 1, CommonWarnings: []string{"a", "b"}},
 	}
+	parts[0].WarningCases, parts[2].WarningCases = map[string]int{"000": 4}, map[string]int{"000": 5, "399": 2}
 	for i := range 2 * warningsKept {
 		parts[2].Warnings[fmt.Sprintf("%03d", i)] = 2
 	}
@@ -50,6 +51,9 @@ func TestSumOfWarningsIsBoundedAndDoesNotDependOnTheOrder(t *testing.T) {
 		}
 		if !slices.Equal(sum.CommonWarnings, []string{"b"}) || len(sum.Warnings) != warningsKept || sum.Warnings["000"] != 3 {
 			t.Errorf("the sum has %q and %v", sum.CommonWarnings, sum.Warnings)
+		}
+		if !maps.Equal(sum.WarningCases, map[string]int{"000": 9}) {
+			t.Errorf("the sum has the cases %v", sum.WarningCases)
 		}
 		slices.Reverse(parts)
 	}

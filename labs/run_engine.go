@@ -133,8 +133,11 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	if err != nil {
 		return err
 	}
-	end = p.calm
 	lasted := min(e.cluster.Now(), p.safety) - p.warm
+	if p, err = e.awaitStops(ctx, p); err != nil {
+		return err
+	}
+	end = p.calm
 	if e.helm != nil {
 		p = p.shortenedBy(p.safety - e.helm.release())
 	}

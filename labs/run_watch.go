@@ -69,8 +69,9 @@ func (e *engine) runFaults(ctx context.Context, p phases) (phases, error) {
 			e.noteEarlyEnd(p.safety - p.warm)
 			break
 		}
-		if e.endFaults(lasted, p.bounded) {
-			return p.shortenedBy(p.safety - p.warm - lasted), nil
+		stopping, delay := e.injector.player.Stopping()
+		if !stopping && e.endFaults(lasted-delay, p.bounded) { // awaitStops adds the delay again
+			return p.shortenedBy(p.safety - p.warm - lasted + delay), nil
 		}
 	}
 	return p, e.runUntil(ctx, p.safety, p.calm)

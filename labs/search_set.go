@@ -145,6 +145,7 @@ type Line struct {
 	work          time.Duration                // see Run.Work
 	skipped       []string                     // see Run.Skipped
 	warnings      map[string]int               // see Sum.Warnings
+	warningCases  map[string]int               // see Sum.WarningCases
 	common        []string                     // see Sum.CommonWarnings
 	unsupported   []string                     // see [Run.Unsupported]
 	interrupted   bool                         // see Run.Stopped
@@ -170,7 +171,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
 		Signatures: run.Signatures(), Faults: len(run.Schedule), interrupted: run.Stopped,
 		Doubted: run.Doubted(), unsupported: run.Unsupported(), skipped: run.Skipped,
-		warnings: run.countedWarnings(), common: run.commonWarnings(),
+		warnings: run.countedWarnings(), warningCases: run.warningCases(), common: run.commonWarnings(),
 	}
 	line.missed = run.missedRequiredFaults(lab)
 	line.ineffective = run.Ineffective != ""

@@ -41,6 +41,8 @@ type Sum struct {
 	Skipped     []string `json:"skipped,omitempty"`     // of all runs, sorted; see Run.Skipped
 
 	Warnings map[string]int `json:"warnings,omitempty"` // by clause: the number of runs that have the warning
+	// WarningCases adds up Warning.Cases of all runs, by clause.
+	WarningCases map[string]int `json:"warning_cases,omitempty"`
 	// CommonWarnings has the sorted clauses of the warnings with IfAllRuns that all runs have.
 	CommonWarnings []string `json:"common_warnings,omitempty"`
 }
@@ -169,6 +171,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		sum.Unsupported = union(sum.Unsupported, l.unsupported)
 		sum.addSkipped(l.skipped)
 		sum.addWarnings(l.warnings)
+		sum.addWarningCases(l.warningCases)
 		sum.addCommonWarnings(l.common, i == 0)
 		sum.addSamples(l.samples)
 		sum.addExempt(l.exempt)
@@ -383,6 +386,7 @@ func (s *Sum) Add(other *Sum) error {
 	s.Unsupported = union(s.Unsupported, other.Unsupported)
 	s.addSkipped(other.Skipped)
 	s.addWarnings(other.Warnings)
+	s.addWarningCases(other.WarningCases)
 	s.addSamples(other.Samples)
 	s.addExempt(other.Exempt)
 	s.pool()

@@ -213,6 +213,7 @@ type sequence struct {
 	heals     []func(context.Context) error // in the order of injection
 	permanent []func(context.Context) error // called only if a step fails
 	timed     []timedHeal
+	stops     []func() bool // Strike.unfinished of the graceful stops that last as long as the whole fault
 	healing   bool
 	strike    Strike
 }
@@ -239,6 +240,9 @@ func injectCustom(ctx context.Context, t Target, f Fault) (func(context.Context)
 	s.advance(ctx, false)
 	w := s.strike
 	w.late = func(w *Strike) { *w = s.strike }
+	w.unfinished = func() bool {
+		return slices.ContainsFunc(s.stops, func(unfinished func() bool) bool { return unfinished() })
+	}
 	return s.heal, w, nil
 }
 
@@ -366,6 +370,9 @@ func (s *sequence) inject(ctx context.Context, a Action) error {
 		}
 	default:
 		s.heals = append(s.heals, heal)
+		if a.duration() == 0 && w.unfinished != nil {
+			s.stops = append(s.stops, w.unfinished)
+		}
 		if a.duration() > 0 {
 			s.timed = append(s.timed, timedHeal{s.planned + f.For, heal})
 			s.t.After(f.For, func() { heal(ctx) })

@@ -64,6 +64,10 @@ type Fault struct {
 	// change places in the fault. "actor=n1" stands for the node of the last cue, and "same" repeats the last exchange.
 	Assume string `json:"assume,omitempty"`
 
+	// UntilExit extends a graceful stop beyond For until the process has exited, or its grace period has ended. The later
+	// faults and the end of the fault phase wait meanwhile. A generated stop has it, unless its spec has a duration.
+	UntilExit bool `json:"until_exit,omitempty"`
+
 	// Thin reduces the load while the fault is active, except around the start and the end of any fault.
 	Thin bool `json:"thin,omitempty"`
 	// Anytime lets the fault start outside the fault phase. At is negative in the warm-up.
@@ -265,5 +269,6 @@ type Strike struct {
 	Permanent []nodes.ID // the nodes that stay down or cut off after the fault
 	Calls     []*Call    // of functions of the client; Took, Why and Failed lack their results until Conclude
 
-	late func(*Strike) // completes it when the fault has been healed; may be nil
+	late       func(*Strike) // completes it when the fault has been healed; may be nil
+	unfinished func() bool   // reports whether a heal would cut a graceful stop short; may be nil
 }

@@ -125,7 +125,7 @@ func (g Ground) parse(spec string) (Kind, string, error) {
 	if k, err = k.optioned(set).aimedAt(aim, form); err != nil {
 		return Kind{}, "", fmt.Errorf("%s: %w", spec, err)
 	}
-	return k, form, nil
+	return k.untilExit(), form, nil
 }
 
 // isForm reports whether word selects a form of k. In a compose file, "leader" is a target.

@@ -32,6 +32,9 @@ type Player struct {
 	changed time.Duration // when a fault last started or ended
 	thinned bool          // see [Schedule.Thinned]
 
+	delay        time.Duration // of a schedule without cues, because stops have outlasted their planned time
+	delayedUntil time.Duration // when delay was last updated
+
 	elections map[string]election // by group
 }
 
@@ -43,6 +46,8 @@ type activeFault struct {
 	gone   bool // it was healed before its time
 	heal   func(context.Context) error
 	unmet  string // why it has not been injected, while it waits for an Event
+
+	overdue bool // its planned time is over, but it waits for a process to exit
 }
 
 // Play schedules the injection and healing of all faults of s. Fault.At is relative to the parameter start. The
@@ -66,7 +71,7 @@ func Play(ctx context.Context, t Target, s Schedule, start time.Duration, done f
 				p.await(ctx, a, start)
 				return
 			}
-			p.strike(ctx, a, start)
+			p.strikeAfterStops(ctx, a, start)
 		})
 	}
 	return p
@@ -196,7 +201,7 @@ func (p *Player) inject(ctx context.Context, a *activeFault) (lasts bool) {
 
 // finish heals an active fault and reports it. A fault that cannot be healed stays active.
 func (p *Player) finish(ctx context.Context, a *activeFault) {
-	if p.over() || a.gone {
+	if p.over() || a.gone || p.awaitsExit(ctx, a) {
 		return
 	}
 	if err := p.heal(ctx, a); err == nil {

@@ -25,7 +25,7 @@ type moment struct {
 
 // record returns the cues of a fault of m as the run saves them.
 func (m *moment) record(cues []string) []string {
-	if len(cues) > 0 && slices.Equal(cues, m.cues) {
+	if len(m.cues) == 0 || len(cues) > 0 && slices.Equal(cues, m.cues) {
 		return m.played
 	}
 	return cues
@@ -98,7 +98,10 @@ func (c *cuePlayer) approach(previous time.Duration) {
 	switch {
 	case len(c.ahead) == 0:
 	case len(c.ahead[0].cues) > 0:
-		c.awaitCues(c.ahead[0].cues)
+		await := func() { c.awaitCues(c.ahead[0].cues) }
+		if !c.afterStops(await) {
+			await()
+		}
 	default:
 		c.due = c.reached + c.ahead[0].at - previous
 		c.t.After(max(0, c.due-c.t.Now()), c.arrive)
@@ -137,6 +140,9 @@ func (c *cuePlayer) awaitCues(cues []string) {
 
 // arrive heals and injects the faults of the next moment.
 func (c *cuePlayer) arrive() {
+	if c.afterStops(c.arrive) {
+		return
+	}
 	c.reached = c.t.Now()
 	at, phase := c.reached-c.start, c.phaseEnd()-c.start
 	if c.closed || at >= phase {
@@ -150,6 +156,10 @@ func (c *cuePlayer) arrive() {
 		if c.Active(i) {
 			c.finish(c.ctx, a)
 		}
+	}
+	if len(m.starts) > 0 && c.waitsForStop() { // they become a moment of their own
+		c.ahead = slices.Insert(c.ahead, 0, &moment{at: m.at, starts: m.starts})
+		m.starts = nil
 	}
 	for _, i := range m.starts {
 		f := c.assumed(c.schedule[i], leader)

@@ -49,6 +49,8 @@ func (p *Player) Thins() bool {
 		due := p.start + a.fault.At
 		if a.struck {
 			due += a.fault.For
+		} else {
+			due += p.delay
 		}
 		next = min(next, due)
 	}
@@ -81,4 +83,4 @@ func (p *Player) phaseEnd() time.Duration {
 
 // over reports whether only [Player.HealAll] may still act. A thinned schedule leaves the last instant of the phase to
 // HealAll, so that a fault ends in the same way whether its own duration or [Player.EndSoon] ends it there.
-func (p *Player) over() bool { return p.closed || p.thinned && p.t.Now() >= p.phaseEnd() }
+func (p *Player) over() bool { return p.closed || p.thinned && p.t.Now() >= p.phaseEnd()+p.delay }

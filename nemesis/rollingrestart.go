@@ -6,19 +6,22 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"faultlab/internal/gateway"
 	"faultlab/nodes"
 )
 
 const (
 	rollingTurn = 2500 * time.Millisecond // the default duration of a rolling restart, for each service
 	requestWait = 500 * time.Millisecond  // the longest wait for a request that the stop signal can interrupt
+	freshWait   = 30 * time.Second        // with UntilExit, the longest wait of a busy server for a new request
+	readyWait   = 10 * time.Second        // with UntilExit, how long the fault may be extended for a node to become ready
 )
 
 var rollingRestart = Kind{
 	Name:   "rolling-restart",
 	Code:   "P1",
-	About:  "simulated services stop gracefully and start again, each when the previous one is ready",
-	OnlyGo: true,
+	About:  "services stop gracefully and start again, each when the previous one is ready",
+	OnlyGo: true, // the containers of a compose file support it too
 	Works:  has[rollable],
 	Check:  needNodes,
 	Takes:  func(Fault) Loss { return Presence },
@@ -32,8 +35,7 @@ var rollingRestart = Kind{
 // A rollable is a cluster that shows when a node has stopped, and when it is ready again.
 type rollable interface {
 	Stops
-	gateways
-	Running(id nodes.ID) bool
+	stopWatcher
 	// Readiness runs the health checks of a node until they pass or cancel is called.
 	Readiness(id nodes.ID) (ready func() bool, cancel func())
 }
@@ -42,9 +44,12 @@ type rollable interface {
 type rollout struct {
 	Target
 	cluster       rollable
+	untilExit     bool // see Fault.UntilExit
 	stopped, left []nodes.ID
 	boot          func(context.Context) error // the node that was stopped last
 	cancel        func()                      // its health checks
+	restarting    bool                        // a node has its turn, and has not been booted yet
+	booted        time.Duration               // when the last node was booted
 	healed        bool
 	err           error
 }
@@ -56,6 +61,7 @@ func roll(ctx context.Context, t Target, f Fault) (func(context.Context) error, 
 		return noHeal, Strike{Why: why}, nil
 	}
 	r := &rollout{Target: t.holding(), cluster: t.Cluster.(rollable), left: ids, boot: noHeal, cancel: func() {}}
+	r.untilExit = f.UntilExit
 	r.next(ctx)
 	late := func(w *Strike) {
 		w.Down, w.Took = r.stopped, len(r.stopped) > 0
@@ -67,7 +73,12 @@ func roll(ctx context.Context, t Target, f Fault) (func(context.Context) error, 
 		r.healed = true
 		r.cancel()
 		return errors.Join(r.err, r.boot(ctx))
-	}, Strike{Nodes: ids, Took: true, late: late}, nil
+	}, Strike{Nodes: ids, Took: true, late: late, unfinished: r.unfinished}, nil
+}
+
+// unfinished reports whether a node is still stopping, or the next node may still get its turn.
+func (r *rollout) unfinished() bool {
+	return !r.healed && r.err == nil && (r.restarting || len(r.left) > 0 && r.Now() < r.booted+readyWait)
 }
 
 // next restarts the next node. An HTTP server gets its stop signal during a request, if one comes soon.
@@ -77,16 +88,37 @@ func (r *rollout) next(ctx context.Context) {
 	}
 	id, waited := r.left[0], false
 	r.After(requestWait, func() { waited = true })
-	g := r.cluster.Gateway(id)
-	r.when(func() bool { return waited || !g.Plain() || len(g.Accepted()) > 0 }, func() {
+	r.restarting = true
+	g := &gateway.Gateway{} // it never sees a request
+	if c, ok := r.cluster.(gateways); ok {
+		g = c.Gateway(id)
+	}
+	began := r.Now()
+	lastBusy := began
+	due := func() bool {
+		busy := len(g.Accepted()) > 0
+		if !r.untilExit || !g.Plain() {
+			return waited || !g.Plain() || busy
+		}
+		if busy {
+			lastBusy = r.Now()
+		}
+		// A new request needs the longest drain. An older one may be almost done at each restart, if requests start in step.
+		return g.AcceptedWithin(waitStep) || r.Now() >= min(lastBusy+requestWait, began+freshWait)
+	}
+	r.when(due, func() {
 		r.stopped, r.left = append(r.stopped, id), r.left[1:]
 		r.boot, _, r.err = stop(ctx, r.Target, Fault{Nodes: []nodes.ID{id}})
-		r.when(func() bool { return !r.cluster.Running(id) }, func() {
+		r.when(func() bool { return !r.cluster.Stopping(id) }, func() {
 			r.err = r.boot(ctx)
 			r.boot = noHeal
+			r.restarting, r.booted = false, r.Now()
 			ready, cancel := r.cluster.Readiness(id)
 			r.cancel = cancel
-			r.when(ready, func() { r.next(ctx) })
+			r.when(ready, func() {
+				cancel()
+				r.next(ctx)
+			})
 		})
 	})
 }

@@ -262,6 +262,7 @@ func DrawOne(r *rand.Rand, g Ground, spec string, cluster any) (Fault, error) {
 	if why != "" {
 		return Fault{}, fmt.Errorf("%s: %s", spec, why)
 	}
+	f.UntilExit = false                       // the caller decides when the fault ends
 	if f.Kind == upgrade.Name && f.For == 0 { // its restarts are spread over its duration
 		f.For = g.usualDuration(r, f)
 	}

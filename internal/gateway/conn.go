@@ -12,14 +12,12 @@ const maxPipelined = 1024
 
 // A Conn is the server's end of a connection. The request that a fault hits is its last. The zero value passes all bytes on.
 type Conn struct {
-	// Dropped, if not nil, is called if the service closes the connection before it has answered the current request.
-	Dropped func(request string)
-
 	gateway           *Gateway
 	caller            netip.Addr
 	requests, replies stream
 	pending           []string      // the unanswered requests, as "POST /orders"
 	readAt            time.Duration // of the first of them
+	closed            bool          // the service sends no more, although it may still read and discard requests
 
 	fault    *Fault
 	received bool   // the request that the fault hit is complete
@@ -28,7 +26,12 @@ type Conn struct {
 }
 
 // Accept returns the Conn for a new connection.
-func (g *Gateway) Accept(caller netip.Addr) Conn { return Conn{gateway: g, caller: caller} }
+func (g *Gateway) Accept(caller netip.Addr) Conn {
+	if !g.CalledBy(caller) {
+		g.callers = append(g.callers, caller)
+	}
+	return Conn{gateway: g, caller: caller}
+}
 
 // Form returns the form of the fault that has hit the connection, or "".
 func (c *Conn) Form() string {
@@ -142,7 +145,7 @@ func (c *Conn) giveUp() {
 // ReadAll notes that the service has read all bytes so far.
 func (c *Conn) ReadAll() {
 	whole := len(c.pending) == 1 && c.requests.part == startLine
-	if whole && c.fault == nil && !slices.Contains(c.gateway.busy, c) {
+	if whole && c.fault == nil && !c.closed && !slices.Contains(c.gateway.busy, c) {
 		c.readAt = c.gateway.Now()
 		c.gateway.busy = append(c.gateway.busy, c)
 	}
@@ -150,7 +153,6 @@ func (c *Conn) ReadAll() {
 
 // Release notes that the service owes no reply to the current request, for example because the client has left.
 func (c *Conn) Release() {
-	c.Dropped = nil
 	if g := c.gateway; g != nil {
 		g.busy = slices.DeleteFunc(g.busy, func(other *Conn) bool { return other == c })
 	}
@@ -158,8 +160,9 @@ func (c *Conn) Release() {
 
 // Close notes that the service sends no more.
 func (c *Conn) Close() {
-	if c.Dropped != nil && c.replies.part != untilClose {
-		c.Dropped(c.pending[0])
+	c.closed = true
+	if c.gateway != nil && c.replies.part != untilClose {
+		c.gateway.drop(c, false)
 	}
 	c.Release()
 }

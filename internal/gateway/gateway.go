@@ -47,6 +47,9 @@ type Gateway struct {
 	faults       []*Fault
 	busy         []*Conn // the connections whose first unanswered request the service has read
 	plain, other bool    // it has seen an HTTP/1 request; it has seen another protocol
+
+	callers []netip.Addr // see CalledBy
+	report  func(Drop)   // see Watch
 }
 
 // Inject applies f until heal is called. A request that f has hit stays affected.

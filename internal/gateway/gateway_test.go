@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -134,11 +135,35 @@ func TestCloseDropsARequestUnlessItsReplyIsComplete(t *testing.T) {
 			t.Error("a request is accepted before the service can have parsed it")
 		}
 		s.now += acceptDelay
-		s.Accepted()[0].Dropped = func(string) { dropped = true }
+		s.Watch(func(Drop) { dropped = true })
 		s.reply(reply)
 		s.conn.Close()
 		if dropped != want || len(s.Accepted()) > 0 {
 			t.Errorf("after %q, dropped is %t", reply, dropped)
+		}
+	}
+}
+
+func TestWatchReportsOnlyTheLaterRequestsThatTheServiceAccepts(t *testing.T) {
+	for name, c := range map[string]struct {
+		play func(s *session)
+		want []bool // Killed of each drop
+	}{
+		"accepted":           {func(s *session) { s.request(post); s.now += time.Second }, []bool{false}},
+		"killed":             {func(s *session) { s.request(post); s.now += time.Second; s.Kill() }, []bool{true}},
+		"still being parsed": {func(s *session) { s.request(post) }, nil},
+		"never read":         {func(s *session) { s.conn.Receive([]byte(post)); s.now += time.Second }, nil},
+		"idle":               {func(s *session) { s.request(post); s.reply(sized); s.now += time.Second }, nil},
+		"client left":        {func(s *session) { s.request(post); s.now += time.Second; s.conn.Release() }, nil},
+		"lingering close":    {func(s *session) { s.conn.Close(); s.request(post); s.now += time.Second }, nil},
+	} {
+		s := newSession(1)
+		var got []bool
+		s.Watch(func(d Drop) { got = append(got, d.Killed) })
+		c.play(s)
+		s.conn.Close()
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }

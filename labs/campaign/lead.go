@@ -79,6 +79,7 @@ type Campaign struct {
 	MissedFaults []string `json:"missed_faults,omitempty"` // see labs.Sum.MissedFaults
 
 	Warnings       map[string]int `json:"warnings,omitempty"`        // see labs.Sum
+	WarningCases   map[string]int `json:"warning_cases,omitempty"`   // see labs.Sum
 	CommonWarnings []string       `json:"common_warnings,omitempty"` // see labs.Sum
 }
 
@@ -100,6 +101,7 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	c.MissedFaults = sum.MissedFaults()
 	c.Warnings = maps.Clone(sum.Warnings)
 	c.CommonWarnings = sum.CommonWarnings
+	c.WarningCases = sum.WarningCases
 	known := c.Groups
 	c.Groups = []labs.Group{}
 	for _, g := range sum.Groups() {

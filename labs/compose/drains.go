@@ -1,8 +1,10 @@
 package compose
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"faultlab/checker"
@@ -18,7 +20,10 @@ import (
 
 // This file checks that the services in x-lab.drains answer their accepted requests before they stop.
 
-const rollingRestart = "rolling-restart"
+const (
+	rollingRestart = "rolling-restart"
+	drainsID       = "G1"
+)
 
 // stopSignaled is the event that such a service got its stop signal.
 type stopSignaled struct {
@@ -26,28 +31,44 @@ type stopSignaled struct {
 	Opaque   bool `json:"opaque,omitempty"` // see gateway.Gateway.Opaque
 }
 
-// requestDropped is the event that the service closed the connection of one of these requests without a complete reply.
+// requestDropped is the event that the service closed the connection of an accepted request without a complete reply,
+// after its stop signal. Runs of earlier releases have only the first two fields.
 type requestDropped struct {
 	Request string        `json:"request"`
 	After   time.Duration `json:"after_ns"` // the stop signal
+
+	Open     time.Duration `json:"open_ns,omitempty"`  // see gateway.Drop
+	Replying bool          `json:"replying,omitempty"` // see gateway.Drop
+	Killed   bool          `json:"killed,omitempty"`   // see gateway.Drop
+	Expired  bool          `json:"expired,omitempty"`  // the stop_grace_period was over
+
+	Peers     []string `json:"peers,omitempty"`     // see [peer]
+	Unrelated []string `json:"unrelated,omitempty"` // see [unrelated]
 }
 
-// watchDrain records the events of a service that is about to get its stop signal.
-func (c *simulated) watchDrain(id nodes.ID) {
-	g, signaled := c.Gateway(id), c.Now()
-	if !slices.Contains(c.system.about.Settings.Drains, string(id)) || !c.Running(id) || !g.Plain() && !g.Opaque() {
+// watchDrain records the events of a service that is about to get its stop signal, until its process has ended.
+func (c *simulated) watchDrain(id nodes.ID, grace time.Duration) {
+	if !slices.Contains(c.system.about.Settings.Drains, string(id)) {
 		return
 	}
-	c.output.Event(signaled, id, stopSignaled{len(g.Accepted()), g.Opaque()})
-	for _, conn := range g.Accepted() {
-		conn.Dropped = func(request string) {
-			c.output.Event(c.Now(), id, requestDropped{client.Shorten(request, 60), c.Now() - signaled})
-		}
+	g, signaled := c.Gateway(id), c.Now()
+	if g.Plain() || g.Opaque() {
+		c.output.Event(signaled, id, stopSignaled{len(g.Accepted()), g.Opaque()})
 	}
+	g.Watch(func(d gateway.Drop) {
+		event := requestDropped{
+			Request: client.Shorten(d.Request, 60), After: c.Now() - signaled, Open: d.Open, Replying: d.Replying,
+			Killed: d.Killed, Expired: c.Now() >= signaled+grace,
+		}
+		event.Peers, event.Unrelated = c.relatives(id)
+		c.output.Event(c.Now(), id, event)
+	})
 }
 
-// addDrains adds the guarantee G1 if the file has x-lab.drains.
+// addDrains adds the warning of stops that were cut short, and the guarantee G1 if the file has x-lab.drains.
 func (d description) addDrains(lab *labs.Lab) {
+	lab.System.Bodies = append(lab.System.Bodies, stopCutShort{})
+	lab.Warnings = append(lab.Warnings, cutShortWarnings)
 	if len(d.Settings.Drains) == 0 {
 		return
 	}
@@ -57,12 +78,12 @@ func (d description) addDrains(lab *labs.Lab) {
 		return f.Kind == nemesis.Custom || aimed && (f.Graceful || f.Kind == rollingRestart)
 	}
 	g := labs.Guarantee{
-		ID: "G1", Name: "drains", Under: sdk.AllFaults(), Needs: []string{rollingRestart}, WholeRun: true, Required: true,
-		Statement: "A service in x-lab.drains answers every HTTP request that it accepted before its stop signal.",
+		ID: drainsID, Name: "drains", Under: sdk.AllFaults(), Needs: []string{rollingRestart}, WholeRun: true, Required: true,
+		Statement: "A service in x-lab.drains answers every HTTP request that it accepts, also while it stops gracefully.",
 		Checker:   checker.Func(d.checkDrains),
 		Exercised: func(s nemesis.Schedule) string {
 			if !d.Simulated {
-				return "containers are never stopped gracefully: use --on sim"
+				return "lab cannot see the requests to containers: use --on sim"
 			} else if !slices.ContainsFunc(s, mayStop) {
 				return "no fault stops such a service gracefully: use --nemesis " + rollingRestart
 			}
@@ -73,6 +94,7 @@ func (d description) addDrains(lab *labs.Lab) {
 		g.Tier = labs.TierAdvisory
 	}
 	lab.System.Bodies = append(lab.System.Bodies, stopSignaled{}, requestDropped{})
+	lab.Warnings = append(lab.Warnings, d.excusedWarnings)
 	own := lab.Guarantees
 	lab.Guarantees = func(t nodes.Topology) (all []labs.Guarantee) {
 		if own != nil {
@@ -83,7 +105,7 @@ func (d description) addDrains(lab *labs.Lab) {
 }
 
 func (d description) checkDrains(h *history.History) history.Result {
-	stops, accepted, opaque := 0, 0, ""
+	stops, accepted, excused, opaque := 0, 0, 0, ""
 	for _, e := range h.Events {
 		switch event := e.Event.(type) {
 		case stopSignaled:
@@ -93,37 +115,79 @@ func (d description) checkDrains(h *history.History) history.Result {
 				opaque = e.Node
 			}
 		case requestDropped:
-			if !slices.ContainsFunc(h.Windows, func(w history.Window) bool { return d.hindersDrain(w, e, event.After) }) {
-				request := history.Phrase{Text: strconv.Quote(event.Request)} // its path is not a key
-				delay := history.Phrase{Text: "immediately"}
-				if event.After >= time.Millisecond {
-					delay.Text = judging.Seconds(event.After).Text
-				}
-				return history.Refuted(nil, "%s dropped the accepted request %s at %s, %s after its stop signal",
-					e.Node, request, judging.Seconds(e.At), delay)
+			dropped := d.newDrop(e, event)
+			_, found := dropped.excuse(h.Windows, d.Config.RecoverWithin)
+			if !found {
+				return dropped.violation()
 			}
-			accepted--
+			excused++
 		}
 	}
+	r := history.Passed("%s came during %s", judging.Count(stops, "stop signal"), judging.Count(accepted, "request"))
 	switch {
 	case opaque != "":
 		return history.Doubted("%s%s; remove it from x-lab.drains", opaque, gateway.NotPlain)
 	case stops == 0:
 		return history.Skipped("no such service got a stop signal after it had received a request")
+	case excused > 0:
+		r.Reason += fmt.Sprintf("; faults excused %s", judging.Count(excused, "dropped request"))
 	}
-	return history.Passed("%s came during %s", judging.Count(stops, "stop signal"), judging.Count(accepted, "request"))
+	return r
 }
 
-// hindersDrain reports whether a fault explains a dropped request. A service that was held back may not have parsed the
-// request. One that waited for at least a second may have given up because of any recent fault, except its own restarts.
-func (d description) hindersDrain(w history.Window, drop history.Event, waited time.Duration) bool {
-	ownRestart := w.Kind == rollingRestart || w.Kind == "kill" && slices.Equal(w.Nodes, []string{drop.Node})
-	switch {
-	case !w.Took || w.Start > drop.At || ownRestart:
-		return false
-	case waited >= time.Second:
-		return drop.At-waited <= w.End+w.Backoff+d.Config.RecoverWithin
+// violation returns the result of G1 for a drop without an excuse.
+func (d drop) violation() history.Result {
+	request := history.Phrase{Text: strconv.Quote(d.Request)} // its path is not a key
+	delay := history.Phrase{Text: "immediately"}
+	if d.After >= time.Millisecond {
+		delay.Text = judging.Seconds(d.After).Text
 	}
-	holdsBack := w.Kind != nemesis.Custom && judging.Pauses.Has(w.Kind)
-	return holdsBack && slices.Contains(w.Nodes, drop.Node) && drop.At-waited <= w.End
+	r := history.Refuted(nil, "%s dropped the accepted request %s at %s, %s after its stop signal",
+		d.service, request, judging.Seconds(d.at), delay)
+	if d.Expired {
+		r.Reason += ", when its stop_grace_period ended"
+	}
+	if 0 < d.Open && d.Open < d.After {
+		r.Reason += "; it had accepted the request after that signal"
+	}
+	return r
+}
+
+// excusedWarnings returns a warning for each service and kind of fault for which G1 has excused dropped requests.
+func (d description) excusedWarnings(run *labs.Run) (warnings []labs.Warning) {
+	if !slices.ContainsFunc(run.Judged, func(j labs.Judged) bool { return j.ID == drainsID }) {
+		return nil
+	}
+	for _, e := range run.History.Events {
+		event, isDrop := e.Event.(requestDropped)
+		if !isDrop {
+			continue
+		}
+		fault, excused := d.newDrop(e, event).excuse(run.History.Windows, d.Config.RecoverWithin)
+		if !excused {
+			continue
+		}
+		name, effect := fault.Kind, "may have delayed them"
+		if name == nemesis.Custom {
+			name = fault.Form
+		}
+		if event.Killed {
+			effect = "killed it"
+		}
+		clause := fmt.Sprintf("G1 excused requests that %s dropped, because the fault %s %s", e.Node, name, effect)
+		i := slices.IndexFunc(warnings, func(w labs.Warning) bool { return w.Clause == clause })
+		if i < 0 {
+			i = len(warnings)
+			detail := fmt.Sprintf("first at %s, after %s at %s", judging.Seconds(e.At), name, judging.Seconds(fault.Start))
+			if len(fault.Nodes) > 0 {
+				detail += " on " + strings.Join(fault.Nodes, ", ")
+			}
+			warnings = append(warnings, labs.Warning{Clause: clause, Detail: detail})
+		}
+		warnings[i].Cases++
+	}
+	for i, w := range warnings {
+		warnings[i].Detail = fmt.Sprintf("%s, %s", judging.Count(w.Cases, "request"), w.Detail)
+	}
+	return warnings
 }

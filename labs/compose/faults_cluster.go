@@ -23,7 +23,7 @@ const (
 
 // Obstacle returns why a fault cannot be injected into these services on this machine, or "" if it can.
 func (c *cluster) Obstacle(f nemesis.Fault) string {
-	if slices.Contains([]string{"http", "half-open", rollingRestart}, f.Kind) {
+	if slices.Contains([]string{"http", "half-open"}, f.Kind) {
 		return "containers do not support this fault: use --on sim"
 	}
 	if slices.Contains([]string{"reorder", "duplicate", "corrupt"}, f.Kind) {

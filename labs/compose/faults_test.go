@@ -335,7 +335,8 @@ func TestEachRuntimeRefusesUnsupportedFaults(t *testing.T) {
 		spec, want string // "" if the fault works
 	}{
 		{false, "starve", "needs Go programs in the simulator"},
-		{false, "kill:graceful=true", "needs a compose file of Go programs in the simulator"},
+		{false, "kill:graceful=true", ""},
+		{false, "rolling-restart", ""},
 		{false, "kill:call=unlink", "only the simulator reports system calls"},
 		{true, "promote", ""},
 		{true, "kill:call=remove", `no system call "remove"`},

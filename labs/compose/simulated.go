@@ -30,6 +30,8 @@ type simulated struct {
 	err      error           // the first one that ends the run
 	closed   bool
 
+	signaled map[nodes.ID]int // by service, the last of its lives that got a stop signal
+
 	blocked int      // the number of commands that the run is waiting for
 	overdue []func() // the timers of the run that became due meanwhile
 

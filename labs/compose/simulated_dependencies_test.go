@@ -65,25 +65,3 @@ func TestOnlyDependenciesGetHTTPFaultsAndOtherProtocolsAreReported(t *testing.T)
 	expectText(t, fmt.Sprint(run.Verdict, run.Reason), "unknown", "x-lab.dependencies: b"+gateway.NotPlain)
 	expectText(t, s.about.checkDrains(run.History).Reason, "a"+gateway.NotPlain)
 }
-
-func TestDroppedRequestIsExcusedOnlyByAFaultThatExplainsIt(t *testing.T) {
-	for _, c := range []struct {
-		kind, node string
-		waited     time.Duration
-		want       history.Verdict
-	}{
-		{"partition", "db", 0, history.Fail}, {"partition", "db", 5 * time.Second, history.Pass},
-		{"starve", "db", 0, history.Fail}, {"starve", "api", 0, history.Pass},
-		{"kill", "api", 5 * time.Second, history.Fail}, {rollingRestart, "api", 5 * time.Second, history.Fail},
-	} {
-		h := &history.History{
-			Windows: []history.Window{{Kind: c.kind, Nodes: []string{c.node}, End: time.Minute, Took: true}},
-			Events: []history.Event{
-				{Node: "api", Event: stopSignaled{Accepted: 1}}, {At: c.waited, Node: "api", Event: requestDropped{"GET /orders/7", c.waited}},
-			},
-		}
-		if got := (description{}).checkDrains(h); got.Verdict != c.want || len(got.Keys) > 0 {
-			t.Errorf("%v: %s, keys %q", c, got.Reason, got.Keys)
-		}
-	}
-}

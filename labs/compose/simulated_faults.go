@@ -51,9 +51,21 @@ func (c *simulated) Obstacle(f nemesis.Fault) string {
 // Stop sends a service its stop_signal, and kills it after its stop_grace_period; see nemesis.Stops.
 func (c *simulated) Stop(_ context.Context, id nodes.ID) error {
 	c.keepDown(id)
-	c.watchDrain(id)
 	name, grace := c.stopSettings(id)
+	if s := c.service(id); s != nil && c.Running(id) && !c.Stopping(id) {
+		if c.signaled == nil {
+			c.signaled = map[nodes.ID]int{}
+		}
+		c.signaled[id] = s.lives
+		c.watchDrain(id, grace)
+	}
 	return c.Terminate(id, signalNumber(name), grace)
+}
+
+// Stopping reports whether a service has got its stop signal, and has not exited yet.
+func (c *simulated) Stopping(id nodes.ID) bool {
+	s := c.service(id)
+	return s != nil && c.signaled[id] == s.lives && c.Running(id)
 }
 
 // Readiness starts to wait until a service is ready, by the rules of start-up.

@@ -54,7 +54,7 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 	p.gaps(r.gaps())
 	if set.Sum != nil {
 		p.activity(set.Verdict, set.Sum.Activity)
-		p.setNotes(set.Sum.Skipped, setWarnings{set.Sum.Warnings, set.Sum.CommonWarnings})
+		p.setNotes(set.Sum.Skipped, setWarnings{set.Sum.Warnings, set.Sum.WarningCases, set.Sum.CommonWarnings})
 	}
 	if set.Reason != "" {
 		p.Line("")
@@ -122,7 +122,7 @@ func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 	}
 	p.gaps(r.gaps())
 	p.activity(r.Verdict, r.Activity)
-	p.setNotes(r.Skipped, setWarnings{r.Warnings, r.CommonWarnings})
+	p.setNotes(r.Skipped, setWarnings{r.Warnings, r.WarningCases, r.CommonWarnings})
 	p.caveat(r.Unsupported, r.Failed+r.Doubted > 0)
 	if why := r.unknownReason(); why != "" {
 		p.item(history.Undetermined, "the campaign as a whole", why)

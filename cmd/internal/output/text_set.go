@@ -44,7 +44,7 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	if set.Sum != nil {
 		p.activity(set.Verdict, set.Sum.Activity, r.verbose)
 		p.sites(set.Verdict, set.Sum.Activity, r.verbose)
-		p.setNotes(set.Sum.Skipped, setWarnings{set.Sum.Warnings, set.Sum.CommonWarnings}, r.verbose)
+		p.setNotes(set.Sum.Skipped, setWarnings{set.Sum.Warnings, set.Sum.WarningCases, set.Sum.CommonWarnings}, r.verbose)
 	}
 	if set.Coverage != nil {
 		p.Text("code coverage: " + set.Coverage.String())

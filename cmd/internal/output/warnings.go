@@ -93,6 +93,7 @@ func (p *markdownPage) warnings(run *labs.Run) {
 // setWarnings holds the warnings of a multi-seed run or a campaign.
 type setWarnings struct {
 	counted map[string]int // see labs.Sum.Warnings
+	cases   map[string]int // see labs.Sum.WarningCases
 	common  []string       // see labs.Sum.CommonWarnings
 }
 
@@ -103,7 +104,11 @@ func (w setWarnings) lines(limit int) []string {
 	for _, clause := range slices.SortedFunc(maps.Keys(w.counted), func(a, b string) int {
 		return cmp.Or(cmp.Compare(w.counted[b], w.counted[a]), strings.Compare(a, b))
 	}) {
-		counted = append(counted, fmt.Sprintf("warning: in %d of the runs, %s", w.counted[clause], clause))
+		line := fmt.Sprintf("warning: in %d of the runs, %s", w.counted[clause], clause)
+		if w.cases[clause] > 0 {
+			line += fmt.Sprintf(" (%d in total)", w.cases[clause])
+		}
+		counted = append(counted, line)
 	}
 	for _, clause := range w.common {
 		common = append(common, "warning: "+clause)

@@ -89,6 +89,7 @@ type process struct {
 	exit   Exited        // set before over is closed
 	killed bool          // by a fault; guarded by Compose.mu
 
+	signaled  bool      // a fault has sent it its stop signal; guarded by Compose.mu
 	bootUntil time.Time // an exit before this time is followed by a boot; guarded by Compose.mu
 
 	panicLines []string // guarded by Compose.mu
@@ -236,6 +237,10 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 	}
 	exit.Log = s.lastLines()
 	crash := crashOf(exit, p.panicLines)
+	if p.signaled && crash == nil {
+		c.logLocked(s, tracetext.LabNote+"stopped with "+exit.status())
+		return
+	}
 	unexpected := crash != nil && !s.life.Crashed(crash, exit.Status)
 	exit = s.life.Ended(exit, time.Since(p.began))
 	mayFinish := s.mayFinish || c.options.Harness && (!c.begun || c.Elapsed() < setupEnds)

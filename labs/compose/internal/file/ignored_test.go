@@ -32,7 +32,7 @@ var unseen = map[string]string{
 		services.*.volumes.*.bind.propagation services.*.volumes.*.bind.recursive`,
 	"it concerns traffic with the outside": `services.*.ports.*.host_ip services.*.ports.*.published
 		networks.*.internal`,
-	"only the simulator stops gracefully":   "services.*.stop_signal services.*.stop_grace_period",
+	"only a graceful stop uses it":          "services.*.stop_signal services.*.stop_grace_period",
 	"several networks get a warning":        "services.*.networks.*.priority",
 	"the simulator refuses it":              "volumes.*.external",
 	"it is the short form of soft and hard": "services.*.ulimits.*.single",
