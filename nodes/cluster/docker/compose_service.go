@@ -251,6 +251,9 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 			close(s.finished)
 		}
 		c.logLocked(s, "lab: finished with status 0")
+		if c.begun && !s.job && !s.mayFinish {
+			c.observeLocked(func() { c.spec.Observer.Event(c.Now(), s.id, exit.AsJob()) })
+		}
 		return
 	}
 	c.logLocked(s, tracetext.ExitNote+exit.status())
