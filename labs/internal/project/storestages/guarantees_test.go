@@ -186,6 +186,24 @@ func TestALockMustNotOutliveACrashedMember(t *testing.T) {
 	}
 }
 
+func TestABurstOfConflictsCountsAsOneUnservedTransaction(t *testing.T) {
+	for bursts, want := range map[int]history.Verdict{stuckAfter - 1: history.Pass, stuckAfter: history.Fail} {
+		s := &script{phase: history.Safety}
+		for range bursts {
+			for range 5 {
+				op := s.call(numbered(len(s.Ops), read("A/1"), read("B/1")), wire.Error{Code: wire.Conflict})
+				s.End = op.Call + burstWidth/5
+			}
+			s.End += time.Second
+		}
+		s.phase = history.Final
+		s.call(numbered(99, add("A/1", 1)), committed(nil))
+		if got := judge("S6", s); got.Verdict != want {
+			t.Errorf("%d bursts: S6 is %v (%s), want %v", bursts, got.Verdict, got.Reason, want)
+		}
+	}
+}
+
 func TestRequiredGroupsFollowLocksAndRangeMoves(t *testing.T) {
 	s := &script{}
 	want := map[int]string{}

@@ -20,6 +20,9 @@ const (
 
 	stuckAfter = 10 // unserved transactions in a row, after which their key counts as locked
 	finalTries = 5  // the same, in the final phase
+	// Transactions that start within burstWidth count as one. The fault client:conflict sends such bursts, and a store
+	// may abort all but one transaction of a burst.
+	burstWidth = 10 * time.Millisecond
 
 	localPerMille = 900
 	localLeast    = 10 // transactions that are needed to judge one range in one group
@@ -104,8 +107,9 @@ func noLockLeft(cluster project.Cluster) labs.Guarantee {
 	return labs.Guarantee{
 		ID: "S6", Name: "no-lock-left", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("No key stays locked. Without faults, and from %s after a crash that leaves "+
-			"both groups a majority, no key has %d unserved transactions in a row. "+
-			"After the recovery phase, every key accepts an append within %d tries.", judging.Limit(faultGrace), stuckAfter, finalTries),
+			"both groups a majority, no key has %d unserved transactions in a row. Those that start within %s count as one. "+
+			"After the recovery phase, every key accepts an append within %d tries.",
+			judging.Limit(faultGrace), stuckAfter, judging.Limit(burstWidth), finalTries),
 		Checker: checker.Func(func(h *history.History) history.Result {
 			if r := checkReleased(cluster, h); r.Verdict == history.Fail {
 				return r
@@ -130,7 +134,7 @@ func checkReleased(cluster project.Cluster, h *history.History) history.Result {
 			ops := unserved[step.Key]
 			if served(op) {
 				ops = nil
-			} else if !slices.Contains(ops, op.Index) {
+			} else if len(ops) == 0 || op.Call >= h.Ops[ops[len(ops)-1]].Call+burstWidth {
 				ops = append(ops, op.Index)
 			}
 			if unserved[step.Key] = ops; len(ops) == stuckAfter {
