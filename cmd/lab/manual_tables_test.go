@@ -30,6 +30,12 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
+	"preset | faults | needs": func(t *testing.T, rows [][]string) {
+		got, want := slices.Sorted(slices.Values(firstColumn(rows))), slices.Sorted(slices.Values(nemesis.Presets()))
+		if !slices.Equal(got, want) {
+			t.Errorf("the table has the presets %v; lab has %v", got, want)
+		}
+	},
 	"form | a client | not available for": func(t *testing.T, rows [][]string) {
 		for _, form := range nemesis.ClientForms {
 			if !slices.ContainsFunc(rows, func(r []string) bool { return r[0] == "`"+form+"`" }) {
