@@ -34,11 +34,11 @@ type suite struct {
 func (o options) suite() suite {
 	switch {
 	case o.designs:
-		return suite{"designs", designBugs, "cmd/bugbench/testdata/designs.json", []string{benchmarksPage}}
+		return suite{"designs", designBugs, "cmd/bugbench/testdata/designs.json", []string{benchmarkPage}}
 	case o.trackRecord || o.record && !o.setAside:
 		return suite{"servers", trackRecordBugs, "docs/reference/track-record.json", []string{trackRecordPage, readmePage}}
 	}
-	return suite{"textbook", textbookBugs, "cmd/bugbench/testdata/textbook.json", []string{benchmarksPage}}
+	return suite{"textbook", textbookBugs, "cmd/bugbench/testdata/textbook.json", []string{benchmarkPage}}
 }
 
 // A bug is a system that should violate a guarantee, unless its group is controls.

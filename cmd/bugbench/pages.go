@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,7 +14,7 @@ import (
 // Paths in the repository.
 const (
 	trackRecordPage = "docs/reference/track-record.md"
-	benchmarksPage  = "docs/reference/benchmarks.md"
+	benchmarkPage   = "docs/develop/bug-benchmark.md"
 	readmePage      = "README.md"
 )
 
@@ -36,6 +37,9 @@ func (s suite) outdatedPages(root string) (map[string]string, error) {
 			return nil, fmt.Errorf("%s lacks the lines <!-- measured %s --> and <!-- /measured -->", path, s.name)
 		}
 		summary := rep.describe()
+		if path == readmePage {
+			summary = rep.headline()
+		}
 		if text := block.ReplaceAllString(rep.fillIn(string(old)), "${1}\n"+summary+"\n${2}"); text != string(old) {
 			pages[path] = text
 		}
@@ -72,18 +76,43 @@ func (rep *report) fillIn(page string) string {
 	return text.String()
 }
 
-// describe returns a paragraph with the commit, the budget and the totals of a record.
+const noRecord = "The benchmark has no recorded run.\n"
+
+// total returns the counts of all groups together, and their largest budget.
+func (rep *report) total() (total summary) {
+	for _, s := range rep.summaries() {
+		total.Bugs += s.Bugs
+		total.Found += s.Found
+		total.Runs += s.Runs
+		total.Other += s.Other
+		total.Budget = max(total.Budget, s.Budget)
+	}
+	return total
+}
+
+// headline returns one sentence with the number of bugs that were found.
+func (rep *report) headline() string {
+	if len(rep.Results) == 0 {
+		return noRecord
+	}
+	total := rep.total()
+	return fmt.Sprintf("With %g CPU-seconds for each bug, it finds %d of %d.\n", total.Budget, total.Found, total.Bugs)
+}
+
+// describe returns the commit, the budget and the counts of each group of a record.
 func (rep *report) describe() string {
 	if len(rep.Results) == 0 {
-		return "The benchmark has no recorded run.\n"
+		return noRecord
 	}
-	var found []string
-	var total summary
+	plainNames := map[string]string{
+		mistakes: "planted bugs", setAside: "held-out bugs", knownMisses: "bugs to which the search is tuned",
+	}
+	total := rep.total()
+	var text strings.Builder
+	fmt.Fprintf(&text, "With %g CPU-seconds for each bug, the search of commit %s finds:\n\n", total.Budget, rep.Commit)
 	for _, s := range rep.summaries() {
-		found = append(found, fmt.Sprintf("%d of %d %s", s.Found, s.Bugs, s.Group))
-		total.Budget = max(total.Budget, s.Budget)
-		total.Other += s.Other
+		fmt.Fprintf(&text, "- %d of %d %s\n", s.Found, s.Bugs, cmp.Or(plainNames[s.Group], s.Group))
 	}
-	return fmt.Sprintf("Within %g CPU-seconds per bug, commit %s found\n%s.\nOther failures: %d.\n",
-		total.Budget, rep.Commit, strings.Join(found, ", "), total.Other)
+	fmt.Fprintf(&text, "\nOf its %d runs, %d failed without showing the bug that was searched for.\n", total.Runs, total.Other)
+	return text.String()
 }

@@ -72,8 +72,11 @@ func TestRecordWritesTheFiguresOfBothPages(t *testing.T) {
 		t.Fatalf("exit status %d", status)
 	}
 	for path, parts := range map[string][]string{
-		readmePage:      {"commit 0123456789ab", "1 of 1 old bugs", recordedRow},
-		trackRecordPage: {"commit 0123456789ab", "bug.yaml) | 2/6 |", "real.yaml) | not measured | | |"},
+		readmePage: {"it finds 1 of 1.", recordedRow},
+		trackRecordPage: {
+			"commit 0123456789ab", "- 1 of 1 old bugs", "Of its 6 runs, 0 failed", "bug.yaml) | 2/6 |",
+			"real.yaml) | not measured | | |",
+		},
 	} {
 		for _, part := range parts {
 			if page := read(t, dir, path); !strings.Contains(page, part) {

@@ -205,7 +205,8 @@ var explained = []string{
 
 	// The pages about Go programs in the simulator.
 	"`x-lab-go` | the program",
-	"system | bug | versions | first found by | hits/runs | other failures | CPU-seconds per hit",
+	"system | bug | versions | reproduced by | hits/runs | other failures | CPU-seconds per hit",
+	"bug | seeds | rare | frequent | priority",
 	"fault | effect",
 	"flag or package | in `lab build`",
 	"area | contents",
