@@ -53,6 +53,22 @@ func TestManualsREADMEStaysWithinItsWordLimit(t *testing.T) {
 	}
 }
 
+// The path is the list of pages in the index's section "Start".
+func TestManualsStartingPathStaysWithinItsWordLimit(t *testing.T) {
+	const pathLimit = 6500
+	_, section, _ := strings.Cut(read(t, "docs/README.md"), "\n## Start\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	words := 0
+	for _, found := range link.FindAllStringSubmatch(section, -1) {
+		page, _, _ := strings.Cut(found[1], "#")
+		words += len(strings.Fields(read(t, "docs/"+page)))
+	}
+	t.Logf("the path has %d words", words)
+	if words == 0 || words > pathLimit {
+		t.Errorf("the pages under Start in docs/README.md have %d words, want 1 to %d", words, pathLimit)
+	}
+}
+
 // A block is a fenced code block.
 type block struct {
 	kind string // "sh", "sh docker", "console", ...
