@@ -10,7 +10,8 @@
 # make test-race           the concurrent packages under the race detector; needs a C compiler
 # make cpu-times           the CPU seconds of each test of TARGET=test, the longest last
 # make test-docker         the designs, compose files and the manual in containers; skipped with a message without Docker
-# make test-docker-brief   the part of test-docker that fits in CI; also test-builds-brief, test-manual-brief, test-race-brief
+# make test-docker-brief   a sample of test-docker and test-examples; also test-builds-brief, test-manual-brief, test-race-brief
+# make test-docker-main    a design and a compose file in containers: the part of test-docker that .ci/run runs
 # make test-rest           .ci/slow-tests, and the pages and races that the brief targets leave out
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/setup.sh
 # make test-servers        etcd, nats-server, hashicorp/raft, Galera, RabbitMQ, HAProxy and docker/* in the simulator;
@@ -39,7 +40,7 @@
 .PHONY: test-requests regress lint-python test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 \
 	test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record \
 	test-regressions test-projects test-glomers test-sweeps test-bugbench test-toolchains test-cross test-track-record \
-	test-builds-brief test-manual-brief test-race-brief test-rest cpu-times bench bench-bugs mutants cross
+	test-docker-main test-builds-brief test-manual-brief test-race-brief test-rest cpu-times bench bench-bugs mutants cross
 
 BENCH = .
 # LONG runs the tests of .ci/long, which may get only the CPU time that other suites leave.
@@ -111,8 +112,8 @@ test-race-brief:
 test-manual:
 	$(TEST) -timeout 20m ./cmd/lab
 
-# The commands of these pages take turns. Those of the README, docs/start and docs/develop run for every commit.
-PAGES = $(shell git grep -lE '^```(sh|console)$$' -- docs/guides docs/reference ':(glob)labs/*/*.md')
+# The commands of these pages take turns. Those of the README run for every commit.
+PAGES = $(shell git grep -lE '^```(sh|console)$$' -- docs ':(glob)labs/*/*.md')
 page-tests = $(call alternatives,$(addprefix ^TestManualsCommands/,$1))
 packages-of = $(sort $(dir $(addprefix ./,$(shell git grep -lwE '^func ($(call alternatives,$1))' -- '*_test.go'))))
 
@@ -146,7 +147,7 @@ test-slow:
 	LAB_SLOW=1 $(LONG) -p 1 ./labs/course ./labs/grade \
 		-run 'PointsDoNotDepend|MutantsLosePoints|HuntPlans|DiskModelDecides|StartersEarn|NoGuaranteeWithAWarning'
 
-# These packages run designs, images and databases in containers. CI runs their tests named TestSmoke...
+# These packages run designs, images and databases in containers. make test-docker-brief runs their tests named TestSmoke...
 CONTAINERS = ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
 
 # due-tests is a regular expression for the tests in the packages $2 whose names match $1, or for a tenth of them in a rotation.
@@ -159,6 +160,10 @@ test-docker:
 	LAB_DOCKER=1 $(LONG) -run '$(call alternatives,$(addprefix ^TestManualsCommands/,$(call due,$(DOCKER_PAGES))) ^$$)' ./cmd/lab
 	LAB_DOCKER=1 $(LONG) -parallel 1 -run '^TestManualsWalkThroughs/($(call alternatives,$(call due,multimaster queue settlement) ^$$))' ./cmd/lab
 	$(call test-compose,1,-v -parallel 2 -timeout 1h $(COMPOSE),$(call due-tests,TestCompose,$(COMPOSE)))
+
+test-docker-main:
+	LAB_DOCKER=brief go test -vet=off -count=1 -timeout 7m -run '^TestSmokeGuaranteesHoldOnContainers$$' ./nodes/cluster/docker
+	LAB_DOCKER=brief go test -vet=off -count=1 -timeout 15m -run '^TestManualsCommands/docs/guides/your-own-system' ./cmd/lab
 
 test-docker-brief:
 	LAB_DOCKER=brief go test -vet=off -count=1 -parallel 4 -timeout 7m -run '^TestSmoke' $(CONTAINERS)
