@@ -52,16 +52,13 @@ func activityLines(v history.Verdict, a *labs.Activity) (lines []string) {
 	return lines
 }
 
-// situationLines says which situations passing runs have tried, and which they have not. Unless all is set, each of the two
-// lines fits into 80 columns.
+// situationLines says how many situations passing runs have tried. It names them only if all is set, because a situation
+// such as "power loss" can remain untried although other situations have injected the fault of that name.
 func situationLines(v history.Verdict, a *labs.Activity, all bool) []string {
 	if v != history.Pass || a == nil || len(a.Situations) == 0 {
 		return nil
 	}
 	var tried, untried []string
-	if a.TimeBound {
-		untried = []string{"long outages (fixed --time, no --long)"}
-	}
 	for _, s := range a.Situations {
 		if s.Runs > 0 {
 			tried = append(tried, s.Name)
@@ -69,18 +66,18 @@ func situationLines(v history.Verdict, a *labs.Activity, all bool) []string {
 			untried = append(untried, s.Name)
 		}
 	}
-	list := func(heading string, names []string) string {
-		const width = 78 // the printer keeps two columns for indentation
-		line := heading + cmp.Or(strings.Join(names, "; "), "none")
-		for n := len(names) - 1; n > 0 && len(line) > width && !all; n-- {
-			line = fmt.Sprintf("%s%s; %d more", heading, strings.Join(names[:n], "; "), len(names)-n)
+	count := fmt.Sprintf("tried %d of %d combinations of faults", len(tried), len(a.Situations))
+	lines := []string{count + "; --verbose lists them"}
+	if all {
+		lines = []string{
+			count + ": " + cmp.Or(strings.Join(tried, "; "), "none"),
+			"combinations not tried: " + cmp.Or(strings.Join(untried, "; "), "none"),
 		}
-		return line
 	}
-	return []string{
-		list(fmt.Sprintf("tried %d of %d situations: ", len(tried), len(a.Situations)), tried),
-		list("not tried: ", untried),
+	if a.TimeBound {
+		lines = append(lines, "not tried: long outages (fixed --time, no --long)")
 	}
+	return lines
 }
 
 func (p *printer) activity(v history.Verdict, a *labs.Activity, verbose bool) {

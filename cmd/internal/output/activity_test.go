@@ -30,17 +30,17 @@ func TestActivityOmitsFiguresThatWereNotObserved(t *testing.T) {
 	}
 }
 
-func TestSituationsFitIntoTwoLinesUnlessVerbose(t *testing.T) {
+func TestSituationsAreNamedOnlyIfVerbose(t *testing.T) {
 	a := &labs.Activity{TimeBound: true}
 	for i := range 20 {
 		a.Situations = append(a.Situations, labs.SituationCount{Name: "situation " + string(rune('a'+i)), Runs: i % 2})
 	}
-	want := "tried 10 of 20 situations: situation b; situation d; situation f; 7 more\n" +
-		"not tried: long outages (fixed --time, no --long); situation a; 9 more"
+	want := "tried 10 of 20 combinations of faults; --verbose lists them\n" +
+		"not tried: long outages (fixed --time, no --long)"
 	if got := strings.Join(situationLines(history.Pass, a, false), "\n"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	if got := situationLines(history.Pass, a, true); !strings.HasSuffix(got[0], "situation t") {
+	if got := situationLines(history.Pass, a, true); !strings.HasSuffix(got[0], "situation t") || !strings.HasSuffix(got[1], "situation s") {
 		t.Errorf("with --verbose, got %q", got)
 	}
 	if got := situationLines(history.Fail, a, false); got != nil {
