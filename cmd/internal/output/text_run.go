@@ -340,10 +340,10 @@ func (p *printer) actions(run *labs.Run, verbose bool) {
 		return
 	}
 	if !verbose {
-		p.Text("actions: " + strings.Join(kinds, ", "))
+		p.Text("admin actions: " + strings.Join(kinds, ", "))
 		return
 	}
-	p.Text("actions:")
+	p.Text("admin actions:")
 	for _, kind := range kinds {
 		all := slices.DeleteFunc(run.Actions(), func(a labs.Action) bool { return a.Kind != kind })
 		from, to := all[0].Start.Seconds(), all[len(all)-1].End.Seconds()
