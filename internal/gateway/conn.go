@@ -27,9 +27,7 @@ type Conn struct {
 
 // Accept returns the Conn for a new connection.
 func (g *Gateway) Accept(caller netip.Addr) Conn {
-	if !g.CalledBy(caller) {
-		g.callers = append(g.callers, caller)
-	}
+	g.NoteCaller(caller)
 	return Conn{gateway: g, caller: caller}
 }
 

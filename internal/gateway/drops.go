@@ -39,5 +39,12 @@ func (g *Gateway) AcceptedWithin(d time.Duration) bool {
 	return slices.ContainsFunc(g.Accepted(), func(c *Conn) bool { return g.Now() <= c.readAt+acceptDelay+d })
 }
 
-// CalledBy reports whether a host has ever opened a connection to the service.
+// NoteCaller notes that a host has opened a connection or sent a datagram to the service.
+func (g *Gateway) NoteCaller(host netip.Addr) {
+	if !g.CalledBy(host) {
+		g.callers = append(g.callers, host)
+	}
+}
+
+// CalledBy reports whether a host has ever opened a connection or sent a datagram to the service.
 func (g *Gateway) CalledBy(host netip.Addr) bool { return slices.Contains(g.callers, host) }

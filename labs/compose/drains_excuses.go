@@ -25,7 +25,7 @@ const (
 )
 
 // relatives returns the other services that are peers of a service, and those that are unrelated to it. A service
-// calls another if it has opened a TCP connection to it, or names it in depends_on.
+// calls another if it has opened a connection or sent a datagram to it, or names it in depends_on.
 func (c *simulated) relatives(id nodes.ID) (peers, others []string) {
 	addresses := c.Addresses()
 	calls := func(from, to *simulatedService) bool {

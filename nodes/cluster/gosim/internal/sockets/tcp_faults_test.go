@@ -108,6 +108,16 @@ func TestSilenceTakesOneConnectionOfEachCaller(t *testing.T) {
 	}
 }
 
+func TestGatewayCountsTheSenderOfADatagramAsACaller(t *testing.T) {
+	n := newTestNetwork(t, 1)
+	a, b := n.a.machine.Address, n.b.machine.Address
+	n.a.sendUDP(n.b, &udpPacket{from: netip.AddrPortFrom(a, 40000), to: netip.AddrPortFrom(b, 53), data: []byte("query")})
+	n.runFor(time.Second)
+	if !n.b.Gateway.CalledBy(a) || n.a.Gateway.CalledBy(b) {
+		t.Errorf("a calls b: %t; b calls a: %t", n.b.Gateway.CalledBy(a), n.a.Gateway.CalledBy(b))
+	}
+}
+
 func TestUnansweredRequestOutlastsTheFaultAndTheServer(t *testing.T) {
 	n := newTestNetwork(t, 1)
 	heal := n.b.Gateway.Inject(gateway.Fault{Form: gateway.NoAnswer, Callers: []netip.Addr{n.a.machine.Address}})

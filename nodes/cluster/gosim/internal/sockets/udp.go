@@ -206,6 +206,9 @@ func (s *udpSocket) applyControl(c *kernel.Call, control []byte, o *sendOptions)
 func (h *Host) sendUDP(to *Host, p *udpPacket) {
 	if to == h || !p.from.Addr().IsLoopback() {
 		h.reportSent(to)
+		if to != nil && !h.isGroup(p.to.Addr()) { // a fault may drop even the first datagram
+			to.Gateway.NoteCaller(h.machine.Address)
+		}
 		p = h.traceDatagram(to, p)
 		sent, traced := h.transit.add(p), p.traced
 		h.transmitTraced(to, traced, func() {
@@ -236,6 +239,7 @@ func (h *Host) receiveUDP(p *udpPacket, sender *Host) {
 		for _, s := range sockets {
 			if s.udp.matches(p.to, p.from) && (joined || !p.to.Addr().IsMulticast()) {
 				s.udp.deliver(p)
+				h.Gateway.NoteCaller(sender.machine.Address)
 				taken = true
 			}
 		}
