@@ -108,6 +108,9 @@ func (d drop) killedBy(w history.Window) bool {
 // delayedBy reports whether a fault that has started could have kept the service from replying.
 func (d drop) delayedBy(w history.Window, recoverWithin time.Duration) bool {
 	signaled, read := d.at-d.After, d.at-d.Open
+	if d.Open == 0 { // the run did not record when the request was read
+		read = signaled
+	}
 	own := slices.Contains(w.Nodes, d.service)
 	if d.After < time.Second { // the service did not wait, but it may have been held back before it parsed the request
 		return own && w.Kind != nemesis.Custom && judging.Pauses.Has(w.Kind) && max(signaled, read) <= w.End
@@ -133,9 +136,6 @@ func (d drop) delayedBy(w history.Window, recoverWithin time.Duration) bool {
 		if w.Kind == "power-loss" || w.Kind == nemesis.Custom {
 			aftermath = recoverWithin
 		}
-	}
-	if d.Open == 0 { // the run did not record when the request was read
-		read = signaled
 	}
 	return min(signaled, read) <= w.End+w.Backoff+aftermath
 }

@@ -25,6 +25,9 @@ func TestDroppedRequestIsExcusedOnlyByAFaultThatCouldHaveCausedIt(t *testing.T) 
 		w.Cuts = []history.Link{{From: from, To: to}}
 		return w
 	}
+	resumed := during("pause", "api")
+	resumed.End = signal + 100*time.Millisecond
+	released := requestDropped{After: 101 * time.Millisecond} // as release 1.2.0 stored it
 	atOnce := requestDropped{Open: time.Second}
 	gaveUp := requestDropped{After: 5 * time.Second, Open: 6 * time.Second}
 	readLate := requestDropped{After: 5 * time.Second, Open: time.Second}
@@ -43,7 +46,7 @@ func TestDroppedRequestIsExcusedOnlyByAFaultThatCouldHaveCausedIt(t *testing.T) 
 		{earlier("kill", time.Second, "db"), gaveUp, true}, {earlier("pause", 2*time.Second, "db"), gaveUp, true},
 		{earlier("pause", 100*time.Millisecond, "db"), gaveUp, false}, {earlier("pause", time.Second, "api"), gaveUp, false},
 		{cut("clients", "api"), gaveUp, false}, {cut("clients", "api"), readLate, true}, {cut("clients", "db"), readLate, false},
-		{during("client-crash", "c1"), gaveUp, false},
+		{during("client-crash", "c1"), gaveUp, false}, {resumed, released, true},
 	} {
 		c.drop.Request, c.drop.Peers, c.drop.Unrelated = "GET /orders/7", []string{"worker"}, []string{"bystander"}
 		h := &history.History{
