@@ -170,25 +170,24 @@ func (run *Run) missedRequiredFaults(lab Lab) []string {
 
 // mayMissFaults reports whether the run can pass although some of its faults had no effect.
 func (run *Run) mayMissFaults(lab Lab) bool {
-	// Every declared dependency gets HTTP faults, although it may be a database.
-	tookOrCannot := func(w history.Window) bool {
-		return w.Took && !isClientFault(w) || strings.HasSuffix(w.Why, gateway.NotPlain)
-	}
-	if lab.FaultsListed && !slices.ContainsFunc(run.History.Windows, tookOrCannot) {
+	took := slices.DeleteFunc(slices.Clone(run.History.Windows), func(w history.Window) bool { return !w.Took || isClientFault(w) })
+	unreadable := func(w history.Window) bool { return strings.HasSuffix(w.Why, gateway.NotPlain) }
+	if len(took) == 0 && (lab.FaultsListed || slices.ContainsFunc(run.History.Windows, unreadable)) {
 		return false
 	}
-	served := run.mostlyServed() || run.Traits().policy().OwnFaults && run.mostlyServedWithoutFaults()
+	served := run.mostlyServed() || run.Traits().policy().OwnFaults && run.mostlyServedBetween(took)
 	return run.Options.presetChoosesFaults() && served && len(run.missedRequiredFaults(lab)) == 0
 }
 
-// mostlyServedWithoutFaults reports whether some operations met no fault, and at least half of those succeeded. Dense
-// faults interrupt most requests of a correct service if its requests are slow.
-func (run *Run) mostlyServedWithoutFaults() bool {
+// mostlyServedBetween reports whether some operations followed a fault and met none, and at least half of those
+// succeeded. Dense faults interrupt most requests of a correct service if its requests are slow.
+func (run *Run) mostlyServedBetween(faults []history.Window) bool {
 	var undisturbed Operations
 	for i := range run.History.Ops {
 		op := &run.History.Ops[i]
-		meets := func(w history.Window) bool { return w.Took && w.Start <= op.Return && op.Call <= w.End }
-		if !slices.ContainsFunc(run.History.Windows, meets) {
+		follows := func(w history.Window) bool { return w.End < op.Call }
+		meets := func(w history.Window) bool { return w.Start <= op.Return && op.Call <= w.End }
+		if slices.ContainsFunc(faults, follows) && !slices.ContainsFunc(faults, meets) {
 			undisturbed.record(op.Outcome)
 		}
 	}

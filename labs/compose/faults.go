@@ -107,26 +107,41 @@ func (d description) addFaults(lab *labs.Lab) {
 	d.addDrains(lab)
 }
 
-// unreadableDependency returns a reason if --nemesis names the HTTP fault, and the fault found only other protocols at
-// a declared dependency. Without that request, a dependency may have any protocol.
+// unreadableDependency returns a reason if an HTTP fault found only other protocols at a declared dependency, and the
+// user named that fault, or spared the dependency its silent connections. Otherwise a dependency may have any protocol.
 func (d description) unreadableDependency(run *labs.Run) string {
-	isHTTP := func(spec string) bool { return spec == "http" || strings.HasPrefix(spec, "http:") }
-	unreadable := d.dependenciesWithoutHTTP(run)
-	if len(unreadable) == 0 || !slices.ContainsFunc(run.Options.Nemesis, isHTTP) {
-		return ""
+	for _, name := range d.Settings.Dependencies {
+		aimed := func(spec string) bool {
+			k, form, err := d.ground().Parse(spec)
+			return err == nil && k.Name == "http" &&
+				slices.Contains(k.Draw(rand.New(&rand.PCG{}), d.ground(), form).Nodes, nodes.ID(name))
+		}
+		named := slices.ContainsFunc(slices.Concat(run.Options.Nemesis, d.Settings.Nemesis), aimed)
+		why := whyUnreadable(run, name)
+		if why != "" && (named || slices.Contains(d.Settings.Exempt["half-open"], name)) {
+			return why
+		}
 	}
-	return unreadable[0].Clause
+	return ""
 }
 
 // dependenciesWithoutHTTP warns of each declared dependency at which an HTTP fault found only other protocols.
 func (d description) dependenciesWithoutHTTP(run *labs.Run) (all []labs.Warning) {
 	for _, name := range d.Settings.Dependencies {
-		why := name + gateway.NotPlain
-		if slices.ContainsFunc(run.History.Windows, func(w history.Window) bool { return w.Why == why }) {
-			all = append(all, labs.Warning{Clause: "x-lab.dependencies: " + why})
+		if why := whyUnreadable(run, name); why != "" {
+			all = append(all, labs.Warning{Clause: why})
 		}
 	}
 	return all
+}
+
+// whyUnreadable returns a clause if an HTTP fault found only other protocols at a dependency, or "".
+func whyUnreadable(run *labs.Run, dependency string) string {
+	why := dependency + gateway.NotPlain
+	if !slices.ContainsFunc(run.History.Windows, func(w history.Window) bool { return w.Why == why }) {
+		return ""
+	}
+	return "x-lab.dependencies: " + why
 }
 
 func (d description) definesLeader() bool { return slices.Contains(d.Config.Defined, "leader") }

@@ -52,3 +52,26 @@ func TestDependencyWithoutHTTPPassesUnderAPresetWithAWarning(t *testing.T) {
 		t.Errorf("the verdict is %s, and the warnings are %v", set.Verdict, set.Sum.Warnings)
 	}
 }
+
+func TestDependencyWithoutHTTPIsUnknownIfTheRunDidNotTestWhatWasAsked(t *testing.T) {
+	const services = "services: {a: &node {x-lab-go: bin/server, command: '-peers a,b'}, b: *node}"
+	for _, c := range []struct {
+		settings string
+		faults   []string
+		want     history.Verdict
+	}{
+		{"", []string{"http", "pause"}, history.Pass},
+		{"", []string{"http"}, history.Undetermined},
+		{"  nemesis: [pause]\n", []string{"http"}, history.Undetermined},
+		{"  nemesis: [pause, http]\n", []string{"http", "pause"}, history.Undetermined},
+		{"  spare: {half-open: [b]}\n", []string{"http", "pause"}, history.Undetermined},
+	} {
+		s, _ := loadSimulated(t, services+setClient+"  dependencies: [b]\n"+c.settings, nil)
+		run := mustSimulate(t, s, 4*time.Second, c.faults...)
+		run.Options.Nemesis = []string{"all"}
+		run.Judge(s.Lab())
+		if run.Verdict != c.want {
+			t.Errorf("%q with %q: the run is %s (%s), want %s", c.settings, c.faults, run.Verdict, run.Reason, c.want)
+		}
+	}
+}

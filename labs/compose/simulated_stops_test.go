@@ -117,4 +117,9 @@ func TestMissedFaultOfAllDoesNotMakeAServiceWithSlowRequestsUnknown(t *testing.T
 	if run.Whole != history.NotJudged || !strings.Contains(run.Ineffective, "stall") {
 		t.Errorf("the run is %s (%s), and lists %q", run.Verdict, run.Reason, run.Ineffective)
 	}
+	h.Windows[0].End = h.End // only the warm-up is left without a fault
+	run.Judge(s.Lab())
+	if run.Whole != history.Undetermined {
+		t.Errorf("without a success after a fault, the run is %s (%s)", run.Verdict, run.Reason)
+	}
 }
