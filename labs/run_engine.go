@@ -134,7 +134,8 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		return err
 	}
 	lasted := min(e.cluster.Now(), p.safety) - p.warm
-	if p, err = e.awaitStops(ctx, p); err != nil {
+	p, err = e.awaitStops(ctx, p)
+	if err != nil {
 		return err
 	}
 	end = p.calm
