@@ -36,7 +36,8 @@ func command(t *testing.T, dir string, args ...string) *exec.Cmd {
 	}
 	c := exec.Command(args[0], args[1:]...)
 	c.Dir = dir
-	c.Env = append(os.Environ(), "MAKEFLAGS=", "MAKELEVEL=", "LAB_ROTATION=", "SEEDS=", "RUN=", "ON=")
+	c.Env = append(os.Environ(), "MAKEFLAGS=", "MAKELEVEL=", "LAB_ROTATION=", "LAB_ROTATION_SEEDS=",
+		"SEEDS=", "RUN=", "ON=")
 	return c
 }
 

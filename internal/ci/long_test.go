@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// A sandbox is a repository with the real .ci/long. Its suites only record their rotation in the file ran. A suite fails if
-// the file NAME.fails exists, and waits for a signal if NAME.hangs exists.
+// A sandbox is a repository with the real .ci/long. Its suites only record their rotation and seeds in the file ran. A suite
+// fails if the file NAME.fails exists, and waits for a signal if NAME.hangs exists.
 type sandbox struct {
 	*testing.T
 	dir string
@@ -23,7 +23,7 @@ type sandbox struct {
 
 const sandboxMakefile = `test-%:
 	@: ./$*
-	@echo "$* $$LAB_ROTATION" >>ran
+	@echo "$* $$LAB_ROTATION$${LAB_ROTATION_SEEDS:+ seeds $$LAB_ROTATION_SEEDS}" >>ran
 	@test ! -e $*.hangs || sh -c 'echo $$$$ >pid.new; mv pid.new pid; exec sleep 600'
 	@test ! -e $*.fails || { echo '--- FAIL: TestOf$*'; exit 1; }
 `
@@ -91,6 +91,22 @@ func TestCommitChoosesTheRotationOfEverySuite(t *testing.T) {
 	s.expect("--rotation 7 disks", 0, "disks 7")
 	s.expect("--full disks", 0, "disks ")
 	for _, args := range []string{"disk", "--rotation", "--rotation 07", "--rotation -1", "--full --rotation 1"} {
+		s.expect(args, 2)
+	}
+}
+
+func TestSeedsAreChosenApartFromTheRotation(t *testing.T) {
+	s := newSandbox(t)
+	s.expect("--seeds 0 disks", 0, fmt.Sprint("disks ", s.commit(), " seeds 0"))
+	s.expect("--rotation 7 disks", 0, "disks 7")
+	s.expect("--rotation 7 --seeds 3 disks", 0, "disks 7 seeds 3")
+	s.expect("--seeds 3 --rotation 7 disks", 0)
+	s.write("disks.fails", "")
+	out := s.expect("--rotation 7 --seeds 4 disks", 1, "disks 7 seeds 4")
+	if !strings.HasSuffix(out, ".ci/long --rotation 7 --seeds 4 disks\n") {
+		t.Errorf("the output does not end with the command that repeats the failure:\n%s", out)
+	}
+	for _, args := range []string{"--seeds", "--seeds disks", "--seeds 1 --seeds 2", "--seeds 1 --full"} {
 		s.expect(args, 2)
 	}
 }

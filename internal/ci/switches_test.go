@@ -130,7 +130,7 @@ var _ = t.Skip("LAB_EMPTY=1 runs this test")`,
 	}
 }
 
-func TestTenRotationsNameEveryComposeTest(t *testing.T) {
+func TestTenRotationsNameEveryTestAndPageOnContainers(t *testing.T) {
 	needRepository(t)
 	var commands string
 	for number := range rotation.Cycle {
@@ -141,6 +141,13 @@ func TestTenRotationsNameEveryComposeTest(t *testing.T) {
 	for line := range strings.Lines(declarations) {
 		name := strings.Fields(line)[1]
 		if !regexp.MustCompile(`(?m)^if docker .*[(|]` + name + `[|)]`).MatchString(commands) {
+			t.Errorf("no rotation of make test-docker runs %s", name)
+		}
+	}
+	smokeTests := output(t, root, "git", "grep", "-hoE", `^func TestSmoke\w+`, "--", "*_test.go")
+	pages := output(t, root, "git", "grep", "-l", "^```sh docker", "--", "*.md")
+	for name := range strings.FieldsSeq(strings.ReplaceAll(smokeTests, "func ", "") + pages) {
+		if !regexp.MustCompile(`(?m)^LAB_DOCKER=1 .*[(|/]` + regexp.QuoteMeta(name) + `[|)]`).MatchString(commands) {
 			t.Errorf("no rotation of make test-docker runs %s", name)
 		}
 	}

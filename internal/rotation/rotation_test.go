@@ -23,6 +23,7 @@ func TestConsecutiveRotationsRunEachCaseOnce(t *testing.T) {
 }
 
 func TestConsecutiveRotationsGetDisjointSeeds(t *testing.T) {
+	t.Setenv(seedsVariable, "")
 	t.Setenv(variable, "41")
 	first := FirstSeed(5)
 	t.Setenv(variable, "42")
@@ -34,7 +35,21 @@ func TestConsecutiveRotationsGetDisjointSeeds(t *testing.T) {
 	}
 }
 
+func TestSeedsAndCasesAreChosenSeparately(t *testing.T) {
+	t.Setenv(variable, "7")
+	for seeds, want := range map[string]uint64{"": 36, "0": 1, "3": 16} {
+		t.Setenv(seedsVariable, seeds)
+		if first := FirstSeed(5); first != want {
+			t.Errorf("%s=%s: the first seed is %d, want %d", seedsVariable, seeds, first, want)
+		}
+		if !Due(7, Cycle) || Due(0, Cycle) || Due(3, Cycle) {
+			t.Errorf("%s=%s changes the cases", seedsVariable, seeds)
+		}
+	}
+}
+
 func TestFullSizeRunsEveryCaseWithFixedSeeds(t *testing.T) {
+	t.Setenv(seedsVariable, "3")
 	t.Setenv(variable, "")
 	for index := range Cycle {
 		if !Due(index, Cycle) {

@@ -35,7 +35,7 @@ const (
 // guarantee must be judged in a given run.
 //
 // With the flag -short, it omits most runs with one fault. If the environment variable LAB_ROTATION is set to a number,
-// that number chooses other seeds and a part of those runs.
+// that number chooses other seeds and a part of those runs. LAB_ROTATION_SEEDS replaces the number for the seeds.
 func (x Trial) Holds(t *testing.T, always func(id string, c Case) bool) {
 	var cases []Case
 	for seed := uint64(1); seed <= 4; seed++ {

@@ -73,8 +73,7 @@ func (x Trial) measureRate(t *testing.T, bug nodes.Bug, hits int) {
 
 // checkRate tests the lower bound of a bug's stored hit rate on fresh seeds, in a rotation in which the turn is due.
 func (x Trial) checkRate(t *testing.T, bug nodes.Bug, turn int) error {
-	number, rotating := rotation.Number()
-	if !rotating || !rotation.Due(turn, rotation.Cycle) {
+	if rotation.Full() || !rotation.Due(turn, rotation.Cycle) {
 		return nil
 	}
 	stored := storedRate(t, bug)
@@ -83,7 +82,7 @@ func (x Trial) checkRate(t *testing.T, bug nodes.Bug, turn int) error {
 		return nil
 	}
 	var fell bool
-	fresh := x.sampleUntil(t, bug, number, func(s sample) (decided bool) {
+	fresh := x.sampleUntil(t, bug, rotation.Seeds(), func(s sample) (decided bool) {
 		fell, decided = binomial.Halved(binomial.Lower(stored.hits, stored.runs), min(4*stored.hits, 50), s.hits, s.runs)
 		return decided
 	})

@@ -18,6 +18,7 @@ func TestRotationNoticesThatAHitRateFell(t *testing.T) {
 		seeds = append(seeds, spec.Seed)
 		return sim.Start(spec)
 	}
+	t.Setenv("LAB_ROTATION_SEEDS", "")
 	t.Setenv("LAB_ROTATION", "10")
 	if err := hidden.checkRate(t, bug, 0); err != nil {
 		t.Errorf("without a file: %v", err)

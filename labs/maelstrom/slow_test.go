@@ -30,20 +30,21 @@ func TestNoSlowNodeIsConvicted(t *testing.T) {
 	if python := python(t); python != "" {
 		kinds[3].program = []string{python, absolute(t, "testdata/solutions/broadcast.py")}
 	}
-	first, runs := 0, len(kinds)
+	firstKind, firstRun, runs := 0, 0, len(kinds)
 	if text := os.Getenv("LAB_SLOW"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
 			t.Fatalf("LAB_SLOW is a number of runs, not %q", text)
 		}
 		number, _ := rotation.Number()
-		first, runs = number*abreast, rotation.Size(n, abreast)
+		firstKind, firstRun = number*abreast, rotation.Seeds()*abreast
+		runs = rotation.Size(n, abreast)
 		burden(t, program, 8)
 	}
 	var trials []*trial
-	for i := first; i < first+runs; i++ {
-		x := kinds[i%len(kinds)]
-		x.seed, x.nemesis = uint64(1+i/len(kinds)), "partition"
+	for i := range runs {
+		x := kinds[(firstKind+i)%len(kinds)]
+		x.seed, x.nemesis = uint64(1+(firstRun+i)/len(kinds)), "partition"
 		x.came = func(*labs.Run) bool { return true } // none is tried again
 		trials = append(trials, &x)
 	}
