@@ -76,8 +76,10 @@ test-builds-brief:
 	LAB_ROTATION=0 $(TEST) -skip '$(call exactly,$(SLOW))' $(GRADING)
 	$(TEST) -timeout 20m -skip '$(call exactly,$(SLOW))' -run '^TestBuild' ./cmd/internal/cli
 
+# A rotation repeats the stored seeds of the probes, and searches further only for a probe that those seeds miss. A search of
+# 600 seeds misses a probe with a probability below 0.005%, if one run in 60 reaches the probe.
 test-designs:
-	$(LONG) $(DESIGNS) $(MAIN) -reached 60
+	$(LONG) $(DESIGNS) $(MAIN) -reached $(if $(LAB_ROTATION),600,60)
 	LAB_PLAYGROUND=1 $(LONG) ./labs/serve -run 'EveryKnownBug|EveryPhase|EveryRequest'
 
 # requests_test.go has a design's fuzz target or its tests of single requests.

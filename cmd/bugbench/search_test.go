@@ -51,7 +51,8 @@ func TestPlansShowTheMistakes(t *testing.T) {
 
 // TestSearchFindsTheTextbookBugs runs the benchmark on this build: the search must find each bug that is not set aside,
 // and no violation in its correct version. A search ends at its first hit, so the large budget costs nothing. Each
-// bug normally needs less than a tenth of it, so a miss means that the search has become worse.
+// bug normally needs less than a tenth of it, so a miss means that the search has become worse. Each bug has its own fixed
+// seeds, and only the correct versions get fresh ones.
 func TestSearchFindsTheTextbookBugs(t *testing.T) {
 	const turns = 5
 	l := longSuiteLab(t, nil)
@@ -60,7 +61,9 @@ func TestSearchFindsTheTextbookBugs(t *testing.T) {
 	must(t, err)
 	o.controls = rotation.Size(12, 2)
 	var due []bug
+	fixedSeeds := map[string]uint64{} // the first seed, by bug
 	for i, b := range bugs {
+		fixedSeeds[b.name] = 1 + uint64(i)*seedStride
 		if rotation.Due(i, turns) {
 			due = append(due, b)
 		}
@@ -68,7 +71,10 @@ func TestSearchFindsTheTextbookBugs(t *testing.T) {
 	t.Logf("%d of %d bugs are in this rotation", len(due), len(bugs))
 	for i, b := range append(due, controlsOf(due, false)...) {
 		t.Run(b.name, func(t *testing.T) {
-			o.seed = rotation.FirstSeed(setSize+1) + uint64(i)*seedStride
+			o.seed = fixedSeeds[b.name]
+			if b.group == controls {
+				o.seed = rotation.FirstSeed(setSize+1) + uint64(i)*seedStride
+			}
 			o.long = b.group == controls
 			r, err := measure(t.Context(), l, o, b)
 			must(t, err)

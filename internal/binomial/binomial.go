@@ -42,3 +42,6 @@ func Halved(p float64, expectedHits, hits, runs int) (halved, decided bool) {
 	halved = bits >= reject
 	return halved, halved || bits <= -accept || float64(runs)*p >= float64(expectedHits)
 }
+
+// Runs returns the fewest runs that all miss with a probability of at most miss, if the hit rate is at least p.
+func Runs(p, miss float64) int { return max(1, int(math.Ceil(math.Log(miss)/math.Log1p(-p)))) }

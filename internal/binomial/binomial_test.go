@@ -1,6 +1,9 @@
 package binomial
 
-import "testing"
+import (
+	"math"
+	"testing"
+)
 
 // alarm returns the exact probability that the test of the rate p reports a fall, if runs hit at the actual rate.
 func alarm(p, actual float64) (sum float64) {
@@ -37,5 +40,15 @@ func TestHalvedRarelyErrs(t *testing.T) {
 	}
 	if got := alarm(Lower(20, 20), 0.5); got < 0.7 {
 		t.Errorf("a fall from 20 of 20 to a half is reported with the probability %v", got)
+	}
+}
+
+func TestRunsAreTheFewestThatRarelyAllMiss(t *testing.T) {
+	const miss = 0.0005
+	for _, p := range []float64{0.01, 0.5, 0.9, 0.9999} {
+		runs := float64(Runs(p, miss))
+		if math.Pow(1-p, runs) > miss || math.Pow(1-p, runs-1) <= miss {
+			t.Errorf("the rate %v gets %v runs", p, runs)
+		}
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"faultlab/internal/binomial"
 )
 
 // With this variable set, Find stores the runs that its searches find.
@@ -44,6 +46,17 @@ func Find(t testing.TB, path, bug string, repeat func(run string) bool, search f
 		t.Fatal(err)
 	}
 	return true
+}
+
+// Attempts returns the number of runs within which a plan must show its bug, if the plan was written for that bug. In real
+// time a seed does not repeat a run, so no run can be stored. Such a plan must hit in at least half of its runs.
+func Attempts() int {
+	const (
+		lowestRate       = 0.5
+		falseAlarms      = 0.01 // per rotation
+		plansPerRotation = 20   // at most
+	)
+	return binomial.Runs(lowestRate, falseAlarms/plansPerRotation)
 }
 
 // Read returns the entries of a file by bug. A missing file has no entries.

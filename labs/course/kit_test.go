@@ -194,6 +194,8 @@ type kitRun struct {
 	seed    uint64
 	bug     string
 	only    string // if not "", the only guarantee that counts
+
+	mayBeUndecided bool // only violations count as failures
 }
 
 // failures does the run, and returns what went wrong, or "".
@@ -218,7 +220,8 @@ func (k kitRun) failures(t *testing.T, p grade.Program) string {
 	}
 	for _, j := range run.Judged {
 		needsFaults := j.ID == "A1" || j.ID == "R1"
-		failed := j.Verdict == history.Fail || j.Verdict != history.Pass && !needsFaults
+		mustPass := !needsFaults && !k.mayBeUndecided
+		failed := j.Verdict == history.Fail || j.Verdict != history.Pass && mustPass
 		if failed && (k.only == "" || k.only == j.ID) {
 			all = append(all, j.ID+": "+j.Reason)
 		}
@@ -231,6 +234,19 @@ func (k kitRun) wantPass(t *testing.T, p grade.Program) {
 	if got := k.failures(t, p); got != "" {
 		t.Errorf("%+v:\n%s", k, got)
 	}
+}
+
+// wantPassOrFallBack is like wantPass. A fresh seed may leave a guarantee undecided, and the fixed seed must then pass.
+func (k kitRun) wantPassOrFallBack(t *testing.T, p grade.Program, fixedSeed uint64) {
+	t.Helper()
+	if k.failures(t, p) == "" {
+		return
+	}
+	fresh := k
+	fresh.mayBeUndecided = true
+	fresh.wantPass(t, p)
+	k.seed = fixedSeed
+	k.wantPass(t, p)
 }
 
 func (k kitRun) wantFailure(t *testing.T, p grade.Program, parts ...string) {
@@ -272,7 +288,7 @@ func TestKit(t *testing.T) {
 			t.Parallel()
 			p := kitProgram(t, ".go", consensus)
 			for i := range seeds {
-				runOf(first+i).wantPass(t, p)
+				runOf(first+i).wantPassOrFallBack(t, p, (first+i)%fixedSeeds)
 			}
 		})
 		t.Run("python/"+consensus, func(t *testing.T) {
@@ -315,7 +331,7 @@ func TestKit(t *testing.T) {
 		t.Parallel()
 		p := kitProgram(t, ".go", course.ConsensusLibrary, unstable[".go"]...)
 		for i := range seeds {
-			unstableRunOf(first+i).wantPass(t, p)
+			unstableRunOf(first+i).wantPassOrFallBack(t, p, (first+i)%fixedSeeds)
 		}
 	})
 	for name, c := range map[string]change{

@@ -44,7 +44,8 @@ func TestComposeTheHarnessFailsOnlyWithItsBug(t *testing.T) {
 				slices.ContainsFunc(set.Guarantees, unused) {
 				t.Errorf("not every command and assertion has passed: %+v", set.Guarantees)
 			}
-			p.contains(p.lab(failed, append(args, "--set", "bug=true")...), "the replica's log has no gaps", "server/log.go:", `"index":`)
+			output := p.failOnContainers(append(args, "--set", "bug=true")...)
+			p.contains(output, "the replica's log has no gaps", "server/log.go:", `"index":`)
 		})
 	}
 }

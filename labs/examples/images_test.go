@@ -82,6 +82,20 @@ func simulatedRun(args string) []string {
 	return append([]string{"run", "compose.yaml", "--on", "sim"}, strings.Fields(args)...)
 }
 
+// failInSimulator returns the output of a failed run with these arguments. It first tries the seed that is stored for the bug.
+func (p *project) failInSimulator(bug, args string) (output string) {
+	p.Helper()
+	repeat := func(seed string) (ok bool) {
+		output, ok = p.failWithSeed(seed, simulatedRun(args))
+		return ok
+	}
+	convict(p, bug, repeat, func() (seed string, found bool) {
+		seed, output = p.firstFailure(simulatedRun(args))
+		return seed, true
+	})
+	return output
+}
+
 func TestComposeImagesReachTheSameVerdictsInTheSimulator(t *testing.T) {
 	skipIfBrief(t)
 	for _, e := range imageExamples() {
@@ -90,7 +104,7 @@ func TestComposeImagesReachTheSameVerdictsInTheSimulator(t *testing.T) {
 			t.Parallel()
 			projects := [2]*project{e.newProject(t), e.newProject(t)}
 			first := projects[0]
-			first.contains(first.lab(failed, simulatedRun(e.unsafe)...), e.violation)
+			first.contains(first.failInSimulator("images/"+e.name, e.unsafe), e.violation)
 
 			var sets [2]labs.Set
 			for i, p := range projects {
@@ -113,7 +127,7 @@ func TestComposeSimulatedPostgreSQLFailureBecomesRegression(t *testing.T) {
 	needDocker(t)
 	t.Parallel()
 	p := simulatedImages{name: "postgres-replica"}.newProject(t)
-	p.lab(failed, simulatedRun("--nemesis failover,slow --time 10s")...)
+	p.failInSimulator("images/postgres-replica-slow", "--nemesis failover,slow --time 10s")
 	p.lab(failed, "shrink", "--attempts", "5", "--budget", "30s", "--save", "bug.yaml")
 	p.contains(p.lab(failed, "explain", "--no-shrink", "--no-certainty", "--budget", "0.1"), "custom:failover starts")
 	if !p.catches("bug.yaml") {
@@ -153,7 +167,7 @@ faults:
   - {kind: power-loss, form: all, nodes: [db1, db2, db3], at: 4s, for: 2s}
 `
 
-// These systems need ss, /proc/net, chroot, timers on CPU time or rare socket options. Each runs one seed, whatever
+// These systems need ss, /proc/net, chroot, timers on CPU time or rare socket options. Each needs one seed, whatever
 // LAB_SERVERS says, because a run of Galera or RabbitMQ takes one or two minutes.
 func TestServersInImagesFailOnlyWithAnUnsafeSetting(t *testing.T) {
 	serverSeeds(t)
@@ -178,7 +192,7 @@ func TestServersInImagesFailOnlyWithAnUnsafeSetting(t *testing.T) {
 			skipWithoutPackagesOf(t, e.name)
 			t.Parallel()
 			p := e.newProject(t)
-			p.contains(p.lab(failed, simulatedRun(e.unsafe)...), "W1 violated")
+			p.contains(p.failInSimulator("images/"+e.name, e.unsafe), "W1 violated")
 			output := p.lab(passed, simulatedRun(e.safe)...)
 			p.contains(output, "after power-loss of")
 			if strings.Contains(output, "does not support") {

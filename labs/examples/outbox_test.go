@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/internal/conviction"
 	"faultlab/internal/rotation"
 	"faultlab/labs"
 )
@@ -75,7 +76,7 @@ func TestComposeOutboxOnContainersNeedsSynchronousCommits(t *testing.T) {
 	p := newOutbox(t)
 	args := []string{"--nemesis", "power-loss:db:for=1s", "--time", "20s", "--rate", "50"}
 	p.lab(passed, append([]string{"run", "compose.yaml"}, args...)...)
-	set := p.set(append(withSeeds(5, args...), "--set=bug=async-commit", "--fail-fast"), failed)
+	set := p.set(append(withSeeds(conviction.Attempts(), args...), "--set=bug=async-commit", "--fail-fast"), failed)
 	if violations(set, noneLost) == 0 {
 		t.Errorf("no order was lost: %+v", set.Guarantees)
 	}

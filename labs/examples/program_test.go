@@ -172,7 +172,7 @@ func (p *project) start(args ...string) *process {
 	return lab
 }
 
-// expect waits for the process, checks its exit status, and returns its output with single spaces between words.
+// expect waits for the process, checks its exit status, and returns its [process.words].
 func (lab *process) expect(status int) string {
 	lab.project.Helper()
 	<-lab.done
@@ -181,8 +181,11 @@ func (lab *process) expect(status int) string {
 	}
 	cpu := lab.ProcessState.UserTime() + lab.ProcessState.SystemTime()
 	lab.project.Logf("lab %s (%.1f CPU-s)\n%s", strings.Join(lab.Args[1:], " "), cpu.Seconds(), &lab.output)
-	return strings.Join(strings.Fields(lab.output.String()), " ")
+	return lab.words()
 }
+
+// words returns the output of a process that has ended, with single spaces between words.
+func (lab *process) words() string { return strings.Join(strings.Fields(lab.output.String()), " ") }
 
 // expectOneOf is like expect for several exit statuses. It returns the status.
 func (lab *process) expectOneOf(statuses ...int) int {

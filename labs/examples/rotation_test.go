@@ -4,6 +4,7 @@ package examples_test
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 
 	"faultlab/internal/conviction"
@@ -13,13 +14,17 @@ import (
 // This file chooses the seeds and the tests of a rotation; see package rotation.
 
 // freshSeeds returns the first seeds of sets with n seeds each. A few fresh seeds can be undecided by chance, so a test
-// runs the sets in order until one is decided. At the full size, there is only the set that starts at seed 1.
+// runs the sets in order until one is decided. The last set starts at seed 1, so a fresh set never has to be decided.
+// At the full size, there is only that set.
 func freshSeeds(n int) (firsts []uint64) {
 	const stride = 101 // a prime, because the remainder of a seed selects the generator of its faults
-	for i := range rotation.Size(1, 5) {
+	for i := range rotation.Size(0, 4) {
 		firsts = append(firsts, rotation.FirstSeed(stride)+uint64(i*n))
 	}
-	return firsts
+	if slices.Contains(firsts, 1) {
+		return []uint64{1}
+	}
+	return append(firsts, 1)
 }
 
 // convict is [conviction.Find] in a rotation. At the full size, it only searches.
@@ -30,6 +35,37 @@ func convict(t testing.TB, bug string, repeat func(run string) bool, search func
 		return found
 	}
 	return conviction.Find(t, "testdata/convictions.txt", bug, repeat, search)
+}
+
+// failWithSeed runs lab with a seed. It returns the output, and reports whether lab failed.
+func (p *project) failWithSeed(seed string, args []string) (output string, ok bool) {
+	p.Helper()
+	lab := p.start(append(slices.Clip(args), "--seed", seed)...)
+	if lab.expectOneOf(failed, passed, unknown) != failed {
+		return "", false
+	}
+	return lab.words(), true
+}
+
+// firstFailure runs lab with the seeds from 1 until it fails, and returns that seed and the output. The arguments must
+// aim at a bug, because there are only [conviction.Attempts] seeds.
+func (p *project) firstFailure(args []string) (seed, output string) {
+	p.Helper()
+	for i := range conviction.Attempts() {
+		seed = strconv.Itoa(i + 1)
+		if output, ok := p.failWithSeed(seed, args); ok {
+			return seed, output
+		}
+	}
+	p.Fatalf("lab %q failed with none of the seeds from 1 to %s", args, seed)
+	return "", ""
+}
+
+// failOnContainers returns the output of the first run with these arguments that fails.
+func (p *project) failOnContainers(args ...string) string {
+	p.Helper()
+	_, output := p.firstFailure(args)
+	return output
 }
 
 // containerTurns returns the tests that need Docker, without the prefix TestCompose. A rotation runs one row, and any

@@ -59,12 +59,13 @@ func TestServersExamplesPassVet(t *testing.T) {
 	}
 }
 
-// The seeds of the search do not depend on LAB_SERVERS, because it stops at its first failure.
+// The seeds of the search do not depend on LAB_SERVERS, because it stops at its first failure. The full size
+// requires that failure within the 50 seeds of the example's README.
 func TestServersEtcd352LosesAWriteAndTheFailureReplaysAndShrinks(t *testing.T) {
 	p, _ := newServer(t, "etcd-releases")
 	args := []string{"--set", "etcd=3.5.2", "--knobs=default"}
 	folder := p.failedRun("servers/etcd-3.5.2", "C1", args, func() labs.Set {
-		return p.runSet(append(withSeeds(rotation.Size(50, 200), args...), "--fail-fast"), failed)
+		return p.set(append(withSeeds(rotation.Size(50, 200), args...), "--on=sim", "--fail-fast"), failed)
 	})
 	p.lab(failed, "replay", "--exact", folder)
 	operations := p.results().Operations.Asked
@@ -83,10 +84,11 @@ func TestServersEtcd352LosesAWriteAndTheFailureReplaysAndShrinks(t *testing.T) {
 func TestServersEtcd353LosesNoWrite(t *testing.T) {
 	rotation.SkipUnlessDue(t, 1, 2)
 	p, seeds := newServer(t, "etcd-releases")
+	var set labs.Set
 	var undecided []labs.Count
 	for _, first := range freshSeeds(seeds) {
 		statuses := rotation.Size([]int{passed, failed}, []int{passed, failed, unknown})
-		set := p.runSet(withSeedsFrom(first, seeds, "--set", "etcd=3.5.3", "--knobs=default"), statuses...)
+		set = p.set(withSeedsFrom(first, seeds, "--on=sim", "--set", "etcd=3.5.3", "--knobs=default"), statuses...)
 		undecided = nil
 		for _, count := range set.Guarantees {
 			switch {
@@ -97,11 +99,14 @@ func TestServersEtcd353LosesNoWrite(t *testing.T) {
 				undecided = append(undecided, count)
 			}
 		}
-		if undecided == nil {
+		if undecided == nil && hasLoad(set, simulatedWrites) {
 			return
 		}
 	}
-	t.Errorf("too few runs passed: %+v", undecided)
+	p.expectLoad(set, simulatedWrites)
+	if undecided != nil {
+		t.Errorf("too few runs passed: %+v", undecided)
+	}
 }
 
 // The release has open bugs that need small limits.
@@ -132,7 +137,7 @@ func TestServersTheRaftStoreIsLinearizableOnlyIfReadsUseTheLog(t *testing.T) {
 	p.expectSimulatedSeedsToPass(seeds, "--knobs=default") // the release has open bugs that need other limits
 	p.lab(passed, "run", "compose.yaml", "--nemesis", "kill:one")
 	p.contains(p.logs("n1", "n2", "n3"), "snapshot complete", "Installed remote snapshot")
-	p.contains(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition", "--set", "reads=local"), "C1 violated")
+	p.contains(p.failInSimulator("servers/raft-local-reads", "--nemesis partition --set reads=local"), "C1 violated")
 }
 
 func TestServersAStoreThatForgetsDeletesFails(t *testing.T) {
@@ -150,15 +155,21 @@ func TestServersGiveTheSameBytesTwice(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			rotation.SkipUnlessDue(t, turn, 4)
 			seeds := rotation.Size(serverSeeds(t), 2)
-			args := withSeedsFrom(freshSeeds(seeds)[0], seeds, "--keep", "all")
 			var projects [2]*project
 			var sets [2]labs.Set
-			for i, processors := range []string{"2", "3"} {
-				t.Setenv("GOMAXPROCS", processors)
-				projects[i] = newSimulated(t, name)
-				sets[i] = projects[i].runSet(args, passed, failed, unknown)
+			for _, first := range freshSeeds(seeds) {
+				args := withSeedsFrom(first, seeds, "--on=sim", "--keep", "all")
+				for i, processors := range []string{"2", "3"} {
+					t.Setenv("GOMAXPROCS", processors)
+					projects[i] = newSimulated(t, name)
+					sets[i] = projects[i].set(args, passed, failed, unknown)
+				}
+				expectSameBytes(t, projects, sets, 3)
+				if hasLoad(sets[0], simulatedWrites) {
+					break
+				}
 			}
-			expectSameBytes(t, projects, sets, 3)
+			projects[0].expectLoad(sets[0], simulatedWrites)
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/internal/conviction"
 	"faultlab/labs/examples"
 )
 
@@ -43,16 +44,35 @@ func TestComposeTheTrackRecord(t *testing.T) {
 				p := newExample(t, name)
 				symptom, control := p.commentValue(file, "symptom"), p.commentValue(file, "control")
 
-				p.lab(failed, "regress", file, "--format", "json=broken.json")
-				var broken struct{ Regressions []struct{ Reason string } }
-				p.must(json.Unmarshal([]byte(p.read("broken.json")), &broken))
-				if reason := broken.Regressions[0].Reason; !regexp.MustCompile(symptom).MatchString(reason) {
+				if reason := p.regressUntilFailure(file); !regexp.MustCompile(symptom).MatchString(reason) {
 					t.Errorf("the reason does not match %q: %s", symptom, reason)
 				}
 				p.lab(passed, "regress", file, "--set", control)
 			})
 		}
 	}
+}
+
+// regressUntilFailure repeats a regression file until it fails, for about [conviction.Attempts] runs. It returns the reason.
+func (p *project) regressUntilFailure(file string) string {
+	p.Helper()
+	runs := 0
+	for runs < conviction.Attempts() {
+		status := p.start("regress", file, "--format", "json=regress.json").expectOneOf(failed, passed, unknown)
+		var result struct {
+			Regressions []struct {
+				Reason string
+				Runs   int
+			}
+		}
+		p.must(json.Unmarshal([]byte(p.read("regress.json")), &result))
+		if status == failed {
+			return result.Regressions[0].Reason
+		}
+		runs += max(1, result.Regressions[0].Runs)
+	}
+	p.Fatalf("%s failed in none of %d runs", file, runs)
+	return ""
 }
 
 // skipWithoutPackagesOf skips the test if a package that the example needs is not installed.

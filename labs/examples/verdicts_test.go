@@ -41,7 +41,7 @@ func (p *project) expectSeedsToPass(args ...string) {
 func TestComposeAsynchronousPostgresLosesWritesInAFailover(t *testing.T) {
 	p := newExample(t, "postgres-replica")
 	p.write("quick.yaml", "x-lab: {options: {settle: 3s}}")
-	p.expectLostWrites(p.lab(failed, "run", "compose.yaml", "quick.yaml", "--nemesis", "failover", "--time", "10s"))
+	p.expectLostWrites(p.failOnContainers("run", "compose.yaml", "quick.yaml", "--nemesis", "failover", "--time", "10s"))
 	p.contains(p.logs("replica"), "started streaming WAL", "received promote request", "selected new timeline")
 }
 
@@ -56,7 +56,7 @@ func TestComposeAStarlarkModelCatchesAnOversoldStock(t *testing.T) {
 	skipIfBrief(t)
 	p := newExample(t, "postgres-replica")
 	run := []string{"run", "compose.yaml", "stock.yaml", "--nemesis", "none", "--time", "15s"}
-	p.contains(p.lab(failed, append(run, "--set", "isolation=read committed")...), "oversold")
+	p.contains(p.failOnContainers(append(run, "--set", "isolation=read committed")...), "oversold")
 	p.contains(p.lab(failed, "check", "--model", "stock.star", "store/latest"), "oversold")
 	p.lab(passed, run...)
 }
@@ -64,7 +64,7 @@ func TestComposeAStarlarkModelCatchesAnOversoldStock(t *testing.T) {
 func TestComposeSentinelLosesWritesInAPartition(t *testing.T) {
 	skipIfBrief(t)
 	p := newExample(t, "redis-sentinel")
-	p.expectLostWrites(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition:leader", "--time", "20s"))
+	p.expectLostWrites(p.failOnContainers("run", "compose.yaml", "--nemesis", "partition:leader", "--time", "20s"))
 	p.contains(p.logs("sentinel1", "sentinel2", "sentinel3"), "+switch-master")
 }
 
@@ -81,14 +81,14 @@ func TestComposeEtcdPassesTenSeeds(t *testing.T) {
 
 func TestComposeEtcdWithSerializableReadsIsNotLinearizable(t *testing.T) {
 	p := newExample(t, "etcd")
-	output := p.lab(failed, "run", "compose.yaml", "--nemesis", "partition:leader", "--time", "10s", "--set", "reads=serializable")
+	output := p.failOnContainers("run", "compose.yaml", "--nemesis", "partition:leader", "--time", "10s", "--set", "reads=serializable")
 	p.contains(output, "C1 violated")
 	p.contains(p.logs("etcd1", "etcd2", "etcd3"), "stepped down to follower")
 }
 
 func TestComposeTheHTTPServiceFailsWithItsBug(t *testing.T) {
 	p := newExample(t, "http-service")
-	p.contains(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition:n1", "--time", "10s", "--set", "bug=true"), "C1")
+	p.contains(p.failOnContainers("run", "compose.yaml", "--nemesis", "partition:n1", "--time", "10s", "--set", "bug=true"), "C1")
 	p.contains(p.logs("n1", "n2", "n3"), "only 1 of 3 nodes replied")
 }
 

@@ -116,6 +116,7 @@ func challenges() []challenge {
 
 // TestGossipGlomers runs two challenges in the simulator. With LAB_GLOMERS=1 it runs all of them, and with LAB_GLOMERS=real
 // it runs all of them as processes in real time. In a rotation, the challenges take turns, and correct nodes get a fresh seed.
+// Seed 1 decides whether a node meets a goal for its efficiency.
 func TestGossipGlomers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it compiles a node")
@@ -132,8 +133,9 @@ func TestGossipGlomers(t *testing.T) {
 				t.Parallel()
 				seed := rotation.FirstSeed(1)
 				status, out, results := c.run(t, program, node, seed)
-				if seed != 1 && results.Verdict == history.Undetermined { // the faults of a fresh seed may be too short
-					t.Logf("seed %d has no verdict, so seed 1 must pass:\n%s", seed, out)
+				undecided := results.Verdict == history.Undetermined // the faults of a fresh seed may be too short
+				if seed != 1 && (undecided || status == Held && c.goal != nil) {
+					t.Logf("seed 1 decides after seed %d:\n%s", seed, out)
 					status, out, results = c.run(t, program, node, 1)
 				}
 				if status != Held {

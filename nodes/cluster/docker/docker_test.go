@@ -17,6 +17,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd"
+	"faultlab/internal/conviction"
 	"faultlab/labs"
 	"faultlab/labs/labstest"
 	"faultlab/labs/multimaster"
@@ -404,8 +405,7 @@ func TestQueueIsReadFromAllReplicasOnContainers(t *testing.T) {
 	}
 }
 
-// What a schedule meets on real time is not the same twice, so each mistake has three seeds to show itself in, as those
-// of the README's table have theirs. Nearly always the first will do.
+// In real time a seed does not repeat a run, so each bug has several seeds. The first seed nearly always suffices.
 func TestKnownBugsAreCaughtOnContainers(t *testing.T) {
 	needDocker(t)
 	for name, faults := range map[string][]string{
@@ -419,7 +419,7 @@ func TestKnownBugsAreCaughtOnContainers(t *testing.T) {
 			if !known {
 				t.Fatal("there is no such mistake")
 			}
-			for seed := uint64(1); seed <= 3; seed++ {
+			for seed := uint64(1); seed <= uint64(conviction.Attempts()); seed++ {
 				run, err := labs.Do(context.Background(), lab, labs.Options{Seed: seed, Time: 12 * time.Second, Nemesis: faults, Bug: name, Start: start, On: "docker"})
 				if err != nil {
 					t.Fatal(err)
