@@ -101,6 +101,11 @@ func TestManualNamesOnlyExistingCommands(t *testing.T) {
 				}
 			default:
 				name := command[1]
+				if name == "help" && len(command) > 2 && command[2] != "COMMAND" {
+					if err := exec.Command(program(t), command[1:]...).Run(); err != nil {
+						t.Errorf("%s: %s: there is no such help topic", page, found[1])
+					}
+				}
 				if name == "COMMAND" || strings.HasPrefix(name, "-") {
 					continue
 				}
@@ -108,7 +113,7 @@ func TestManualNamesOnlyExistingCommands(t *testing.T) {
 					name += " " + command[2]
 				}
 				if help[name] == "" {
-					out, err := exec.Command(program(t), append(strings.Fields(name), "--help")...).CombinedOutput()
+					out, err := exec.Command(program(t), strings.Fields("help "+name)...).CombinedOutput()
 					if err != nil || !bytes.Contains(out, []byte("lab "+name)) {
 						t.Errorf("%s: %s: there is no command %s", page, found[1], name)
 					}

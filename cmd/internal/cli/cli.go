@@ -65,6 +65,9 @@ func Main(labs ...labs.Lab) int {
 		progress: terminal.Is(os.Stderr) || os.Getenv(progressEnv) != "",
 	}
 	a.offer(labs...)
+	if screen := terminal.ScreenOf(os.Stderr); !screen.Piped {
+		a.errWidth = screen.Width
+	}
 	if terminal.Is(os.Stdin) && terminal.Is(os.Stderr) {
 		a.keyboard = os.Stdin
 	}
@@ -83,6 +86,7 @@ type app struct {
 	out, err io.Writer
 	keyboard io.Reader // the answers to questions on err; nil unless a user is at the terminal
 	screen   terminal.Screen
+	errWidth int  // the columns of err if it is a terminal; otherwise 0, and errors are not wrapped
 	progress bool // err is a terminal
 	debug    bool // print the stack of an internal error
 	agreed   bool // the user has agreed to execute the programs of the saved run; see caller
@@ -119,7 +123,11 @@ func (a *app) run(ctx context.Context, args []string) int {
 			text += " (set LAB_DEBUG=1 to print the stack)"
 		}
 	}
-	fmt.Fprintf(stderr, "lab: %s\n", text)
+	text = "lab: " + text
+	if a.errWidth > 0 {
+		text = terminal.WrapError(text, a.errWidth)
+	}
+	fmt.Fprintln(stderr, text)
 	return exitStatus(err)
 }
 
@@ -192,13 +200,14 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 			c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 			return usage.Errorf("lab %s: %s", commandName(c), usage.UnknownFlag(unset.GetSpecifiedName(), names))
 		}
-		return usage.Errorf("%s (lab %s --help lists the flags)", err, commandName(c))
+		return usage.Errorf("%s (%s lists the flags)", err, fullHelpLine(c))
 	})
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
 		chooseStore(c)
 		return a.providePool(c)
 	}
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) { a.help(c) })
+	root.SetHelpCommand(a.helpCommand())
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.Version = versionText()
 	root.SetVersionTemplate("{{.Version}}\n")

@@ -522,6 +522,10 @@ func TestShellCompletionOffersNames(t *testing.T) {
 		{"run register --bug ", "ack-before-sync"},
 		{"run --format j", "junit"},
 		{"list b", "bugs"},
+		{"up ", "register"},
+		{"up store/", ":0"}, // the directive for file names
+		{"help a", "all"},
+		{"help go ", "test"},
 	} {
 		words := strings.Split(test.typed, " ")
 		_, out, _ := lab(t, append([]string{"__complete"}, words...)...)

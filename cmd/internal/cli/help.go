@@ -23,19 +23,57 @@ func (a *app) program() string {
 	return name
 }
 
-// help prints the help of a command, wrapped to the screen: description, usage, examples, subcommands and flags.
-// If the command has common flags, only the first paragraph of the description precedes them.
+// help prints the answer to --help: the short help of a command that has one, and otherwise the full help.
 func (a *app) help(c *cobra.Command) {
+	switch {
+	case !c.HasParent():
+		a.shortRootHelp(c)
+	case commandName(c) == "run":
+		a.shortRunHelp(c)
+	default:
+		a.fullHelp(c)
+	}
+}
+
+// shortRootHelp prints the program's description, its examples and the common commands.
+func (a *app) shortRootHelp(root *cobra.Command) {
+	p := a.startHelp(root, root.Long, root.Example)
+	sections := arrange(root.Commands(), (*cobra.Command).Name, []group{commonCommands})
+	printSections(p, "", sections[:1], commandEntry)
+	p.Line("")
+	p.Text(fullHelpLine(root) + " lists all commands.")
+	p.Text(root.Name() + " help COMMAND describes a command and its flags.")
+}
+
+// shortRunHelp prints the first paragraph of the description of lab run, its common flags and a few examples.
+func (a *app) shortRunHelp(run *cobra.Command) {
+	about, _, _ := strings.Cut(run.Long, "\n\n")
+	p := a.startHelp(run, about, commonRunExamples)
+	printSections(p, "Common flags", []section[commonFlag]{{items: commonRunFlags}}, func(f commonFlag) terminal.Entry {
+		brief := *run.Flags().Lookup(f.name)
+		brief.Usage = f.usage
+		return flagEntry(&brief)
+	})
+	p.Line("")
+	p.Text(fullHelpLine(run) + " lists all flags, and says how to test your own system.")
+}
+
+// fullHelp prints the description, usage, examples, subcommands and flags of a command.
+func (a *app) fullHelp(c *cobra.Command) {
+	c.InitDefaultHelpFlag()
+	c.InitDefaultVersionFlag()
+	p := a.startHelp(c, cmp.Or(c.Long, c.Short), c.Example)
+	printSections(p, "Commands", commandSections(c), commandEntry)
+	printSections(p, "Flags", flagSections(c), flagEntry)
+	if c.HasAvailableSubCommands() {
+		p.Line("")
+		p.Text(fmt.Sprintf("Use %s COMMAND for details of a command.", helpLine(c)))
+	}
+}
+
+// startHelp prints a description, the usage of c and examples. It returns the printer for the rest of the help.
+func (a *app) startHelp(c *cobra.Command, about, examples string) *terminal.Printer {
 	p := terminal.NewPrinter(c.OutOrStdout(), a.screen)
-	about := c.Long
-	if about == "" {
-		about = c.Short
-	}
-	common := commonFlags[commandName(c)]
-	var details string
-	if common != nil {
-		about, details, _ = strings.Cut(about, "\n\n")
-	}
 	p.Prose(about)
 	p.Line("")
 	p.Line("Usage:")
@@ -44,30 +82,28 @@ func (a *app) help(c *cobra.Command) {
 		use = c.CommandPath() + " COMMAND [flags]"
 	}
 	p.Command(use)
-	if common != nil {
-		printSections(p, "Common flags", []section[commonFlag]{{items: common}}, func(f commonFlag) terminal.Entry {
-			brief := *c.Flags().Lookup(f.name)
-			brief.Usage = f.usage
-			return flagEntry(&brief)
-		})
-		p.Line("")
-		p.Text("Details, examples and all flags follow.")
-		p.Line("")
-		p.Prose(details)
-	}
-	if examples := a.examples(c.Example); len(examples) > 0 {
+	if lines := a.examples(examples); len(lines) > 0 {
 		p.Line("")
 		p.Line("Examples:")
-		for _, line := range examples {
+		for _, line := range lines {
 			p.Command(line)
 		}
 	}
-	printSections(p, "Commands", commandSections(c), commandEntry)
-	printSections(p, "Flags", flagSections(c), flagEntry)
-	if c.HasAvailableSubCommands() {
-		p.Line("")
-		p.Text(fmt.Sprintf("Use %s COMMAND --help for details of a command.", c.CommandPath()))
+	return p
+}
+
+// helpLine returns the call of lab help that names c, such as "lab help go test".
+func helpLine(c *cobra.Command) string {
+	program := c.Root().Name()
+	return program + " help" + strings.TrimPrefix(c.CommandPath(), program)
+}
+
+// fullHelpLine returns the command that prints the full help of c.
+func fullHelpLine(c *cobra.Command) string {
+	if !c.HasParent() {
+		return helpLine(c) + " " + allTopic
 	}
+	return helpLine(c)
 }
 
 // printSections prints each section under its title, or under heading if it has none. The descriptions of all sections

@@ -26,13 +26,16 @@ var commandGroups = []group{
 	{"Set up this machine", "doctor completion version"},
 }
 
+// commonCommands lists the commands in the short help of the program.
+var commonCommands = group{"Common commands", "run list explain shrink regress up serve init check grade"}
+
 // flagGroups groups the flags by subject, for each command that has many flags.
 var flagGroups = map[string][]group{
 	"run": {
 		{"System under test", "on bin image nodes set knobs bug stage"},
 		{"Compose files", "workload timeout profile allow-host-access"},
 		{"Load", "time clients rate"},
-		{"Faults", "nemesis plan print-plan vary actions long calm disk-model beyond"},
+		{"Faults", "nemesis plan print-plan actions long calm disk-model beyond"},
 		{"Checks", "check consistency availability porcupine-all known"},
 		{"Seeds", "seed seeds for jobs fail-fast keep"},
 		{"Several machines", "part workers nats-ca nats-cert nats-key nats-creds"},
@@ -107,22 +110,25 @@ var flagGroups = map[string][]group{
 // A commonFlag is a flag that most users need, with a description that fits on one line.
 type commonFlag struct{ name, usage string }
 
-// commonFlags lists the flags on the first screen of a command's help.
-var commonFlags = map[string][]commonFlag{
-	"run": {
-		{"nemesis", "`faults` such as partition,kill; or none"},
-		{"plan", "inject the faults in this `file` instead of random ones"},
-		{"time", "length of the fault phase"},
-		{"seed", "the `seed` of all random choices"},
-		{"seeds", "run `N` consecutive seeds"},
-		{"for", "run new seeds for this `time`"},
-		{"on", "the `runtime` for the nodes: sim, process or docker"},
-		{"bug", "enable the known bug with this `name` (see lab list bugs)"},
-		{"bin", "run the program at this `path` as each node"},
-		{"set", "settings of the system under test, as `NAME=VALUE` pairs"},
-		{"verbose", "print the reason for every verdict"},
-	},
+// commonRunFlags lists the flags in the short help of lab run.
+var commonRunFlags = []commonFlag{
+	{"nemesis", "`faults` such as partition,kill; or all, or none"},
+	{"plan", "inject the faults in this `file` instead of random ones"},
+	{"time", "length of the fault phase"},
+	{"seed", "the `seed` of all random choices"},
+	{"seeds", "run `N` consecutive seeds"},
+	{"for", "run new seeds for this `time`"},
+	{"on", "the `runtime` for the nodes: sim, process or docker"},
+	{"bug", "enable the known bug with this `name` (see lab list bugs)"},
+	{"bin", "run the program at this `path` as each node"},
+	{"set", "settings of the system under test, as `NAME=VALUE` pairs"},
+	{"verbose", "print the reason for every verdict"},
 }
+
+// commonRunExamples are the examples in the short help of lab run.
+const commonRunExamples = `  lab run LAB --nemesis partition
+  lab run LAB --bug BUG --seeds 20
+  lab run compose.yaml --nemesis partition,kill`
 
 // otherTitle is the heading of the commands or flags that no group names.
 const otherTitle = "Other"

@@ -17,7 +17,7 @@ import (
 func TestCommandsWithParallelRunsShareTheFlagJobs(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, command := range []string{"run register", "shrink", "explain", "regress a.yaml", "grade a.yaml", "go test"} {
-		expect(t, register.Lab(), command+" --help", Held, "--jobs N ", "at a time (default: the number of CPUs)")
+		expect(t, register.Lab(), "help "+command, Held, "--jobs N ", "at a time (default: the number of CPUs)")
 		for _, jobs := range []string{"0", "-1", "1025"} {
 			expect(t, register.Lab(), command+" --jobs="+jobs, Usage, "--jobs "+jobs+": it must be from 1 to 1024")
 		}

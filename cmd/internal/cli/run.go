@@ -101,6 +101,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 	}
 	flags := c.Flags()
 	f.Bind(flags)
+	flags.Lookup("vary").Hidden = true // users only copy it from the command that repeats a run
 	stageFlag(c, &f.stage)
 	flags.BoolVar(&f.print, "print-plan", false, "print the faults as a plan in YAML, and run nothing")
 	flags.DurationVar(&f.during, "for", 0,

@@ -76,6 +76,12 @@ The cluster keeps running after the end of that input.`,
   lab up compose.yaml
   lab up compose.yaml --workload none
   lab up compose.yaml < faults.txt`,
+		ValidArgsFunction: func(_ *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+			if names := withPrefix(a.labNames(), typed); len(args) == 0 && len(names) > 0 {
+				return names, cobra.ShellCompDirectiveNoFileComp
+			}
+			return nil, cobra.ShellCompDirectiveDefault // a compose file or a run folder
+		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if dash := c.ArgsLenAtDash(); dash == 0 || dash > 0 && f.Bin == "" {
 				return usage.Errorf("lab up takes no command; to run one under faults, use lab run FILE -- COMMAND")

@@ -66,11 +66,8 @@ func (s *Spec) fields(o *labs.Options) []field {
 	return []field{
 		{"plan", &s.Plan, nil, Typed | Local, "inject the faults in this `file` (YAML or JSON) instead of random ones"},
 		{"nemesis", &s.Nemesis, &o.Nemesis, 0, "the `faults` to inject, such as " +
-			"kill:n1,partition:region,slow:delay=200ms; or one of: all, swarm (a random subset with random intensities), " +
-			"steps (faults timed at steps of the system's own operations), scenarios (combinations of faults), " +
-			"adversary (faults that react to the run), sweep (faults at call sites), outages (long ones), " +
-			"noise (mild faults at once), message-types (some types are lost or late), " +
-			"conflicts (conflicting requests at once), timed (faults at random times), none"},
+			"kill:n1,partition:region,slow:delay=200ms (see lab list faults); or all, or none; " +
+			"docs/reference/presets.md lists the presets that select a part of all"},
 		{"actions", &s.Actions, &o.Actions, 0, "the `kinds` of admin actions that the lab's workload performs, " +
 			"such as split,transfer; or all, or none (default: as in the --plan, or all)"},
 		{"beyond", &s.Beyond, &o.Beyond, 0,
@@ -81,9 +78,8 @@ func (s *Spec) fields(o *labs.Options) []field {
 			"WebAssembly and output of lab build run in the simulator, and other programs run as processes unless --on is sim"},
 		{"seed", &s.Seed, &o.Seed, Range, "the `seed` of all random choices: a number, a commit hash, " +
 			"or next (continue after the seeds recorded in the store)"},
-		{"vary", &s.Vary, &o.Vary, 0, "reproduce a run whose faults --seeds has chosen: start from the faults of the " +
-			"first of these `seeds`, then mutate them once per further seed and once with --seed; " +
-			"after 0,0 or 0,1 the numbers select call sites or a situation"},
+		{"vary", &s.Vary, &o.Vary, 0, "repeat one run of --seeds with the faults that lab chose for it; " +
+			"copy the `numbers` from the command that lab prints for that run"},
 		{"seeds", &s.Seeds, nil, Range, "run `N` consecutive seeds, starting at --seed"},
 		{"time", &s.Time, &o.Time, 0, "length of the fault phase; " +
 			"with a Maelstrom workload, the run ends at most 15s after that, not counting container start-up"},
