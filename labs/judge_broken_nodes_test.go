@@ -18,7 +18,8 @@ func TestAStarvedNodeIsNotBlamedForBeingDown(t *testing.T) {
 	lab := Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{{ID: "R1", Checker: checker.Recovery{}}} }}
 	for starved, want := range map[bool]history.Verdict{false: history.Fail, true: history.Undetermined} {
 		run := Run{History: &h, Broken: []*nodes.Broken{{Node: "a1", At: time.Second, Starved: starved}}}
-		if run.Judge(lab); run.Judged[0].Verdict != want || run.Verdict != want {
+		run.Judge(lab)
+		if run.Judged[0].Verdict != want || run.Verdict != want {
 			t.Errorf("starved %t: R1 is %v and the run is %v, want %v", starved, run.Judged[0].Verdict, run.Verdict, want)
 		}
 	}
