@@ -49,6 +49,7 @@ func (a *app) doCampaign(ctx context.Context, lab labs.Lab, o labs.Options, f ru
 	if _, _, _, err := own.decode("--workers", text); err != nil { // every worker would refuse it
 		return err
 	}
+	o.Known = a.unfixedFailures(ctx, o.Known, f, st)
 	command := a.commandOf(lab, f)
 	now := &campaign.Campaign{
 		Format: labs.Format, ID: lab.Name + "-" + strings.ToLower(rand.Text()[:12]), Lab: lab.Name, On: f.On,

@@ -171,7 +171,7 @@ func (a *app) doGoTest(ctx context.Context, o gotest.Options, f *goTestFlags) (e
 	for _, sentence := range o.Ignored() {
 		a.warn(sentence)
 	}
-	if o.Known, err = a.knownGoTests(f.search.known); err != nil {
+	if o.Known, err = a.knownGoTests(ctx, f.search.known); err != nil {
 		return err
 	}
 	var covered store.Covered

@@ -250,6 +250,7 @@ func TestBuildAndRunTheRegressionOfAGoTest(t *testing.T) {
 	goLab(t, "regress regress --measure", Held, "breaks still", "fresh seeds hit the bug")
 	edit("FIXED=no", "FIXED=yes")
 	goLab(t, "regress regress", Held, "holds now", "power 99")
+	goLab(t, "go test ./bad -run Flaky --seeds 20 --known regress", Failed, "which holds now")
 	edit("seeds:", "seedz:")
 	goLab(t, "regress regress", Usage, "seedz")
 	edit("seedz:", "seeds:")

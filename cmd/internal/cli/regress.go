@@ -294,6 +294,9 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	if r.Open != "" && len(r.Signature) == 0 { // the set cannot tell which failures such a file expects
 		o.Set.FailFast = false
 	}
+	if r.untilFailure {
+		o.Set.FailFast, o.Known = true, nil
+	}
 	if r.onContainers() {
 		r.system.progress.label(name)
 		defer r.system.progress.clear()
@@ -323,7 +326,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		if r.onContainers() && !run.Stopped {
 			r.system.progress.above(func() { out.Say(fmt.Sprintf("%s: seed %d: %s", name, run.Options.Seed, run.Verdict)) })
 		}
-		if !run.Failed() || !first.Wants(run) {
+		if !run.Failed() || r.untilFailure || !first.Wants(run) {
 			return "", nil
 		}
 		return st.Save(run, lab)
@@ -356,6 +359,9 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	r.Judge(&t, runs)
 	if n := advisoryFailures(set, r.ID()); n > 0 {
 		t.AddNote(fmt.Sprintf("%s failed in %s, but it is advisory here", r.ID(), phrase.Count(n, "run")))
+	}
+	if t.Held() {
+		noteWarnings(&t, set.Sum)
 	}
 	t.Took = time.Since(started)
 	return t, err

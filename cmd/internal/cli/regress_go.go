@@ -102,16 +102,18 @@ func setGoRate(r *regression.File, t *gotest.Test, fewest int) (seeds int) {
 const unsignedWarning = "the file has no signature, so it excuses every failure of its test; " +
 	"delete it, and save it again with lab go test --save"
 
-// knownGoTests returns a gotest.Options.Known for the open regressions under paths.
-func (a *app) knownGoTests(paths []string) (func(dir, test string) labs.Known, error) {
+// knownGoTests returns a gotest.Options.Known for the open regressions under paths that do not hold now.
+func (a *app) knownGoTests(ctx context.Context, paths []string) (func(dir, test string) labs.Known, error) {
 	names, err := regression.Find(paths)
 	files := make([]*regression.File, len(names))
 	for i := 0; i < len(names) && err == nil; i++ {
 		files[i], err = regression.Read(names[i])
 	}
+	f := &regressFlags{}
+	f.output.Quiet = true
 	return func(dir, test string) (known labs.Known) {
 		for i, file := range files {
-			if file.Open == "" || !file.IsGoTest(names[i], dir, test) {
+			if file.Open == "" || !file.IsGoTest(names[i], dir, test) || a.holdsNow(ctx, names[i], nil, f) {
 				continue
 			}
 			if len(file.Signature) == 0 {
@@ -200,6 +202,9 @@ func (a *app) runGoRegression(ctx context.Context, name string, r *regressionRun
 	}
 	defer suite.Close()
 	o.Known = func(_, test string) labs.Known {
+		if test == r.ID() && r.untilFailure {
+			return nil
+		}
 		if test == r.ID() {
 			return r.Known(name)
 		}
@@ -236,7 +241,7 @@ func (a *app) runGoRegression(ctx context.Context, name string, r *regressionRun
 			result.AddNote("the file also runs " + t.Name + ", which failed")
 		}
 	}
-	if failed == nil {
+	if failed == nil || r.untilFailure {
 		return result, nil
 	}
 	if err = f.store.Open(r.Lab); err == nil {

@@ -25,6 +25,7 @@ type regressionRun struct {
 	goTest *gotest.Options // nil unless it is the regression of a Go test
 
 	confirmation *confirmation // nil unless --on changes the runtime
+	untilFailure bool          // any failure ends the runs, and none is saved
 
 	warnings []string            // about the file and the flags; they do not change the verdict
 	measured *regression.Failure // of the runs of --measure; nil if none failed

@@ -3,9 +3,11 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
 	"faultlab/labs"
 )
@@ -56,6 +58,21 @@ func advisoryFailures(set *labs.Set, id string) (runs int) {
 		}
 	}
 	return runs
+}
+
+// noteWarnings adds the most frequent warnings of a regression's runs to its result. It omits the warnings about the
+// set-up, which lab run has, and which would be the same for all files.
+func noteWarnings(t *regression.Result, sum *labs.Sum) {
+	const most = 3
+	clauses := slices.SortedFunc(maps.Keys(sum.Warnings), func(a, b string) int {
+		return cmp.Or(cmp.Compare(sum.Warnings[b], sum.Warnings[a]), cmp.Compare(a, b))
+	})
+	for _, clause := range clauses[:min(len(clauses), most)] {
+		t.AddNote(fmt.Sprintf("warning: in %s, %s", phrase.Count(sum.Warnings[clause], "run"), clause))
+	}
+	if len(clauses) > most {
+		t.AddNote(phrase.Count(len(clauses)-most, "further warning"))
+	}
 }
 
 // requiringGuarantees returns a value of --check that selects the same checks, but with which a run that lacks samples

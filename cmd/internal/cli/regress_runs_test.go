@@ -16,3 +16,13 @@ func TestExcusedRunIsDecidedOnlyIfItsFaultsTookEffect(t *testing.T) {
 		}
 	}
 }
+
+func TestRegressionNotesItsMostFrequentWarnings(t *testing.T) {
+	result := regression.Result{Reason: "power 99%"}
+	noteWarnings(&result, &labs.Sum{Warnings: map[string]int{"a exited": 1, "b exited": 3, "c exited": 2, "d exited": 1}})
+	const want = "power 99%; warning: in 3 runs, b exited; warning: in 2 runs, c exited; warning: in 1 run, a exited; " +
+		"1 further warning"
+	if result.Reason != want {
+		t.Errorf("the reason is %q", result.Reason)
+	}
+}

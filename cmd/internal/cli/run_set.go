@@ -23,6 +23,7 @@ import (
 // doSet performs a multi-seed run, saves the runs that --keep selects, and prints the results.
 func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store.Store,
 	known store.Covered) error {
+	o.Known = a.unfixedFailures(ctx, o.Known, f, st)
 	ended, stop := memory.Pace(pool.Jobs(ctx), heapGrowth(lab, o))
 	defer stop()
 	bar := &startProgress{bar: a.runBar(f.output.Quiet, o)}

@@ -47,7 +47,7 @@ func (r *File) Judge(t *Result, runs Runs) {
 	t.Verdict, t.Outcome, t.Power, t.Reason = history.Pass, Holds, power, text
 	if r.Open != "" {
 		t.Outcome = HoldsNow
-		t.AddNote("if its bug is fixed, remove the field open, with which --known hides other bugs")
+		t.AddNote("if its bug is fixed, remove the field open")
 	}
 	if undecided := runs.Done - runs.Decided; undecided > 0 {
 		t.AddNote(fmt.Sprintf("%d of %d runs undecided%s", undecided, runs.Done, phrase.Colon(runs.Why)))

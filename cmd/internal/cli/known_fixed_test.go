@@ -1,0 +1,23 @@
+package cli
+
+import (
+	"testing"
+
+	"faultlab/labs/testdata/register"
+)
+
+func TestKnownSkipsAnOpenFileThatHoldsOnTheSystemOfTheRun(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const (
+		run  = "run register --nemesis power-loss:all --bug ack-before-sync --time 20s --seeds 7 --known regress"
+		open = "lab: register\nopen: later\npromise: R1 keeps\nsignature: [R1, R3]\n"
+	)
+	writeKnown(t, "lost", open+"faults: []\nrun: {seed: 1, seeds: 1, time: 20s}")
+	expect(t, register.Lab(), run, Failed, "--known skips regress/lost.yaml, which holds now")
+
+	writeKnown(t, "lost", open+"run: {seed: 1, seeds: 7, time: 20s, nemesis: 'power-loss:all'}") // it fails only with --bug
+	expect(t, register.Lab(), run, Held, "known failure (regress/lost.yaml)", "!holds now")
+
+	writeKnown(t, "lost", open+"run: {nemesis: absent}")
+	expect(t, register.Lab(), run, Held, "although it cannot run the file")
+}
