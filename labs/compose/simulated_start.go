@@ -262,7 +262,7 @@ func (s *System) trySimulatedClient(ctx context.Context) error {
 	s.about.Config.Defined, s.simulation.client = c.pool.Defined(), c.pool.Forking()
 	s.about.Config.Consent = c.pool.Consent()
 	s.about.Config.Declared = c.pool.Declared()
-	s.about.Uncalled = c.pool.Uncalled()
+	s.about.Uncalled = s.withoutOtherUses(c.pool.Uncalled())
 	return errors.Join(c.withPossibleCause(err), c.Close())
 }
 

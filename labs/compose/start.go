@@ -187,7 +187,7 @@ func (s *System) tryClient(ctx context.Context) (err error) {
 	}
 	s.about.Config.Defined, s.about.Config.Consent = c.pool.Defined(), c.pool.Consent()
 	s.about.Config.Declared = c.pool.Declared()
-	s.about.Uncalled = c.pool.Uncalled()
+	s.about.Uncalled = s.withoutOtherUses(c.pool.Uncalled())
 	return nil
 }
 

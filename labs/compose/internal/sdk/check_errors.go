@@ -47,7 +47,7 @@ func (c Check) withErrors(h *history.History, r history.Result) history.Result {
 	if general != text {
 		detail += fmt.Sprintf(", such as %q", text)
 	}
-	clause := fmt.Sprintf("the commonest error of the check %s was %q", Name(c.Name), general)
+	clause := fmt.Sprintf("the check %s had the error %q", Name(c.Name), general)
 	r.Evidence = judging.WithDetailedWarning(r.Evidence, clause, detail)
 	return r
 }
