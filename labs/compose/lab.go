@@ -65,7 +65,10 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		lab.System.Bodies = append(lab.System.Bodies, workload.Repaired{})
 		w.AddProgress(&lab, workload.Progress{
 			Quorums: d.Settings.Quorums, FailoverWithin: d.Settings.FailoverWithin, RecoverWithin: config.RecoverWithin,
-			Exited: func(e history.Event) bool { _, is := e.Event.(docker.Exited); return is },
+			Exited: func(e history.Event) bool {
+				exit, is := e.Event.(docker.Exited)
+				return is && !exit.Job
+			},
 		})
 		demanded := lab.Demanded
 		lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {

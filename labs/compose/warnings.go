@@ -17,15 +17,14 @@ import (
 // This file has the warnings about the services and their settings.
 
 func (d description) addWarnings(lab *labs.Lab) {
-	lab.System.Bodies = append(lab.System.Bodies, docker.JobFinished{})
 	lab.Warnings = append(lab.Warnings, d.suspectJobs, d.missedDependencies, d.ignoredSettings)
 }
 
 // suspectJobs warns of each service that lab took for a finished job, although a fault may have caused its exit.
 func (d description) suspectJobs(run *labs.Run) (all []labs.Warning) {
 	for _, e := range run.History.Events {
-		job, is := e.Event.(docker.JobFinished)
-		if !is {
+		job, _ := e.Event.(docker.Exited)
+		if !job.Job {
 			continue
 		}
 		w, found := d.faultBefore(run.History, e.Node, e.At-job.Ran, e.At)
@@ -37,8 +36,8 @@ func (d description) suspectJobs(run *labs.Run) (all []labs.Warning) {
 			when = fmt.Sprintf("%s after %s", judging.Seconds(e.At-w.End), w.Kind)
 		}
 		detail := fmt.Sprintf("at %s, %s", judging.Seconds(e.At), when)
-		if job.LastLine != "" {
-			detail += "; its last line: " + job.LastLine
+		if job.LastLine() != "" {
+			detail += "; its last line: " + job.LastLine()
 		}
 		all = append(all, labs.Warning{
 			Clause: e.Node + " exited by itself with status 0 during or after a fault, and stayed down " +

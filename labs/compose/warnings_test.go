@@ -13,6 +13,7 @@ import (
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker"
 )
 
 func TestExitWithStatusZeroHasAWarningOnlyIfAFaultMayHaveCausedIt(t *testing.T) {
@@ -37,6 +38,12 @@ func TestExitWithStatusZeroHasAWarningOnlyIfAFaultMayHaveCausedIt(t *testing.T) 
 				t.Errorf("the verdict is %s, and the warnings are %s", run.Verdict, text)
 			}
 			expectText(t, text, c.detail)
+			for _, e := range run.History.Events {
+				exit, is := e.Event.(docker.Exited)
+				if is && exit.Summary() != "" {
+					t.Errorf("the exit of %s has the second warning %q", e.Node, exit.Summary())
+				}
+			}
 		})
 	}
 }

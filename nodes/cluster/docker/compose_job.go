@@ -1,23 +1,14 @@
 package docker
 
-import "time"
+// AsJob returns the event for this exit if the service counts as a finished job; see ComposeOptions.PossibleJobs. The
+// event has no policy and no gist, so no verdict blames the exit.
+func (e Exited) AsJob() Exited { return Exited{Job: true, Log: e.Log, Ran: e.Ran} }
 
-// JobFinished is the event of a service that exited with status 0 after start-up, and that lab takes for a one-shot
-// job although the file does not declare it as one; see ComposeOptions.PossibleJobs.
-type JobFinished struct {
-	Ran      time.Duration `json:"ran_ns"`
-	LastLine string        `json:"last_line,omitempty"`
-}
-
-// Notice describes the event, without the name of the service.
-func (JobFinished) Notice() string { return "finished with status 0" }
-
-// AsJob returns the event for this exit if the service counts as a finished job.
-func (e Exited) AsJob() JobFinished {
-	job := JobFinished{Ran: e.Ran}
+// LastLine returns the start of the last line that the process wrote, or "".
+func (e Exited) LastLine() string {
 	lines := e.ownLines()
-	if len(lines) > 0 {
-		job.LastLine = string(short([]byte(lines[len(lines)-1])))
+	if len(lines) == 0 {
+		return ""
 	}
-	return job
+	return string(short([]byte(lines[len(lines)-1])))
 }

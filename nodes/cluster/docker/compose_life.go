@@ -102,6 +102,7 @@ type Exited struct {
 	Delay    time.Duration `json:"delay_ns,omitempty"` // until the restart, if there is one
 	Panic    string        `json:"panic,omitempty"`    // the message of a Go panic
 	Gist     string        `json:"gist,omitempty"`     // like Cause, but the same on all runtimes
+	Job      bool          `json:"job,omitempty"`      // lab takes the service for a finished job; see AsJob
 }
 
 // Warning describes the exit, without the name of the service.
@@ -130,6 +131,8 @@ func (e Exited) ownLines() []string { return slices.DeleteFunc(slices.Clone(e.Lo
 // Summary describes the exit for a multi-seed run, without the name of the service. It is "" if the exit needs no warning.
 func (e Exited) Summary() string {
 	switch {
+	case e.Job:
+		return ""
 	case e.Policy == "" && !e.Restarts:
 		return "exited by itself and has no restart policy, so Docker would leave it down"
 	case e.Expected && e.Restarts:

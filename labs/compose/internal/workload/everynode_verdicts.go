@@ -198,7 +198,7 @@ func (v *verdicts) exits(n *surveyed) (all []docker.Exited) {
 		}
 	}
 	for _, e := range v.h.Events {
-		if exit, ok := e.Event.(docker.Exited); ok && e.Node == n.name && e.At >= answered {
+		if exit, ok := e.Event.(docker.Exited); ok && !exit.Job && e.Node == n.name && e.At >= answered {
 			all = append(all, exit)
 		}
 	}
