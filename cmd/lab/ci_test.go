@@ -183,19 +183,20 @@ func TestActionRunsADesign(t *testing.T) {
 func TestActionExcusesNothingForAnOpenFileThatHolds(t *testing.T) {
 	f := newForge(t)
 	const (
-		name = `regress/a "stale" \read.yaml` // JSON escapes this name
+		name = "regress/stale-read.yaml"
 		open = "format: 1\nlab: multi-master\nopen: later\npromise: O1\nfaults: []\n" +
 			"run: {seed: 1, seeds: 1, time: 1s, clients: 6, check: O1%s}\n"
-		bug = "read-local-no-quorum"
+		bug    = "read-local-no-quorum"
+		gentle = ", rate: 1" // at this rate, the file holds even with the bug
 	)
 	steps := append([]step{checkout()}, documentedYAML[[]step](t, "yaml github design")...)
 	steps = withInputs(steps, "for", "", "flags", "--bug "+bug+" --check O1 --nemesis none --time 1s --clients 6 --seeds 2")
 
-	f.commit(f.project, name, fmt.Sprintf(open, ""))
+	f.commit(f.project, name, fmt.Sprintf(open, gentle))
 	f.run(steps...).expect(red, "### Regressions: pass", "holds now", "remove the field open",
 		"::warning title=lab::An open regression file now holds", "seeds 1 to 2: fail")
 
-	f.commit(f.project, name, fmt.Sprintf(open, ", bug: "+bug), "regress/fixed.yaml", fmt.Sprintf(open, ""))
+	f.commit(f.project, name, fmt.Sprintf(open, ", bug: "+bug), "regress/fixed.yaml", fmt.Sprintf(open, gentle))
 	f.run(steps...).expect(green, "breaks still", "holds now")
 }
 
