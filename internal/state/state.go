@@ -38,8 +38,10 @@ type Reader struct {
 	numeric bool // the key is a number, so a value without text may mention it
 	shapes  shapes
 
-	seen    map[pointer]string // the path of each object that was reached
-	next    []reference        // the objects that are one pointer further from the root
+	seen    map[pointer]owner // of each object that was reached
+	held    map[pointer]bool  // the objects that a selected element points to, if the key does not select their owner
+	again   bool              // the walk is the second of a state, and selects the objects in held
+	next    []reference       // the objects that are one pointer further from the root
 	path    []byte
 	depth   int // of the value at path
 	text    []byte
@@ -50,6 +52,18 @@ type Reader struct {
 type pointer struct {
 	address unsafe.Pointer
 	to      reflect.Type
+}
+
+// An owner is the path under which an object is shown.
+type owner struct {
+	path     string
+	selected bool
+}
+
+// contains reports whether a path leads through the owner.
+func (o owner) contains(path string) bool {
+	rest, found := strings.CutPrefix(path, o.path)
+	return found && (o.path == "" || strings.IndexAny(rest, ".[") == 0)
 }
 
 // A reference is a pointer that the reader has met.
@@ -63,12 +77,30 @@ type reference struct {
 // NewReader returns a reader of the entries that f selects.
 func NewReader(f Filter) *Reader {
 	_, err := strconv.Atoi(f.Key)
-	return &Reader{filter: f, key: WordsOf(f.Key), numeric: err == nil, shapes: shapes{}, seen: map[pointer]string{}}
+	return &Reader{
+		filter: f, key: WordsOf(f.Key), numeric: err == nil, shapes: shapes{},
+		seen: map[pointer]owner{}, held: map[pointer]bool{},
+	}
 }
 
 // Read returns the entries of the state at root, sorted by path. An object that several pointers share appears once,
-// under its shortest path.
+// under its shortest path. A key that selects an element also selects the object that the element points to.
 func (r *Reader) Read(root any) []Entry {
+	clear(r.held)
+	r.again = false
+	r.walkRoot(root)
+	if len(r.held) > 0 { // the walk had passed these objects before it met their keys
+		r.again = true
+		r.walkRoot(root)
+	}
+	slices.SortStableFunc(r.entries, func(a, b Entry) int {
+		return cmp.Or(comparePaths(a.Path, b.Path), strings.Compare(a.Value, b.Value))
+	})
+	return r.entries
+}
+
+// walkRoot sets r.entries. It follows the pointers breadth first.
+func (r *Reader) walkRoot(root any) {
 	r.entries, r.path, r.depth = nil, r.path[:0], 0
 	clear(r.seen)
 	if root != nil {
@@ -84,10 +116,6 @@ func (r *Reader) Read(root any) []Entry {
 			r.follow(ref)
 		}
 	}
-	slices.SortStableFunc(r.entries, func(a, b Entry) int {
-		return cmp.Or(comparePaths(a.Path, b.Path), strings.Compare(a.Value, b.Value))
-	})
-	return r.entries
 }
 
 // Find returns the values of type T that the state at root points to.
@@ -105,13 +133,17 @@ func Find[T any](root any) (all []*T) {
 func (r *Reader) follow(ref reference) {
 	p := pointer{ref.to.UnsafePointer(), ref.to.Type()}
 	r.path, r.depth = append(r.path[:0], ref.path...), ref.depth
-	if owner, seen := r.seen[p]; seen {
+	if o, seen := r.seen[p]; seen {
 		if ref.selected && strings.HasSuffix(ref.path, "]") { // an element counts even if its value is shown elsewhere
-			r.add("-> " + owner)
+			r.add("-> " + o.path)
+			if !r.again && !o.selected && !o.contains(ref.path) { // a pointer to a parent would select everything
+				r.held[p] = true
+			}
 		}
 		return
 	}
-	r.seen[p] = ref.path
+	ref.selected = ref.selected || r.held[p]
+	r.seen[p] = owner{ref.path, ref.selected}
 	switch {
 	case !r.leadsToPath():
 	case ref.to.Kind() == reflect.Map:

@@ -263,3 +263,38 @@ func TestLookupFindsOnlyKeysOfBTree(t *testing.T) {
 		}
 	}
 }
+
+func TestAKeyDoesNotMatchUnrelatedFields(t *testing.T) {
+	for text, want := range map[string]bool{
+		"{From:{Region:C Node:c1} ticks:2}":   false,
+		"{From:{Node:c1} Number:2}":           false,
+		"{Region:C Node:c1 ticks:2}":          false,
+		"{Node:c1 ticks:2 Sent:true}":         false,
+		"{Of:{Range:c1 Epoch:2} Sent:true}":   true,
+		"{Seq:9 Producer:c1 Number:2 Key:k1}": true,
+	} {
+		if got := WordsOf("c1/2").In(text); got != want {
+			t.Errorf("c1/2 in %s: got %t", text, got)
+		}
+	}
+}
+
+func TestAKeySelectsTheObjectBehindAPointer(t *testing.T) {
+	n := example()
+	n.byName["k7"] = n.shards[0]
+	r := NewReader(Filter{Key: "k7"})
+	before := r.Read(n)
+	n.shards[0].values["k2"] = []int{0}
+	n.term++ // the shard points to its node, which the key does not select
+	if got := fmt.Sprint(Diff(before, r.Read(n))); got != "[shards[A].values[k2]: [7] -> [0]]" {
+		t.Errorf("got %s", got)
+	}
+	delete(n.byName, "k7")
+	if got := r.Read(n); len(got) > 0 {
+		t.Errorf("a deleted key selects:\n%s", text(got))
+	}
+	n.extra = map[string]*node{"k7": n}
+	if got := text(r.Read(n)); got != "extra[k7] = -> \n" {
+		t.Errorf("a pointer to the root selects:\n%s", got)
+	}
+}

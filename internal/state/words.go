@@ -7,8 +7,10 @@ import (
 )
 
 // Words are the parts of a key that consist of letters and digits. A text mentions the key if it has these words in a
-// row, with any short separators or field names. "c3/17" is mentioned in "(c3 #17)" and in "{Client:c3 Number:17}", but
-// not in "c3/170".
+// row, with any short separators. "c3/17" is mentioned in "(c3 #17)", but not in "c3/170".
+//
+// The words may be in several fields of a struct only if those fields form one name. That is so if they are the whole
+// struct, as in "{Range:A Epoch:1}", or a name and its Number, as in "{Seq:5 Client:c3 Number:17 Key:k1}".
 type Words []string
 
 // WordsOf splits a key into its words.
@@ -28,7 +30,7 @@ func (w Words) In(text string) bool {
 			return false
 		}
 		from += i
-		if (from == 0 || !isWordByte(text[from-1])) && w.start(text[from:]) {
+		if (from == 0 || !isWordByte(text[from-1])) && w.startAt(text, from) {
 			break
 		}
 		from++
@@ -36,15 +38,19 @@ func (w Words) In(text string) bool {
 	return true
 }
 
-// start reports whether a text starts with the words.
-func (w Words) start(text string) bool {
+// startAt reports whether the words start at that index of a text.
+func (w Words) startAt(text string, from int) bool {
 	const longestSeparator = 2
+	before, text := text[:from], text[from:]
+	wholeStruct := false // the words must be a whole struct
 	for i, word := range w {
-		for n := 0; n < longestSeparator && text != "" && !isWordByte(text[0]); n++ {
+		for n := 0; n < longestSeparator && text != "" && !isWordByte(text[0]) && text[0] != '}'; n++ {
 			text = text[1:]
 		}
 		if name := text[:len(text)-len(strings.TrimLeftFunc(text, unicode.IsLetter))]; i > 0 && name != word {
-			text = strings.TrimPrefix(text, name+":")
+			value, isField := strings.CutPrefix(text, name+":")
+			text = value
+			wholeStruct = wholeStruct || isField && name != "" && name != "Number"
 		}
 		rest, found := strings.CutPrefix(text, word)
 		if !found || rest != "" && isWordByte(rest[0]) {
@@ -52,5 +58,9 @@ func (w Words) start(text string) bool {
 		}
 		text = rest
 	}
-	return true
+	if !wholeStruct {
+		return true
+	}
+	inFirstField := strings.LastIndexByte(before, '{') > strings.LastIndexByte(before, ' ')
+	return inFirstField && strings.HasPrefix(text, "}")
 }
