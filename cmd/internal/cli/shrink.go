@@ -14,6 +14,7 @@ import (
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nemesis"
@@ -41,7 +42,8 @@ time, for as long as its most basic violation remains; --check ID picks another 
 result is a new run folder. RUN is a run folder; the default is the last run.
 
 For a safety violation or crash in the simulator, it then removes requests, except those sent by
-hand, and judges only safety. --save keeps or restores all requests, because other seeds need them.
+hand, and judges only safety. --save keeps all requests, because other seeds need them. If RUN has
+already lost requests, --save restores them only in the regression file, and saves no further run.
 
 shrink ends when no single fault can be removed, or after --attempts runs with the smallest so far.
 In the simulator it tries --jobs candidates at a time. On processes and containers each attempt
@@ -120,7 +122,9 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 			return err
 		}
 	}
+	var small *labs.Run // the saved run, if only the regression needs more requests
 	if o, changed := saved.Again().WithFullLoad(); changed && f.save != "" {
+		small = saved
 		if full, err := labs.Do(ctx, lab, o); err == nil && full.Has(mainViolation(saved)) {
 			saved = full
 		}
@@ -141,12 +145,18 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		return err
 	}
 	s := shrunk{saved: saved, fullLoad: f.save != "", limit: cmp.Or(f.attempts, saved.Traits().ShrinkAttempts())}
-	out.Say(fmt.Sprintf("shrinking %s in at most %s; Ctrl-C keeps the smallest run so far",
-		dir, phrase.Count(s.limit, "attempt")))
+	if small != nil {
+		a.announce("restoring all requests for the regression, because other seeds need them", out.Quiet)
+	} else {
+		out.Say(fmt.Sprintf("shrinking %s in at most %s; Ctrl-C keeps the smallest run so far",
+			dir, phrase.Count(s.limit, "attempt")))
+	}
 	if err := s.search(ctx, lab, a.progressOf(saved.Options, out.Quiet), out); err != nil {
 		s.ended = abortedError(st, lab, err)
 	}
 	switch {
+	case s.least != nil && small != nil:
+		return a.saveBeside(ctx, s, runResult(small, lab, dir, a.replayLine(lab, dir)), out, f)
 	case s.least != nil:
 		return a.showShrunk(ctx, s, lab, out, st, f)
 	case s.ended != nil:
@@ -186,12 +196,22 @@ func otherFailure(ctx context.Context, lab labs.Lab, saved *labs.Run, out *outpu
 	return verdictError(run.Verdict)
 }
 
-// progressOf returns the progress line for the runs of a subject.
+// progressOf returns the progress line for the runs of a subject. Without a terminal, a long stage prints lines.
 func (a *app) progressOf(o labs.Options, quiet bool) *startProgress {
+	if !quiet && !a.progress {
+		return &startProgress{bar: terminal.NewLog(a.err)}
+	}
 	if system, ok := o.Subject.(*composeSystem); ok {
 		return system.progress
 	}
 	return &startProgress{bar: a.bar(quiet)}
+}
+
+// announce names the next stage of the work on standard error, if no progress line does so.
+func (a *app) announce(stage string, quiet bool) {
+	if !quiet && !a.progress {
+		a.warn(stage)
+	}
 }
 
 // A shrunk is the result of shrinking a saved run.
@@ -328,4 +348,19 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 		err = a.saveRegression(ctx, f, run, saved, lab, out, false)
 	}
 	return cmp.Or(ended, err, verdictError(run.Verdict))
+}
+
+// saveBeside writes the regression for a small run, from which requests had been removed. The run of the regression is
+// larger, so it is neither kept nor printed. The small run is the result for flags that request one.
+func (a *app) saveBeside(ctx context.Context, s shrunk, small output.Run, out *output.Writer, f shrinkFlags) error {
+	if out.Quiet || out.Verbose || len(out.Formats) > 0 {
+		if err := out.PrintRun(small); err != nil {
+			return err
+		}
+	}
+	if s.ended != nil { // a measurement would meet the same error
+		f.budget = budgetFlag{given: true}
+	}
+	err := a.saveRegression(ctx, f, s.least, s.saved, small.Lab, out, false)
+	return cmp.Or(s.ended, err, verdictError(s.least.Verdict))
 }

@@ -62,6 +62,7 @@ func newDraft(path string, run *labs.Run, lab labs.Lab, id string) (draft, error
 // returns a sentence about the power.
 func (a *app) strengthen(ctx context.Context, f shrinkFlags, d *draft, run, original *labs.Run, lab labs.Lab,
 	out *output.Writer) (string, error) {
+	a.announce("searching for faults that hit the bug more often", out.Quiet)
 	progress := a.progressOf(run.Options, out.Quiet)
 	m := &hitrate.Meter{Hit: d.Hit, Seed: run.Options.Seed, Budget: f.saveBudget(run), Progress: progress.countRuns}
 	better, err := m.Improve(ctx, lab, run, original)
@@ -116,6 +117,7 @@ func (a *app) measureDraft(ctx context.Context, f shrinkFlags, d *draft, m *hitr
 		failed.Add(run.Signatures())
 	}
 	m.Hit = func(run *labs.Run) bool { collect(run); return d.Hit(run) }
+	a.announce("measuring the hit rate on fresh seeds", out.Quiet)
 	sample, err := a.measure(ctx, m, lab, o, out.Quiet)
 	if err != nil {
 		return "", err
