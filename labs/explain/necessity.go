@@ -224,6 +224,10 @@ func need(with, without Share) Need {
 	return Necessary
 }
 
+// OtherFaultsSuffice is the note of an [Explanation] whose shrunk run has only one of several ways to the violation.
+const OtherFaultsSuffice = "The original run also fails without the faults that the shrunk run needs, " +
+	"if its other faults remain."
+
 // findAlternatives notes faults that can stand in for one another, which tests of single faults do not show.
 func (r *replayer) findAlternatives(kept []*Fault) error {
 	x := r.x
@@ -255,7 +259,7 @@ func (r *replayer) findAlternatives(kept []*Fault) error {
 			return err
 		}
 		if failed[0] {
-			x.note("The original run also fails without the faults that the shrunk run needs, if its other faults remain.")
+			x.note(OtherFaultsSuffice)
 		}
 	}
 	return nil

@@ -61,6 +61,12 @@ func (x *index) clues(keys []string) (names []string) {
 
 func isNumber(word string) bool { return strings.Trim(word, digits+".-") == "" }
 
+// isPosition reports whether a key is a phrase with a number, such as "ledger entry 7". Each group may have such a position.
+func isPosition(key string) bool {
+	i := strings.LastIndexByte(key, ' ')
+	return i > 0 && isNumber(key[i+1:])
+}
+
 // dataOf returns the distinct words of a text that may be keys, values or ids.
 func (x *index) dataOf(text string) (data []string) {
 	for _, word := range words(text) {
@@ -158,13 +164,18 @@ func (s *slice) related(cited []*operation, keys []string, users map[string][]*o
 	}
 	for _, op := range cited {
 		for _, word := range s.dataOf(op.invoke.Text) {
-			if !isNumber(word) || !op.isStored() && len(op.invoke.Keys) == 0 {
+			if !isNumber(word) {
 				count(word, 1)
+			} else if !op.isStored() && len(op.invoke.Keys) == 0 {
+				for _, other := range s.sharingNumber(op, word, users[word]) {
+					scores[other] += 1 / float64(len(users[word]))
+				}
 			}
 		}
 	}
 	core := s.core()
-	needsWrite := len(cited) > 0 && !slices.ContainsFunc(cited, (*operation).isStored)
+	needsWrite := len(cited) > 0 && !slices.ContainsFunc(cited, (*operation).isStored) &&
+		!slices.ContainsFunc(keys, isPosition) // the write at that position is the one to follow
 	for _, op := range slices.Backward(s.index.ops) {
 		inTime := op.invoke.ID < s.evident || op.invoke.ID < s.horizon && scores[op] > minor
 		if inTime && (scores[op] > 0 || needsWrite) && !slices.Contains(s.ops, op) {
@@ -176,6 +187,33 @@ func (s *slice) related(cited []*operation, keys []string, users map[string][]*o
 	}
 	slices.SortStableFunc(ops, func(a, b *operation) int { return cmp.Compare(scores[b], scores[a]) })
 	return ops[:min(len(ops), most)]
+}
+
+// sharingNumber returns those of the other operations whose request has a number of op in the same field, because an
+// index and an amount are equal only by chance. It returns them all if no field of op has the number.
+func (s *slice) sharingNumber(op *operation, number string, others []*operation) []*operation {
+	fields := slices.DeleteFunc(s.matcher.fields(op), func(f field) bool { return f.value != number })
+	if len(fields) == 0 {
+		return others
+	}
+	return slices.DeleteFunc(slices.Clone(others), func(other *operation) bool {
+		return !slices.ContainsFunc(s.matcher.fields(other), func(f field) bool { return slices.Contains(fields, f) })
+	})
+}
+
+// namesByFate returns the slice's names in the order in which they may become its key. If the violation is a conflict
+// between an acknowledged write and a later one, the earlier write comes first, because the later one only shows its fate.
+func (s *slice) namesByFate() []string {
+	if len(s.ops) < 2 {
+		return s.names
+	}
+	later, earlier := s.ops[0], s.ops[1]
+	bothWrite := !earlier.related && earlier.isStored() && later.isStored()
+	if !bothWrite || !earlier.ok() || earlier.last().ID > later.invoke.ID {
+		return s.names
+	}
+	own := slices.DeleteFunc(slices.Clone(s.names), func(name string) bool { return !mentions(earlier.invoke.Text, name) })
+	return append(own, s.names...)
 }
 
 // addKeys adds the life of each key that the violation names, and sets s.key to the most specific one.
@@ -194,7 +232,7 @@ func (s *slice) addKeys(keys []string) {
 		counts[key]++
 	}
 	slices.SortStableFunc(clues, func(a, b string) int { return counts[b] - counts[a] })
-	for _, name := range s.names { // those of the cited requests come first
+	for _, name := range s.namesByFate() { // those of the cited requests come first
 		best := len(clues) == 0 || !isNumber(name) && !isGroup(name) && counts[name] >= counts[clues[0]]
 		if best && counts[name] > 0 && (!isNumber(name) || s.matcher.raw) {
 			s.key = cmp.Or(s.key, name)
@@ -202,6 +240,9 @@ func (s *slice) addKeys(keys []string) {
 	}
 	for _, name := range clues {
 		found := s.mentioning(name)
+		if isPosition(name) && slices.ContainsFunc(keys, isGroup) {
+			found = slices.DeleteFunc(found, func(e *trace.Event) bool { return !slices.Contains(keys, e.Group) })
+		}
 		if len(found) == 0 {
 			continue
 		}

@@ -395,3 +395,33 @@ func TestNodeWithTheNameOfAClientIsCalledNode(t *testing.T) {
 	story := s.story()
 	wantSteps(t, story, "Client c0 -> node c0", "Node c0 -> client c0", "Client c1 -> n1")
 }
+
+func TestStoryFollowsAPositionAndNotAnEqualAmount(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	own, foreign := s.write("n2", "ap", `{"kind":"closed"}`, true), s.write("n3", "us", `{"kind":"ruled"}`, true)
+	s.safePut(`{"type":"pay","id":"pay-409","amount":799}`)
+	s.call("n1", `{"type":"entries","first":799}`)()
+	tr := s.trace()
+	for id, group := range map[trace.ID]string{own: "AP1", foreign: "US1"} {
+		e := tr.Event(id)
+		e.Group, e.Text = group, "ledger entry 799: written in "+group
+	}
+	slice := emptySlice(tr)
+	slice.bands = []trace.Band{{Group: "AP1"}, {Group: "US1"}}
+	keys := []string{"ledger entry 799", "799", "AP1"}
+	slice.ops = slice.focus(incident{cited: []int{1}})
+	slice.addOperations(keys)
+	slice.addKeys(keys)
+	if len(slice.ops) != 1 || slice.key != keys[0] || slice.weights[own] == 0 || slice.weights[foreign] > 0 {
+		t.Errorf("the slice has %d operations, the key %q and the weights %v", len(slice.ops), slice.key, slice.weights)
+	}
+}
+
+func TestKeyOfTwoConflictingWritesIsTheEarlierOne(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.safePut(`{"type":"send","record":"rec-1"}`)
+	s.safePut(`{"type":"send","record":"rec-2"}`)
+	if story := tellIncident(s.trace(), incident{cited: []int{0, 1}, keys: []string{"rec-2", "rec-1"}}); story.Key != "rec-1" {
+		t.Errorf("the key is %q", story.Key)
+	}
+}

@@ -51,6 +51,9 @@ func (f *facts) breach(b *ledger.Breach) history.Result {
 	source := fmt.Sprintf("client %s read the entry from node %s at %s", read.Client, read.Node, judging.Seconds(read.Return))
 	if e := f.entry(b.Shard, b.Index); e != nil {
 		r.Evidence = entryEvidence(e)
+		if e.Payment == "" {
+			r.Keys = append(r.Keys, entryKey(e))
+		}
 		if request := f.request(f.book.Payments[e.Payment]); request != nil {
 			_, key := named(request.In)
 			source = fmt.Sprintf("client %s first sent key %q at %s", request.Client, key, judging.Seconds(request.Call))
@@ -60,6 +63,9 @@ func (f *facts) breach(b *ledger.Breach) history.Result {
 	r.Reason += "; " + source
 	return citing(r, read)
 }
+
+// entryKey returns the name of an entry in the events of a trace, by which lab explain follows the entry.
+func entryKey(e *ledger.Entry) string { return fmt.Sprint("ledger entry ", e.Index) }
 
 // rival returns the payment that competes with the payment of an entry under a rule, or nil: the last payment to change
 // the account that is overdrawn, or the payment that used the same quote.

@@ -78,8 +78,10 @@ func (f *facts) compactedEarly(e *ledger.Entry) (r history.Result, bad bool) {
 		age = min(age, to-from)
 	}
 	if age < f.tuning.RetentionPeriod {
-		return f.byEntry(e, "the shard compacted entry %d by itself after %s, but the retention period is %s",
-			last.Index, judging.Seconds(age), judging.Limit(f.tuning.RetentionPeriod)), true
+		r = f.byEntry(e, "the shard compacted entry %d by itself after %s, but the retention period is %s",
+			last.Index, judging.Seconds(age), judging.Limit(f.tuning.RetentionPeriod))
+		r.Keys = slices.Insert(r.Keys, 0, entryKey(last))
+		return r, true
 	}
 	return r, false
 }

@@ -42,6 +42,7 @@ func (a *app) explainCommand() *cobra.Command {
 		Short: "Show why a saved run failed",
 		Long: `explain shrinks a failed run, and prints in at most 40 lines the operations of its earliest failure,
 what happened to their data, and the faults and admin actions that the failure needs.
+It drops steps to fit, and never cuts the violation.
 lab inspect answers further questions. explain.html adds a
 space-time diagram, the changes of each node's state, and when the failure became certain. A first
 page is written after one replay. Ctrl-C prints and keeps what was found so far.
@@ -183,8 +184,9 @@ func (a *app) nextQuestions(x *explain.Explanation, lab labs.Lab, st store.Store
 	start := steps[keySteps[0]].At
 	key, node := x.Story.Key, cmp.Or(x.Story.Node, string(x.Run.Topology.IDs()[0]))
 	isRead := func(op history.Op) bool { return lab.Writes == nil || !lab.Writes(&op) }
+	inState := key != "" && !strings.Contains(key, " ") // a phrase such as "ledger entry 7" occurs only in events
 	switch design := traits.Deterministic && !traits.UserCode(); {
-	case key != "" && design:
+	case inState && design:
 		add("changes", append([]string{"--key", key}, period(start)...)...)
 	case design:
 		add("state", "--node", node, "--at", max(0, end-2*time.Millisecond).String())

@@ -102,18 +102,20 @@ func (p *explanationPages) writeFirst(x *explain.Explanation) (dir string) {
 	return p.folder.dir
 }
 
-// writeLast writes the page of the last explanation, and returns its folder. If the first page is in another folder, it
-// gets a link to the new page.
+// writeLast writes the page of the last explanation, and returns its folder. If the first page is in another folder, that
+// page and its report get a link to the new page.
 func (p *explanationPages) writeLast(x *explain.Explanation) (dir string, err error) {
-	firstDir, firstPage := p.folder.dir, p.html
+	first, firstPage := p.folder, p.html
 	written, err := p.write(x)
 	switch {
 	case err != nil:
 		return "", err
 	case !written && firstPage == nil:
 		x.Notes = append(x.Notes, "The page of an earlier explanation was kept.")
-	case firstPage != nil && firstDir != p.folder.dir:
-		linkPages(firstDir, firstPage, p.folder.dir)
+	case firstPage != nil && first.dir != p.folder.dir:
+		linkPages(first.dir, firstPage, p.folder.dir)
+		// After an error, the report still leads to the first page.
+		_, _ = store.RegenerateReport(first.dir, first.run, first.build, p.app.replayLine(first.lab, first.dir))
 	}
 	return p.folder.dir, nil
 }

@@ -86,6 +86,10 @@ func TestExplainFailedRun(t *testing.T) {
 	if strings.Contains(fileText(t, j.Page), `id="incomplete"`) {
 		t.Error("the last page is marked as incomplete")
 	}
+	toShrunk := `href="../` + filepath.Base(j.Folder) + `/explain.html">See why it failed`
+	wantAll(t, fileText(t, original, "report.html"), toShrunk)
+	explainTyped(t, Held, "report "+original)
+	wantAll(t, fileText(t, original, "report.html"), toShrunk)
 	explainTyped(t, Held, "report")
 	wantAll(t, fileText(t, j.Folder, "report.html"), `href="explain.html"`, `<img src="data:image/svg`)
 

@@ -27,7 +27,7 @@ type detail struct {
 	findings  int // the most findings
 	steps     int // the most steps
 	stepLines int // the most lines for the text of one step
-	textLines int // the most lines for the reason, a finding, a fault or a note
+	textLines int // the most lines for a finding, a fault, a note or a line of quoted output
 }
 
 // PrintRefining names the page of a first explanation, unless output is quiet or machine-readable. The page is in
@@ -133,7 +133,11 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 		for _, note := range notes {
 			p.Text("note: " + note)
 		}
-	} else if len(notes) > 0 {
+		return
+	}
+	// Without the list of all faults, this note would seem to contradict the summary of the needs.
+	notes = slices.DeleteFunc(notes, func(note string) bool { return note == explain.OtherFaultsSuffice })
+	if len(notes) > 0 {
 		p.hanging("note: ", strings.Join(notes, " "), min(d.textLines, 3))
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 // This file prints the story of an explanation: its violation, findings and steps.
 
-// story prints the violation, the findings and the steps.
+// story prints the violation, the findings and the steps. It never shortens the violation.
 func (p *printer) story(x *explain.Explanation, d detail) {
 	verbose := d == detail{}
 	p.Line("")
@@ -26,7 +26,11 @@ func (p *printer) story(x *explain.Explanation, d detail) {
 		if verbose && x.Violation.Statement != "" {
 			p.Paragraph("It states: " + x.Violation.Statement)
 		}
-		p.hanging("", "In this run, "+phrase.Sentence(page.Reason(x)), d.textLines)
+		reason, output, _ := strings.Cut(phrase.Sentence(page.Reason(x)), "\n")
+		p.hanging("", "In this run, "+reason, 0)
+		if output != "" { // the reason quotes a log or a traceback
+			p.hanging("", output, d.textLines)
+		}
 		if forwarding := page.Forwarding(x.Story); verbose && forwarding != "" {
 			p.Paragraph(forwarding)
 		}

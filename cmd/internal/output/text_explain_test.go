@@ -93,3 +93,37 @@ func TestACircumstanceNeedsVerbose(t *testing.T) {
 		}
 	}
 }
+
+func TestExplanationDropsStepsAndNeverCutsTheViolation(t *testing.T) {
+	run := &labs.Run{Verdict: history.Fail}
+	x := &explain.Explanation{Original: run, Run: run}
+	x.Violation.ID = "O14"
+	x.Violation.Reason = strings.Repeat("select values from rows 1 to 5 = [2=2 3=2], ", 20) + "but expected [1=3]"
+	for range 40 {
+		x.Story.Steps = append(x.Story.Steps, explain.Step{Text: "a step"})
+	}
+	var text bytes.Buffer
+	o := &Writer{stdout: &text, screen: terminal.Screen{Width: 80}, human: true}
+	if err := o.PrintExplanation(x, "run", nil); err != nil {
+		t.Fatal(err)
+	}
+	whole := strings.Contains(strings.Join(strings.Fields(text.String()), " "), x.Violation.Reason)
+	if !whole || strings.Count(text.String(), "\n") > explanationLines {
+		t.Errorf("got:\n%s", &text)
+	}
+}
+
+func TestTheNoteOnOtherFaultsNeedsVerbose(t *testing.T) {
+	run := &labs.Run{Verdict: history.Fail, Reason: "a node broke"}
+	x := &explain.Explanation{Original: run, Run: run, Notes: []string{explain.OtherFaultsSuffice}}
+	for _, verbose := range []bool{false, true} {
+		var text bytes.Buffer
+		o := &Writer{stdout: &text, screen: terminal.Screen{Width: 80}, human: true, Verbose: verbose}
+		if err := o.PrintExplanation(x, "run", nil); err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(text.String(), "note: ") != verbose {
+			t.Errorf("verbose %t:\n%s", verbose, &text)
+		}
+	}
+}

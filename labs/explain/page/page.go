@@ -104,9 +104,11 @@ const (
 )
 
 // LinkRefined returns the page of a first explanation with a link to the address of the refined page. This is much
-// cheaper than drawing the page again.
+// cheaper than drawing the page again. The head gets the link too, where [report.ExplanationIn] finds it.
 func LinkRefined(first []byte, address string) []byte {
-	link := `<b id="incomplete">first explanation; <a href="` + template.HTMLEscapeString(address) + `">open the refined one</a></b>`
+	address = template.HTMLEscapeString(address)
+	first = bytes.Replace(first, []byte(incompleteMark), []byte(incompleteMark+`<link rel="next" href="`+address+`"/>`), 1)
+	link := `<b id="incomplete">first explanation; <a href="` + address + `">open the refined one</a></b>`
 	return bytes.Replace(first, []byte(incompleteNotice), []byte(link), 1)
 }
 
