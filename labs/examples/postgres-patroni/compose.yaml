@@ -54,6 +54,7 @@ configs:
 
 x-lab:
   workload: set
+  consistency: exactly-once # each insert commits at most once; not strong, because a replica may lag
   client: client.py
   rate: 50
   set: {synchronous_mode: "false", shared_buffers: "", wal_buffers: "", checkpoint_timeout: "", max_wal_size: ""}
