@@ -41,6 +41,10 @@ type Result struct {
 	Ops      []int          `json:"ops,omitempty"`      // the operations that show it, by index
 	Evidence map[string]any `json:"evidence,omitempty"` // machine-readable details; never nondeterministic floats
 
+	// Summary gives the main figure of a pass in at most 40 characters, as in "91 of 91 served". It is optional, and is not
+	// saved. Without it, a table of results shows the first count of Samples, or else Reason.
+	Summary string `json:"-"`
+
 	// The next fields describe a violation, so that no program has to read Reason. All are optional. They are not saved,
 	// because checking the saved history gives them again.
 	Anomaly  string          `json:"-"` // the kinds of violation, as in "G1c" or "stale,lost"; regressions store them
@@ -139,6 +143,12 @@ func (s *Samples) Add(h *History, at time.Duration) {
 // Sampled returns r with more counts of samples. The engine applies their minimums, and a multi-seed run adds them up.
 func (r Result) Sampled(samples ...Samples) Result {
 	r.Samples = slices.Concat(r.Samples, samples)
+	return r
+}
+
+// Summarized returns r with a formatted Summary.
+func (r Result) Summarized(format string, args ...any) Result {
+	r.Summary = fmt.Sprintf(format, args...)
 	return r
 }
 
