@@ -191,7 +191,7 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 		s.wanted, s.finished = false, true
 		note("finished with status 0")
 		if c.output.begun && !s.job && !s.mayFinish {
-			c.output.Event(c.Now(), id, exit.AsJob())
+			c.output.Event(c.Now(), id, docker.Exited{Job: true, Log: exit.Log, Ran: exit.Ran})
 		}
 		return
 	}

@@ -89,7 +89,6 @@ func (c *simulated) blameStartCrash(ctx context.Context, spec nodes.Spec, slow *
 // summarizeStart describes an error of start-up in one line. If a service crashed, it also returns the stack. Otherwise
 // the summary quotes the last line of the service's output or of the client's error.
 func (c *simulated) summarizeStart(err error) (summary, stack string) {
-	const maxQuotedBytes = 200
 	summary, _, _ = strings.Cut(err.Error(), "\n")
 	var lines []string
 	if failure, is := errors.AsType[*docker.StartError](err); is {
@@ -100,10 +99,16 @@ func (c *simulated) summarizeStart(err error) (summary, stack string) {
 	} else if failure, is := errors.AsType[*ClientError](err); is {
 		lines = strings.Split(failure.Detail, "\n")
 	}
+	return summary + quoteLastLine(lines), ""
+}
+
+// quoteLastLine returns a clause with the last line that a program wrote, or "" if lines has only lab's notes.
+func quoteLastLine(lines []string) string {
+	const maxQuotedBytes = 200
 	for _, line := range slices.Backward(lines) {
 		if line != "" && !tracetext.IsNote(line) {
-			return summary + "; its last line: " + client.Shorten(line, maxQuotedBytes), ""
+			return "; its last line: " + client.Shorten(line, maxQuotedBytes)
 		}
 	}
-	return summary, ""
+	return ""
 }

@@ -35,14 +35,10 @@ func (d description) suspectJobs(run *labs.Run) (all []labs.Warning) {
 		if e.At > w.End {
 			when = fmt.Sprintf("%s after %s", judging.Seconds(e.At-w.End), w.Kind)
 		}
-		detail := fmt.Sprintf("at %s, %s", judging.Seconds(e.At), when)
-		if job.LastLine() != "" {
-			detail += "; its last line: " + job.LastLine()
-		}
 		all = append(all, labs.Warning{
 			Clause: e.Node + " exited by itself with status 0 during or after a fault, and stayed down " +
 				"(list a one-shot job in x-lab.spare)",
-			Detail: detail,
+			Detail: fmt.Sprintf("at %s, %s", judging.Seconds(e.At), when) + quoteLastLine(job.Log),
 		})
 	}
 	return all

@@ -30,13 +30,13 @@ func (x Describer) Describe(v any) (d nodes.Description, ok bool) {
 			return nodes.Description{Type: v.Sort(), Text: text, Group: v.Group, Body: o}, true
 		}
 		return x.message(v.Group, v.Message), true
-	case RaftFetch:
+	case raftFetch:
 		text := "requests " + v.Offer.partText(v.Offset, v.Bytes)
 		if v.Corrupt {
 			text = fmt.Sprintf("the snapshot up to entry %d has the wrong checksum", v.Offer.Index)
 		}
 		return nodes.Description{Type: "raft_fetch", Text: text, Group: v.Group}, true
-	case RaftPart:
+	case raftPart:
 		text := v.Offer.partText(v.Offset, len(v.Data))
 		return nodes.Description{Type: "raft_part", Text: text, Group: v.Group, Body: v.Offer}, true
 	case nodes.LogRecord:

@@ -185,11 +185,11 @@ func (l *Logs) Receive(env nodes.Env, m nodes.Message) bool {
 		if g := l.Group(b.Group); g != nil && b.Message != nil {
 			g.step(env, m.From, b)
 		}
-	case RaftFetch:
+	case raftFetch:
 		if g := l.Group(b.Group); g != nil && l.peers.places[m.From] != 0 {
 			g.servePart(env, m.From, b)
 		}
-	case RaftPart:
+	case raftPart:
 		if g := l.Group(b.Group); g != nil {
 			g.receivePart(env, b)
 		}

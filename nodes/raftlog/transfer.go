@@ -104,7 +104,7 @@ func (g *Group) fillWindow(env nodes.Env) {
 func (g *Group) requestPart(env nodes.Env, offset int) {
 	d := g.download
 	size := min(g.cfg.PartBytes, len(d.data)-offset)
-	env.Send(d.from, RaftFetch{Group: g.cfg.Name, Offer: d.offer, Offset: offset, Bytes: size})
+	env.Send(d.from, raftFetch{Group: g.cfg.Name, Offer: d.offer, Offset: offset, Bytes: size})
 }
 
 // retryParts handles a download's tick. While parts keep arriving, it repeats only the requests that later parts have
@@ -134,7 +134,7 @@ func (g *Group) retryParts(env nodes.Env) {
 }
 
 // servePart replies to a request, unless the snapshot has been replaced.
-func (g *Group) servePart(env nodes.Env, to nodes.ID, r RaftFetch) {
+func (g *Group) servePart(env nodes.Env, to nodes.ID, r raftFetch) {
 	switch {
 	case r.Offer != g.saved:
 	case r.Corrupt:
@@ -142,7 +142,7 @@ func (g *Group) servePart(env nodes.Env, to nodes.ID, r RaftFetch) {
 		g.snapshot(env)
 	case r.Offset >= 0 && r.Bytes > 0 && r.Bytes <= g.saved.Size-r.Offset:
 		g.serving = 2*g.cfg.Election + time.Duration(g.saved.Size/loadRate)*time.Millisecond
-		env.Send(to, RaftPart{Group: g.cfg.Name, Offer: r.Offer, Offset: r.Offset, Data: g.readPart(r.Offset, r.Bytes)})
+		env.Send(to, raftPart{Group: g.cfg.Name, Offer: r.Offer, Offset: r.Offset, Data: g.readPart(r.Offset, r.Bytes)})
 	}
 }
 
@@ -153,7 +153,7 @@ func (g *Group) readPart(offset, size int) []byte {
 	return g.disk.log.(filelog.Log).ReadSnapshot(g.disk.head+offset, size)
 }
 
-func (g *Group) receivePart(env nodes.Env, p RaftPart) {
+func (g *Group) receivePart(env nodes.Env, p raftPart) {
 	d := g.download
 	if d == nil || d.offer != p.Offer {
 		return
@@ -175,7 +175,7 @@ func (g *Group) receivePart(env nodes.Env, p RaftPart) {
 	}
 	g.download = nil
 	if crc32.ChecksumIEEE(d.data) != d.offer.Sum {
-		env.Send(d.from, RaftFetch{Group: g.cfg.Name, Offer: d.offer, Corrupt: true})
+		env.Send(d.from, raftFetch{Group: g.cfg.Name, Offer: d.offer, Corrupt: true})
 		return
 	}
 	d.done(env, d.data)

@@ -12,7 +12,7 @@ import (
 )
 
 // Bodies returns a zero value of each message body and event, for [nodes.System].
-func Bodies() []any { return []any{Raft{}, RaftFetch{}, RaftPart{}, Rejoin{}, Leads{}, Seats{}} }
+func Bodies() []any { return []any{Raft{}, raftFetch{}, raftPart{}, Rejoin{}, Leads{}, Seats{}} }
 
 // A Raft is a message between members of a group. In JSON, the message is its protocol buffer in base64.
 type Raft struct {
@@ -98,8 +98,8 @@ type Offer struct {
 	Sum   uint32 `json:"sum"`   // CRC-32
 }
 
-// A RaftFetch requests a part of a snapshot, or reports that the assembled parts had the wrong checksum.
-type RaftFetch struct {
+// A raftFetch requests a part of a snapshot, or reports that the assembled parts had the wrong checksum.
+type raftFetch struct {
 	Group   string `json:"group"`
 	Offer   Offer  `json:"offer"`
 	Offset  int    `json:"offset"`
@@ -107,28 +107,28 @@ type RaftFetch struct {
 	Corrupt bool   `json:"corrupt,omitempty"`
 }
 
-// A RaftPart is the reply to a [RaftFetch].
-type RaftPart struct {
+// A raftPart is the reply to a [raftFetch].
+type raftPart struct {
 	Group  string `json:"group"`
 	Offer  Offer  `json:"offer"`
 	Offset int    `json:"offset"`
 	Data   []byte `json:"data"`
 }
 
-type partJSON RaftPart
+type partJSON raftPart
 
 // MarshalJSON implements json.Marshaler.
-func (p RaftPart) MarshalJSON() ([]byte, error) {
+func (p raftPart) MarshalJSON() ([]byte, error) {
 	return bulkjson.Marshal((*partJSON)(&p), "data", &p.Data)
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (p *RaftPart) UnmarshalJSON(data []byte) error {
+func (p *raftPart) UnmarshalJSON(data []byte) error {
 	return bulkjson.Unmarshal(data, (*partJSON)(p), "data", &p.Data)
 }
 
 // BulkJSON lets package wire call the JSON methods directly.
-func (RaftPart) BulkJSON() {}
+func (raftPart) BulkJSON() {}
 
 // A Rejoin notifies a leader that a member has lost its disk. The Raft field holds the member's new Raft id.
 type Rejoin struct {

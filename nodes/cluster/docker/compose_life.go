@@ -102,7 +102,10 @@ type Exited struct {
 	Delay    time.Duration `json:"delay_ns,omitempty"` // until the restart, if there is one
 	Panic    string        `json:"panic,omitempty"`    // the message of a Go panic
 	Gist     string        `json:"gist,omitempty"`     // like Cause, but the same on all runtimes
-	Job      bool          `json:"job,omitempty"`      // lab takes the service for a finished job; see AsJob
+
+	// Job is true if lab takes the service for a finished job; see ComposeOptions.PossibleJobs. Such an event has only
+	// Log and Ran, so no verdict blames the exit.
+	Job bool `json:"job,omitempty"`
 }
 
 // Warning describes the exit, without the name of the service.

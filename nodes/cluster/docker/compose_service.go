@@ -252,7 +252,8 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 		}
 		c.logLocked(s, "lab: finished with status 0")
 		if c.begun && !s.job && !s.mayFinish {
-			c.observeLocked(func() { c.spec.Observer.Event(c.Now(), s.id, exit.AsJob()) })
+			job := Exited{Job: true, Log: exit.Log, Ran: exit.Ran}
+			c.observeLocked(func() { c.spec.Observer.Event(c.Now(), s.id, job) })
 		}
 		return
 	}
