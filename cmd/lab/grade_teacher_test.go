@@ -90,12 +90,14 @@ func TestAnotherVersionNeedsAnOverride(t *testing.T) {
 }
 
 func TestThePinOfReleasedCoursesCausesAWarning(t *testing.T) {
-	x := newTeacher(t, map[string]string{
-		"a.yaml": echoAssignment + fairTasks + "lab-version: 1.1\n",
-		"b.yaml": echoAssignment + fairTasks + "lab-version: 1.1.0\n",
-	})
-	x.grade("a.yaml --check", 0, "warning: a.yaml requires lab 1.1")
-	x.grade("b.yaml --check", cmd.Usage, "requires lab 1.1.0")
+	for _, pin := range []string{"1.1", "1.2"} {
+		x := newTeacher(t, map[string]string{
+			"a.yaml": echoAssignment + fairTasks + "lab-version: " + pin + "\n",
+			"b.yaml": echoAssignment + fairTasks + "lab-version: " + pin + ".0\n",
+		})
+		x.grade("a.yaml --check", 0, "warning: a.yaml requires lab "+pin)
+		x.grade("b.yaml --check", cmd.Usage, "requires lab "+pin+".0")
+	}
 }
 
 func TestAClassIsGradedFromItsExportAndResumed(t *testing.T) {

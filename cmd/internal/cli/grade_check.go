@@ -18,12 +18,12 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-// advisoryPin causes only a warning. Version 1.1 wrote it into every course, and those courses must keep working.
-const advisoryPin = "1.1"
+// advisoryPins cause only a warning. Those versions wrote them into every course, and the courses must keep working.
+var advisoryPins = []string{"1.1", "1.2"}
 
 // refusesVersion reports whether grading an assignment with this version of lab needs --any-version.
 func refusesVersion(a *grade.Assignment) bool {
-	return !a.Allows(versionID()) && a.LabVersion != advisoryPin
+	return !a.Allows(versionID()) && !slices.Contains(advisoryPins, a.LabVersion)
 }
 
 // checkVersion refuses an assignment that is pinned to another version of lab, unless --any-version is given.
