@@ -54,7 +54,7 @@ type judgment struct {
 	failedFault string // see [Run.failedFault]
 
 	unfit      []string // see Run.Unfit
-	waived     []string // the ids of the checks that count, but that a fault waived; see [waivesLiveness]
+	waived     []string // the ids and names of the checks that count, but that a fault waived; see [waivesLiveness]
 	objections []objection
 }
 
@@ -83,7 +83,7 @@ func (j *judgment) whySkipped(g Guarantee) string {
 	}
 	if !g.Safety() && slices.ContainsFunc(run.Schedule, waivesLiveness) {
 		if g.Tier != TierAdvisory {
-			j.waived = append(j.waived, g.ID)
+			j.waived = append(j.waived, strings.TrimSpace(g.ID+" "+g.Name))
 		}
 		return onlySafety
 	}
@@ -186,6 +186,11 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 	// A partial load lacks samples and final reads by design.
 	if r.Verdict == history.Undetermined && run.Options.load.partial() && !r.Doubt {
 		r.Verdict, r.Chance = history.NotJudged, false
+	}
+	// So does an interrupted run, which is unknown as a whole. A checker's reason would blame the system for the gap.
+	disputed := r.Porcupine != nil && r.Porcupine.Disagreement != ""
+	if r.Verdict == history.Undetermined && run.Stopped && !r.Doubt && !disputed {
+		r.Verdict, r.Chance, r.Reason, r.Ops = history.NotJudged, false, "the run was interrupted", nil
 	}
 	return r, ""
 }
