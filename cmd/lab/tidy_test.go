@@ -44,6 +44,7 @@ var arrows = []struct {
 	{"cmd/mutants", []string{"cmd/mutants/mutant", "labs", "labs/*", "checker/history", "nodes", "nodes/wire", "nodes/cluster/sim"}},
 	{"cmd/mutants/mutant", nil},
 	{"cmd/bugbench", nil},
+	{"internal/byhand", []string{"checker/history"}},
 	{"internal/errorcount", []string{"checker/history"}},
 	{"internal/soften", []string{"checker/history"}},
 	{"labs/inspect", []string{"labs", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/raftlog", "nodes/replicated"}},

@@ -47,7 +47,8 @@ type mark struct{ At, Label string }
 type span struct {
 	Left, Width string
 	Lane        int
-	Number      int // of a fault, as in the table of faults
+	Number      int    // of a fault, as in the table of faults
+	ID          string // of a violated guarantee
 	Name        string
 	Class       string // of a fault; see conditionKeys
 	Title       string
@@ -142,14 +143,17 @@ func newFigure(s *series, r *labs.Run) *figure {
 			edges.op('M', s.x(p.start), 0)
 			edges.op('v', 20000)
 		}
-		width, fit := s.x(p.end)-s.x(p.start), ""
+		name, width, fit := string(p.name), s.x(p.end)-s.x(p.start), ""
+		if p.name == history.Safety { // a reader would take the stored name for a class of guarantees
+			name = "faults"
+		}
 		switch {
-		case width < 100*len(p.name):
+		case width < 100*len(name):
 			fit = "none"
-		case width < 220*len(p.name):
+		case width < 220*len(name):
 			fit = "slim"
 		}
-		f.Phases = append(f.Phases, span{Left: percentOf(s.x(p.start)), Width: percentOf(width), Name: string(p.name), Fit: fit})
+		f.Phases = append(f.Phases, span{Left: percentOf(s.x(p.start)), Width: percentOf(width), Name: name, Fit: fit})
 	}
 	for _, w := range h.Windows {
 		if w.Took {
@@ -189,7 +193,9 @@ func (s *series) violation(r *labs.Run) *span {
 		t = max(t, op.Return)
 	}
 	j := r.Violations()[0]
-	return &span{Left: percentOf(s.x(t)), Name: j.ID, Title: j.Name + " was violated by " + at(t), End: s.x(t) > 5000}
+	return &span{
+		Left: percentOf(s.x(t)), ID: j.ID, Name: j.Name, Title: j.Name + " was violated by " + at(t), End: s.x(t) > 5000,
+	}
 }
 
 // bars assigns the faults to lanes, so that no bars or names overlap.

@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"faultlab/checker/history"
+	"faultlab/internal/byhand"
 	"faultlab/internal/excerpt"
 	"faultlab/internal/policy"
 	"faultlab/labs"
@@ -236,7 +237,7 @@ func (p *page) addResults(r *labs.Run, o Options) {
 	drawn := 0
 	for _, j := range r.Violations() {
 		g := show(j)
-		p.draw("the operations around the failure of "+j.ID, func() {
+		p.draw("the operations around the failure of "+j.ID+" "+j.Name, func() {
 			if drawn == maxTimelines {
 				return
 			}
@@ -305,7 +306,8 @@ func headline(r *labs.Run, ops, faults int) (string, []cause) {
 	case len(held) == 0:
 		return "No guarantee was judged.", whole(r)
 	default:
-		s := fmt.Sprintf("%s held through %s and %s.", byTier(held), Plural(ops, "operation"), Plural(faults, "fault"))
+		through := Plural(ops, "operation") + " and " + Plural(faults, "fault")
+		s := fmt.Sprintf("%s held through %s.", byTier(held), cmp.Or(byhand.Summary(r.History), through))
 		if skipped := with(history.NotJudged); len(skipped) > 0 {
 			s += fmt.Sprintf(" %s %s not judged.", byTier(skipped), was(len(skipped)))
 		}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"faultlab/internal/byhand"
 	"faultlab/labs"
 	"faultlab/nodes"
 )
@@ -49,7 +50,9 @@ func parameters(r *labs.Run, o Options) []fact {
 	}
 	add("on", opt.On)
 	add("faults", list(opt.Nemesis))
-	if opt.Plan != nil {
+	if summary := byhand.Summary(r.History); summary != "" {
+		add("plan", summary)
+	} else if opt.Plan != nil {
 		add("plan", Plural(len(opt.Plan), "fault")+", as given")
 	}
 	add("admin actions", list(opt.Actions))
@@ -60,7 +63,7 @@ func parameters(r *labs.Run, o Options) []fact {
 		fs = append(fs, fact{Name: name, Value: settings[name]})
 	}
 	if phase, _ := r.Injected(); phase > 0 {
-		add("fault phase (safety)", short(phase))
+		add("fault phase", short(phase))
 	}
 	if r.History.Healed > 0 {
 		add("last heal", at(r.History.Healed))
