@@ -3,15 +3,12 @@ package report
 import (
 	"cmp"
 	"encoding/base64"
-	htmltext "html"
 	"html/template"
-	"io"
-	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/refined"
 )
 
 // The files that lab explain adds to a run folder.
@@ -36,10 +33,6 @@ func ExplanationIn(dir string) *Explanation {
 	return &Explanation{Picture: picture, refined: refinedPage(dir)}
 }
 
-// refinedLink matches the link from a first page to the page in another run folder. It accepts only a relative address,
-// because a run folder is untrusted.
-var refinedLink = regexp.MustCompile(`<link rel="next" href="(\.\./[^"]*/explain\.html)"/>`)
-
 // refinedPage returns the address of the page that refines the page in dir, or "" if no such page exists.
 func refinedPage(dir string) string {
 	path := filepath.Join(dir, ExplanationFile)
@@ -51,18 +44,8 @@ func refinedPage(dir string) string {
 		return ""
 	}
 	defer file.Close()
-	const headBytes = 2048
-	head, _ := io.ReadAll(io.LimitReader(file, headBytes)) // a page that cannot be read has no link
-	link := refinedLink.FindSubmatch(head)
-	if link == nil {
-		return ""
-	}
-	address := htmltext.UnescapeString(string(link[1]))
-	target, err := url.PathUnescape(address)
-	if err == nil {
-		_, err = os.Stat(dir + string(filepath.Separator) + filepath.FromSlash(target)) // dir may be a symbolic link
-	}
-	if err != nil {
+	address, target := refined.Link(file)
+	if _, err := os.Stat(dir + string(filepath.Separator) + filepath.FromSlash(target)); err != nil { // dir may be a link
 		return ""
 	}
 	return address

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/refined"
 	"faultlab/labs/report"
 )
 
@@ -82,6 +83,24 @@ func (s *Server) explained(at string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
+// explanation returns the folder whose page best explains a run: that of the shrunk run if the store has it, and
+// otherwise the run's own folder. It returns "" if the run has no explanation.
+func (s *Server) explanation(at string) string {
+	if !s.explained(at) {
+		return ""
+	}
+	first, err := s.root.Open(at + "/" + report.ExplanationFile)
+	if err != nil {
+		return ""
+	}
+	defer first.Close()
+	_, target := refined.Link(first)
+	if shrunk := path.Dir(path.Join(at, target)); s.holds(shrunk) && s.explained(shrunk) {
+		return shrunk
+	}
+	return at
+}
+
 // report serves the report of a run folder, with a navigation bar above it. If the folder has no report, it generates one.
 func (s *Server) report(w http.ResponseWriter, r *http.Request, at string) {
 	if !strings.HasSuffix(r.URL.Path, "/") { // the page's relative links need the slash
@@ -108,10 +127,9 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request, at string) {
 	v, _ := s.index.now()
 	var above bytes.Buffer
 	body := struct {
-		Path, Set string
-		Starts    bool
-		Explained bool
-	}{at, "", s.o.Begin != nil, s.explained(at)}
+		Path, Set, Explanation string
+		Starts                 bool
+	}{at, "", s.explanation(at), s.o.Begin != nil}
 	if known := v.at[at]; known != nil {
 		body.Set = known.Set
 	}

@@ -41,7 +41,7 @@ func (s *Server) showHands(w http.ResponseWriter, status int, why string) {
 		b.Hands = append(b.Hands, handLine{h, h.State()})
 	}
 	s.mu.Unlock()
-	s.showAs(w, status, "hands", page{Title: "Faults by hand", Here: "hand", Body: b})
+	s.showAs(w, status, "hands", page{Title: "Playground", Here: "hand", Body: b})
 }
 
 func (s *Server) beginByHand(w http.ResponseWriter, r *http.Request) {
@@ -112,6 +112,14 @@ func (s *Server) start(lab, on, seed, bug string, beyond bool) (*hand, error) {
 		h.state.Folder = lab + "/" + lastPart(folder)
 	})
 	return h, nil
+}
+
+// Mode returns the name of the kind of interactive run. Only the simulator has the controls of the playground.
+func (h *hand) Mode() string {
+	if h.Place.Real {
+		return "faults by hand"
+	}
+	return "playground"
 }
 
 // offer sets the faults and the requests that the page suggests.
@@ -202,7 +210,7 @@ func (s *Server) handPage(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, http.StatusNotFound, "This server has no such cluster. Clusters end when the server restarts.")
 		return
 	}
-	p := page{Title: fmt.Sprintf("%s by hand, seed %d", h.Lab, h.Seed), Here: "hand"}
+	p := page{Title: fmt.Sprintf("%s, seed %d, %s", h.Lab, h.Seed, h.Mode()), Here: "hand"}
 	var shown handState
 	s.live(w, r, "hand", p, 50*time.Millisecond, handParts, func() (any, bool) {
 		state := h.State()

@@ -475,7 +475,7 @@ func TestManualFaultsAreInjectedAndSaved(t *testing.T) {
 	order("speed 5000", "", "")
 	time.Sleep(200 * time.Millisecond)
 	order("end", "", "")
-	waitUntil(t, page, "Open the report")
+	has(t, "the ended run", waitUntil(t, page, "Open the report"), ">Playground</a>", "</span>playground</p>")
 	if len(kept.Schedule) != 2 || kept.Schedule[0].For.Truncate(time.Microsecond) != time.Second || kept.Schedule[1].Kind != "slow" {
 		t.Errorf("what was done is %v", kept.Schedule)
 	}
@@ -506,4 +506,25 @@ func TestSetPageShowsCommonestErrorsAsText(t *testing.T) {
 	_, page = get(t, sets+"2-to-2")
 	has(t, "the set without errors", page, "no operation succeeded")
 	lacks(t, "the set without errors", page, "Commonest errors")
+}
+
+func TestSetPagesNameGuaranteesAndCallNoInterruptAViolation(t *testing.T) {
+	dir := t.TempDir()
+	set := labs.Set{
+		Format: 1, Lab: "register", Seeds: 3, Verdict: history.Fail,
+		Guarantees: []labs.Count{{ID: "R1", Name: "keeps"}, {ID: "R3", Name: "outlives-power"}},
+		Runs: []labs.Line{
+			{Seed: 1, Verdict: history.Fail, Signatures: []string{"R1/lost", "R3"}, Findings: []labs.Finding{
+				{ID: "R1", Name: "keeps", Verdict: history.Fail}, {ID: "R3", Name: "outlives-power", Verdict: history.Fail},
+			}},
+			{Seed: 2, Verdict: history.Undetermined, Reason: "the run was interrupted"},
+		},
+	}
+	write(t, filepath.Join(dir, "register", "20260104T000000Z-1-to-3", "summary.json"), set)
+	web := served(t, Options{Store: dir})
+	_, page := get(t, web.URL+"/set/register/20260104T000000Z-1-to-3")
+	has(t, "the set", page, "Also in some of these runs: R3 outlives-power", "R1/lost (keeps)")
+	_, page = get(t, web.URL+"/?verdict=unknown")
+	has(t, "the list", page, "the run was interrupted")
+	lacks(t, "the list", page, ">Violation<")
 }

@@ -179,10 +179,12 @@ type setBody struct {
 type shownGroup struct {
 	group
 	Statement string
-	Page      string // LAB/FOLDER of the best example
-	Seed      uint64 // of that run
-	More      []*run // further examples
-	Small     bool   // that run was shrunk
+	Others    []string // the ids and names of Also
+	Named     []string // Signatures, each with the name of its guarantee
+	Page      string   // LAB/FOLDER of the best example
+	Seed      uint64   // of that run
+	More      []*run   // further examples
+	Small     bool     // that run was shrunk
 }
 
 func (s *Server) setPage(w http.ResponseWriter, r *http.Request) {
@@ -232,10 +234,18 @@ func (s *Server) describe(v *view, set *set) setBody {
 			b.Rest = len(set.Groups) - i
 			break
 		}
-		shown := shownGroup{group: g}
+		shown := shownGroup{group: g, Named: slices.Clone(g.Signatures)}
 		for _, c := range set.Guarantees {
 			if c.ID == g.ID {
 				shown.Statement = c.Statement
+			}
+			if slices.Contains(g.Also, c.ID) {
+				shown.Others = append(shown.Others, c.ID+" "+c.Name)
+			}
+			for k, signature := range g.Signatures {
+				if id, _, _ := strings.Cut(signature, "/"); id == c.ID {
+					shown.Named[k] += " (" + c.Name + ")"
+				}
 			}
 		}
 		if r := v.at[g.Shrunk]; r != nil {
