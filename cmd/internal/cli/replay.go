@@ -210,9 +210,7 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	}
 	result := runResult(run, lab, folder, st.Command(o.Seed), notes...)
 	result.Next = a.afterFailure(lab, o, folder)
-	if _, shrunk := run.Options.WithFullLoad(); shrunk {
-		result.Next.Next = ""
-	}
+	result.Next.Next = "" // the run may be shrunk already, which its folder does not record
 	if trace != "" {
 		result.Notes = append(result.Notes, "system calls: "+trace)
 	}

@@ -38,3 +38,11 @@ func TestShrunkRunThatNoLongerFailsIsReplayedWithFullLoad(t *testing.T) {
 	expect(t, failingFrom(1e9), replay, Held, "has the full load")
 	expect(t, failingFrom(1e9), replay+" --exact", Failed, "!has the full load")
 }
+
+func TestReplayOfShrunkRunWithAllRequestsDoesNotSuggestShrinking(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := register.Lab()
+	expect(t, l, lostAck+" --seed 2", Failed)
+	expect(t, l, "shrink --save a --budget 0", Failed, "shrunk in") // --save keeps all requests
+	expect(t, l, "replay", Failed, "lab explain", "!lab shrink")
+}

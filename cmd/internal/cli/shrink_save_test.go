@@ -18,7 +18,6 @@ func TestSavingAShrunkRunKeepsItAsTheLastRun(t *testing.T) {
 	keeps.Class = labs.ClassSafety // so that shrinking removes single requests
 	l.Guarantees = func(nodes.Topology) []labs.Guarantee { return []labs.Guarantee{keeps} }
 	expect(t, l, lostAck+" --seed 2", Failed)
-	expect(t, l, "replay", Failed, "lab shrink")
 	expect(t, l, "shrink", Failed, "operations from")
 	small := lastRun(t)
 	before, _ := filepath.Glob("store/register/*")
