@@ -46,6 +46,9 @@ type Options struct {
 	Manual bool
 	// PlanOnly means that the caller only draws a plan. Load then builds no image and starts no container.
 	PlanOnly bool
+	// OmitIgnored means that the caller shows the warnings of its runs, which name the ignored settings. Note then
+	// receives the notices about those settings only if the services fail to start.
+	OmitIgnored bool
 
 	Progress func(step string) // is called with each step of start-up, from any goroutine; may be nil
 	Note     func(text string) // is called with one-line notices for the user; may be nil
@@ -67,7 +70,8 @@ type System struct {
 	built       builtImages
 	simulation  *simulation // nil unless about.Simulated
 	noted       []string    // see noteOnce
-	noting      sync.Mutex  // guards noted, because simulated runs start in parallel
+	omitted     []string    // see noteIgnored
+	noting      sync.Mutex  // guards noted and omitted, because simulated runs start in parallel
 	fingerprint string
 
 	step currentStep // the last one that options.Progress has received

@@ -70,7 +70,11 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 		return nil, errors.Join(&labs.Invalid{Err: err}, s.Close())
 	}
 	for _, warning := range f.Warnings {
-		s.options.Note(warning)
+		if slices.Contains(f.IgnoredWarnings, warning) {
+			s.noteIgnored(warning)
+		} else {
+			s.options.Note(warning)
+		}
 	}
 	s.options.Clients = cmp.Or(o.Clients, s.about.clients())
 	if err := s.check(ctx); err != nil {

@@ -125,7 +125,7 @@ func (s *System) prepareTools(ctx context.Context) error {
 		}
 		if why != nil {
 			plan.health, plan.unchecked = nil, true
-			s.noteOnce(fmt.Sprintf("%s: the health check cannot run (%v), so lab waits only for an open port",
+			s.noteIgnored(fmt.Sprintf("%s: the health check cannot run (%v), so lab waits only for an open port",
 				s.file.Field(name, ""), why))
 		}
 	}

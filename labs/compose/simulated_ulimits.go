@@ -21,7 +21,7 @@ func (s *System) ulimitsOf(service types.ServiceConfig) (map[string]gosim.Ulimit
 			return nil, err
 		}
 		if !enforced {
-			s.noteOnce("programs can read ulimits." + name + ", but the simulator does not enforce it")
+			s.noteIgnored("programs can read ulimits." + name + ", but the simulator does not enforce it")
 		}
 	}
 	return limits, nil

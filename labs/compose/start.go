@@ -27,7 +27,12 @@ const reachWithin = 10 * time.Second
 // cluster. After an error, nothing is left running. The error is a *ClientError or a *labs.Invalid if the cause is in
 // the user's files, and a *docker.Cannot if the cause is this machine. A simulated System may run several clusters
 // concurrently. spec.Settings has the values of the knobs.
-func (s *System) Start(ctx context.Context, spec nodes.Spec) (labs.Cluster, error) {
+func (s *System) Start(ctx context.Context, spec nodes.Spec) (_ labs.Cluster, err error) {
+	defer func() {
+		if err != nil {
+			s.noteOmitted()
+		}
+	}()
 	tuned, err := s.tuned(ctx, spec.Settings)
 	if err != nil {
 		return nil, err

@@ -453,3 +453,22 @@ func TestAPlanIsPrintedWithoutBuildingAnImage(t *testing.T) {
 		wantAll(t, typeWith(t, t.Context(), nil, Held, "lab run compose.yaml --nemesis kill --print-plan"), "kind: kill")
 	}
 }
+
+func TestIgnoredSettingIsPrintedOnce(t *testing.T) {
+	shop(t)
+	put(t, "app/compose.yaml", strings.Replace(shopFile, "db3: *db", "db3: {<<: *db, deploy: {update_config: {order: start-first}}}", 1))
+	const run = "lab run app --nemesis kill --time 30s --rate 30"
+	for _, c := range []struct{ line, want string }{
+		{run, "lab ignores these compose settings"},
+		{"lab replay", "lab ignores these compose settings"},
+		{run + " --seeds 2", "lab ignores these compose settings"},
+		{run + " --quiet", "compose.yaml:5"},
+		{run + " --print-plan", "compose.yaml:5"},
+	} {
+		out := typeShop(t, Held, c.line)
+		wantAll(t, out, c.want)
+		if n := strings.Count(out, "deploy.update_config"); n != 1 {
+			t.Errorf("%s names the setting %d times:\n%s", c.line, n, out)
+		}
+	}
+}

@@ -28,6 +28,8 @@ type File struct {
 	Warnings []string
 	// Ignored names the settings of Warnings that lab does not apply, without their services and values.
 	Ignored []string
+	// IgnoredWarnings has the part of Warnings that is about the settings of Ignored.
+	IgnoredWarnings []string
 
 	// Simulated is true if the services run in the simulator; see Options.
 	Simulated bool

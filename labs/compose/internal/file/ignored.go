@@ -95,8 +95,15 @@ func (l *loading) warnWithoutEffect(p *types.Project) {
 
 // ignore warns of a field, and adds a name for it to File.Ignored.
 func (l *loading) ignore(field, name, why string) {
-	l.warn(l.documents.locate(field, ""), "%s: %s", field, why)
+	l.addIgnored(name, l.documents.locate(field, "").errorf("%s: %s", field, why).Error())
+}
+
+// addIgnored adds a name to File.Ignored, and its warning to File.Warnings.
+func (l *loading) addIgnored(name, warning string) {
 	l.ignored = append(l.ignored, name)
+	if !slices.Contains(l.warnings, warning) {
+		l.warnings, l.ignoredWarnings = append(l.warnings, warning), append(l.ignoredWarnings, warning)
+	}
 }
 
 // warnRestartPolicy warns of the settings that [applyDeploy] drops when it translates a service's restart policy.
@@ -129,8 +136,8 @@ func (l *loading) warnRestartPolicy(s types.ServiceConfig, field string) {
 // warnFileAccess warns if a service sets the mode or the owner of a config or secret that is a file of the host.
 func (l *loading) warnFileAccess(ref types.FileReferenceConfig, file, field string) {
 	if file != "" && (ref.Mode != nil || ref.UID != "" || ref.GID != "") {
-		l.warn(l.documents.locate(field, ref.Source),
+		warning := l.documents.locate(field, ref.Source).errorf(
 			"%s: as in Docker Compose, mode, uid and gid do not apply to %s, which comes from a file", field, ref.Source)
-		l.ignored = append(l.ignored, "the mode and owner of a config or secret from a file")
+		l.addIgnored("the mode and owner of a config or secret from a file", warning.Error())
 	}
 }

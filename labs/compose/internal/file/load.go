@@ -32,9 +32,11 @@ type loading struct {
 	expanded  int64           // the bytes that the substitution of variables has handled
 	warnings  []string
 	ignored   []string // see File.Ignored
-	problems  []error
-	simulated bool
-	programs  map[string]Program // by service
+
+	ignoredWarnings []string // see File.IgnoredWarnings
+	problems        []error
+	simulated       bool
+	programs        map[string]Program // by service
 
 	texts        map[string]string // the compose files and env files that were read, by path
 	inProjectEnv []string          // the part of inEnv that is from .env and from the env files of included projects
@@ -133,7 +135,7 @@ func (l *loading) load(ctx context.Context, paths []string) (_ *File, err error)
 			"majority in x-lab.quorums, or remove failover_within")
 	}
 	f.Warnings = l.warnings
-	f.Ignored = l.ignored
+	f.Ignored, f.IgnoredWarnings = l.ignored, l.ignoredWarnings
 	return f, nil
 }
 

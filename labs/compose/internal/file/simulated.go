@@ -138,7 +138,6 @@ func (l *loading) checkSimulation(p *types.Project) {
 		}
 	}
 	if len(p.Networks) > 1 {
-		l.warnings = append(l.warnings, "the simulator connects all services to one network")
-		l.ignored = append(l.ignored, "the separation of networks")
+		l.addIgnored("the separation of networks", "the simulator connects all services to one network")
 	}
 }
