@@ -256,7 +256,9 @@ func wantExpectedLosses(t *testing.T, s projectStage, dir string) {
 	for name, reason := range lost {
 		missed = append(missed, name[strings.LastIndex(name, " ")+1:])
 		if m := required.FindStringSubmatch(reason); m != nil {
-			missed = append(missed, strings.Split(m[1], " and ")...)
+			for guarantee := range strings.SplitSeq(m[1], " and ") {
+				missed = append(missed, strings.Fields(guarantee)[0])
+			}
 		}
 	}
 	listed := func(id string) bool { return slices.Contains(want.misses, id) }

@@ -35,6 +35,26 @@ func (g *Grader) statements(t *Task, ids ...string) string {
 	return strings.Join(all, " ")
 }
 
+// named returns the ids of guarantees, each followed by its name, and separated by sep.
+func (g *Grader) named(sep string, ids ...string) string {
+	tasks := g.Tasks
+	if g.Search != nil {
+		tasks = slices.Concat(tasks, g.Search.Tasks())
+	}
+	names := map[string]string{}
+	for _, t := range tasks {
+		topology, _ := g.Lab.Topology(t.Nodes)
+		for _, guarantee := range g.Lab.Promises(topology, t.demands()) {
+			names[guarantee.ID] = guarantee.Name
+		}
+	}
+	var all []string
+	for _, id := range ids {
+		all = append(all, strings.TrimSpace(id+" "+names[id]))
+	}
+	return strings.Join(all, sep)
+}
+
 // requestsOf names the types and nodes of the requests that show a loss. If its reason cites no request, it names those
 // that were not served.
 func (g *Grader) requestsOf(l loss) string {

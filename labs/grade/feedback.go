@@ -154,7 +154,8 @@ func (l loss) recursIn(run *labs.Run) bool {
 
 // refer points from l to the entry that shows its failure. Later losses like l then point there too.
 func (fb *feedback) refer(l, first loss) {
-	l.entry.Why += fmt.Sprintf("; see %s in %q", first.entry.ID, first.result.Name)
+	entry := strings.TrimSpace(first.entry.ID + " " + first.entry.Name)
+	l.entry.Why += fmt.Sprintf("; see %s in %q", entry, first.result.Name)
 	l.entry, l.result = first.entry, first.result
 	l.referral = true
 	fb.shown = append(fb.shown, l)

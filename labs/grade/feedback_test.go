@@ -122,3 +122,21 @@ func TestAnAdvisoryFailureExplainsNoViolation(t *testing.T) {
 		t.Errorf("got %+v", r.Earned)
 	}
 }
+
+func TestFeedbackNamesEachGuarantee(t *testing.T) {
+	g := grader(t, "broadcast", "kill", "{B1: 1, B2: 1}")
+	entries := g.Blank().Tasks[0].Earned
+	b1, b2 := "B1 "+entries[0].Name, "B2 "+entries[1].Name
+	run := judgedRun(history.Refuted(nil, "lost"), history.Passed("held"))
+	run.Judged[0].ID, run.Judged[1].ID = "B1", "B2"
+	g.Clean = &Clean{Points: 1, Guarantees: List{"B1", "B2"}}
+	for got, want := range map[string]string{
+		g.find(&Task{Needs: "B1"}, run, "B2").why: b1 + " was violated, and " + b2 + " earns no points",
+		g.requirementMissed([]string{"B1", "B2"}): "requires " + b1 + " and " + b2 + ",",
+		g.Blank().Tasks[2].Earned[0].About:        "violates " + b1 + ", " + b2 + ".",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}

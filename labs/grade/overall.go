@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -53,13 +52,14 @@ func (c *Clean) check(tasks []Task) error {
 	return nil
 }
 
-// blank returns the entry of a grade. It may quote any task, so it is no more visible than the least visible one.
-func (c *Clean) blank(name string, tasks []Task) Result {
+// blank returns the entry of a grade. It may quote any task, so it is no more visible than the least visible one. The
+// parameter guarantees names c.Guarantees.
+func (c *Clean) blank(name, guarantees string, tasks []Task) Result {
 	visibility := 0
 	for _, t := range tasks {
 		visibility = max(visibility, slices.Index(Visibilities, t.Visibility))
 	}
-	about := "No run of any task violates " + strings.Join(c.Guarantees, ", ") + "."
+	about := "No run of any task violates " + guarantees + "."
 	return Result{
 		Name: name, Most: c.Points, Visibility: Visibilities[visibility],
 		Earned: []Earned{{ID: "clean", Name: "no-violation", About: about, Most: c.Points}},
@@ -79,11 +79,8 @@ func (all *overall) unheld(ids []string) []string {
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return all.held[id] })
 }
 
-// neverHeld names the result of unheld, or returns "".
-func (all *overall) neverHeld(ids []string) string { return strings.Join(all.unheld(ids), " and ") }
-
-func requirementMissed(ids string) string {
-	return "the task requires " + ids + ", which held in no run"
+func (g *Grader) requirementMissed(ids []string) string {
+	return "the task requires " + g.named(" and ", ids...) + ", which held in no run"
 }
 
 // observe adds a run of task t.
@@ -104,7 +101,7 @@ func (g *Grader) observe(all *overall, t *Task, s seed, run *labs.Run) {
 
 // settled reports whether further runs can change only the points of their own task.
 func (g *Grader) settled(all *overall) bool {
-	unmet := func(t Task) bool { return all.neverHeld(t.Requires) != "" }
+	unmet := func(t Task) bool { return len(all.unheld(t.Requires)) > 0 }
 	return (g.clean() == nil || all.violations.lost) && !slices.ContainsFunc(g.Tasks, unmet)
 }
 
@@ -113,12 +110,12 @@ func (g *Grader) withholding(grade *Grade, all *overall) *Grade {
 	result := *grade
 	result.Tasks = slices.Clone(grade.Tasks)
 	for i, t := range g.Tasks {
-		missing := all.neverHeld(t.Requires)
+		missing := all.unheld(t.Requires)
 		earned := slices.Clone(grade.Tasks[i].Earned)
 		for k := range earned {
-			if e := &earned[k]; missing != "" && e.Points > 0 {
+			if e := &earned[k]; len(missing) > 0 && e.Points > 0 {
 				e.Points, e.Verdict = 0, max(e.Verdict, history.Undetermined)
-				e.Why, e.Expected = requirementMissed(missing), g.statements(&t, all.unheld(t.Requires)...)
+				e.Why, e.Expected = g.requirementMissed(missing), g.statements(&t, missing...)
 			}
 		}
 		result.Tasks[i].Earned = earned
@@ -131,7 +128,7 @@ func (g *Grader) withholding(grade *Grade, all *overall) *Grade {
 func (g *Grader) scoreViolation(r *Result, all *overall) {
 	e := &r.Earned[0]
 	g.score(&Task{Credit: AllSeeds}, e, &all.violations, all.runs, r)
-	e.Why = fmt.Sprintf("%s in %s: %s", all.violations.first.id, all.task.where(), e.Why)
+	e.Why = fmt.Sprintf("%s in %s: %s", g.named("", all.violations.first.id), all.task.where(), e.Why)
 }
 
 // scoreClean scores the last entry of a grade whose tasks have all run. The absence of violations counts

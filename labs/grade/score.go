@@ -55,13 +55,14 @@ func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
 		case n.provoked:
 			f = n
 		case n.verdict == history.Fail:
-			f, f.why = n, fmt.Sprintf("%s was violated, and %s earns no points without it: %s", t.Needs, id, n.why)
+			needed := g.named("", t.Needs)
+			f, f.why = n, fmt.Sprintf("%s was violated, and %s earns no points without it: %s", needed, g.named("", id), n.why)
 			if f.kind != crashed {
-				f.kind = "the task needs " + t.Needs + ", which was violated: " + n.kind
+				f.kind = "the task needs " + needed + ", which was violated: " + n.kind
 			}
 		case n.verdict != history.Pass && f.verdict == history.Pass:
 			f = finding{id: n.id, verdict: history.Undetermined, chance: n.chance, unmet: true}
-			f.why = fmt.Sprintf("the task needs %s, which was not shown: %s", t.Needs, n.why)
+			f.why = fmt.Sprintf("the task needs %s, which was not shown: %s", g.named("", t.Needs), n.why)
 			f.kind = n.kind
 		}
 	}

@@ -160,7 +160,7 @@ func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall,
 		r.Note = "unfinished: the time budget ran out after " + judging.Count(s.runs, "run")
 		e.Why = r.Note
 	case len(unmet) > 0:
-		e.Why, e.Expected = requirementMissed(strings.Join(unmet, " and ")), g.statements(&g.Search.Tasks()[0], unmet...)
+		e.Why, e.Expected = g.requirementMissed(unmet), g.statements(&g.Search.Tasks()[0], unmet...)
 		gap = s.gaps[unmet[0]]
 	case 3*s.served < s.runs:
 		e.Why = fmt.Sprintf("only %d of %s served %d%% of their requests; a third must",
@@ -190,7 +190,7 @@ func (s *searcher) unjudged() (id, why string) {
 	for _, id := range s.Search.Guarantees {
 		if least := max(1, (s.runs-s.excused[id]+2)/3); s.held[id] < least {
 			return id, fmt.Sprintf("%s could be judged in only %d of %s, and needs %d",
-				id, s.held[id], judging.Count(s.runs, "run"), least)
+				s.named("", id), s.held[id], judging.Count(s.runs, "run"), least)
 		}
 	}
 	return "", ""

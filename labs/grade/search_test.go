@@ -118,7 +118,7 @@ func TestSearchGivesNoPointsForAGuaranteeThatOnlyATaskJudged(t *testing.T) {
 		return all
 	}
 	got := graded(t, g, program("solutions", "unique-ids"))
-	if e := got.Tasks[1].Earned[0]; got.Points != 6 || !strings.Contains(e.Why, "U1 could be judged in only") || e.Seen == "" {
+	if e := got.Tasks[1].Earned[0]; got.Points != 6 || !strings.Contains(e.Why, "U1 unique could be judged in only") || e.Seen == "" {
 		t.Errorf("want only the points of the task:\n%s", told(t, got))
 	}
 }

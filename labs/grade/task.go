@@ -81,10 +81,10 @@ func (g *Grader) Blank() *Grade {
 		grade.Tasks = append(grade.Tasks, r)
 	}
 	if g.Clean != nil {
-		grade.Tasks = append(grade.Tasks, g.Clean.blank(cleanTask, g.Tasks))
+		grade.Tasks = append(grade.Tasks, g.Clean.blank(cleanTask, g.named(", ", g.Clean.Guarantees...), g.Tasks))
 	}
 	if g.Search != nil {
-		grade.Tasks = append(grade.Tasks, g.Search.blank(searchTask, g.Tasks))
+		grade.Tasks = append(grade.Tasks, g.Search.blank(searchTask, g.named(", ", g.Search.Guarantees...), g.Tasks))
 	}
 	return grade
 }

@@ -73,7 +73,7 @@ func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
 		why, _ := optionsError(err)
 		why = cmp.Or(why, strings.Join(skipped, "; "))
 		if why != "" && !(t.starves() && canStarve) {
-			e := a.Search.blank(searchTask, nil).Earned[0]
+			e := a.Search.blank(searchTask, "", nil).Earned[0]
 			all = append(all, Warning{
 				Task: searchTask, ID: e.ID, Name: e.Name, Points: e.Most,
 				Cause: fmt.Sprintf("the faults of variant %d cannot be injected: %s", i+1, why),
@@ -233,7 +233,7 @@ func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Gua
 			}
 		}
 		if result := c.Check(ideal); result.Verdict == history.NotJudged || result.Chance {
-			fix := "give the task the faults that " + g.ID + " is about, or raise its time or calm"
+			fix := "give the task the faults that " + g.ID + " " + g.Name + " is about, or raise its time or calm"
 			found[g.ID] = obstacle{result.Reason, fix}
 		}
 	}
@@ -248,5 +248,5 @@ func (r rehearsal) fixFor(g labs.Guarantee) string {
 	case g.Timed && r.real:
 		return "give the points to another guarantee, or give the builds on: sim"
 	}
-	return "change the task's faults, or move " + g.ID + " to another task"
+	return "change the task's faults, or move " + g.ID + " " + g.Name + " to another task"
 }

@@ -218,7 +218,7 @@ func chooseViolation(run *labs.Run, lab labs.Lab, word string) (string, error) {
 	violated := "nothing was violated in this run"
 	var all []string
 	for _, j := range run.Violations() {
-		all = append(all, j.ID)
+		all = append(all, j.ID+" "+j.Name)
 	}
 	if len(all) > 0 {
 		violated = "this run violated " + strings.Join(all, ", ")

@@ -161,7 +161,7 @@ func (m *grader) requireFullPoints(ctx context.Context, root string) error {
 			settled := final || i < len(m.assignment.Tasks) && len(m.assignment.Tasks[i].Requires) == 0
 			for _, e := range t.Earned {
 				if t.Done && e.Points < float64(e.Most) && (settled || e.Verdict == history.Fail) {
-					return fmt.Errorf("%w for %s in task %q", errLostPoints, e.ID, t.Name)
+					return fmt.Errorf("%w for %s %s in task %q", errLostPoints, e.ID, e.Name, t.Name)
 				}
 			}
 		}

@@ -184,6 +184,7 @@ func (a *app) listChecks(p *terminal.Printer, l labs.Lab, checks []terminal.Entr
 func (a *app) listBugs(p *terminal.Printer) {
 	for _, l := range a.labs {
 		var rows []terminal.Entry
+		guarantees := guaranteesOf(l)
 		for _, b := range l.System.Bugs {
 			how := "lab run " + l.Name + " --bug " + b.Name
 			if b.Nemesis != "" {
@@ -196,7 +197,7 @@ func (a *app) listBugs(p *terminal.Printer) {
 				how += "; the bug sets " + strings.ReplaceAll(b.Set, ",", ", ")
 			}
 			rows = append(rows, terminal.Entry{Name: b.Name, About: fmt.Sprintf("%s; violates %s (%s)",
-				strings.TrimSuffix(b.About, "."), strings.Join(b.Refutes, ", "), how)})
+				strings.TrimSuffix(b.About, "."), strings.Join(withNames(b.Refutes, guarantees), ", "), how)})
 		}
 		p.Entries(rows)
 	}

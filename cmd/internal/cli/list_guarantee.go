@@ -21,6 +21,17 @@ func guaranteesOf(l labs.Lab) (all []labs.Guarantee) {
 	return all
 }
 
+// withNames returns each id followed by the name of its guarantee. An id that is not among the guarantees stays alone.
+func withNames(ids []string, guarantees []labs.Guarantee) (named []string) {
+	for _, id := range ids {
+		if i := slices.IndexFunc(guarantees, func(g labs.Guarantee) bool { return g.ID == id }); i >= 0 {
+			id += " " + guarantees[i].Name
+		}
+		named = append(named, id)
+	}
+	return named
+}
+
 // auditNote follows the statement of a disk audit.
 const auditNote = " (lab check RUN checks this on the saved disks.)"
 
@@ -62,11 +73,11 @@ func (a *app) findGuarantee(p *terminal.Printer, word string) error {
 func (a *app) listGuarantee(p *terminal.Printer, l labs.Lab, word string) error {
 	g, found := guaranteeNamed(l, word)
 	if !found {
-		var ids []string
+		var names []string
 		for _, g := range guaranteesOf(l) {
-			ids = append(ids, g.ID)
+			names = append(names, g.ID+" "+g.Name)
 		}
-		return usage.Errorf("lab %s has no guarantee %q (%s)", l.Name, word, usage.Choices(ids))
+		return usage.Errorf("lab %s has no guarantee %q (%s)", l.Name, word, usage.Choices(names))
 	}
 	kind := "a guarantee"
 	switch g.Tier {

@@ -38,7 +38,8 @@ func TestListCanBeRestrictedToOneLab(t *testing.T) {
 		{[]string{"list", "r1"}, Held, "lab list other R1", "It states"},
 		{[]string{"list", "register", "keeps"}, Held, "R1 keeps is a guarantee of register", "other"},
 		{[]string{"list", "register", "R1"}, Held, "lab run register --bug ack-before-sync", "R2"},
-		{[]string{"list", "register", "R9"}, Usage, `has no guarantee "R9" (choices: R1`, "It states"},
+		{[]string{"list", "register", "R9"}, Usage, `has no guarantee "R9" (choices: R1 keeps, R2 answers`, "It states"},
+		{[]string{"list", "bugs", "register"}, Held, "violates R1 keeps (", "violates R1 ("},
 		{[]string{"list", "other", "bugs"}, Usage, "lab list bugs other", "R1 keeps"},
 	} {
 		var out bytes.Buffer

@@ -44,7 +44,8 @@ type classPage struct {
 	Failed  int
 	Most    int
 	Mean    float64
-	Columns []string
+	Columns []string // as in grades.csv, where spreadsheets refer to them
+	Names   []string // of the guarantee in each column; "" if the name is the id
 	Rows    []classRow
 	Lost    []loss
 }
@@ -70,7 +71,10 @@ func (c *Class) writeGradebook(records []*record) error {
 	blank := (&grade.Grader{Assignment: c.Assignment, Lab: c.Lab}).Blank()
 	for _, t := range blank.Tasks {
 		for _, e := range t.Earned {
-			p.Columns = append(p.Columns, t.Name+": "+e.ID)
+			if e.Name == e.ID {
+				e.Name = ""
+			}
+			p.Columns, p.Names = append(p.Columns, t.Name+": "+e.ID), append(p.Names, e.Name)
 		}
 	}
 	sum, graded := 0.0, 0
