@@ -10,7 +10,8 @@ import (
 )
 
 // All combines several checkers. The worst verdict wins, with the reasons of the checkers that returned it. The evidence of
-// all checkers is merged, and duplicate names get a number.
+// all checkers is merged, and duplicate names get a number. The summary comes from the first checker with the
+// worst verdict that has a summary or samples.
 type All []Checker
 
 // Check runs each checker in order and combines the results.
@@ -24,6 +25,7 @@ func (all All) Check(h *history.History) history.Result {
 	r := history.Result{Verdict: worst, Chance: worst == history.Undetermined, Evidence: map[string]any{}}
 	var reasons, anomalies []string
 	var violations history.Result
+	summarized := false
 	for i, one := range results {
 		r.Brief = r.Brief || one.Brief
 		r.Doubt = r.Doubt || one.Doubt && worst == history.Undetermined
@@ -35,6 +37,10 @@ func (all All) Check(h *history.History) history.Result {
 		if one.Verdict == worst {
 			if !slices.Contains(reasons, one.Reason) {
 				reasons = append(reasons, one.Reason)
+			}
+			if !summarized {
+				r.Summary = one.Summary
+				summarized = one.Summary != "" || len(one.Samples) > 0
 			}
 			r.Chance = r.Chance && one.Chance
 			r.Ops = append(r.Ops, one.Ops...)

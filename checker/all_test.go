@@ -26,3 +26,20 @@ func TestAllGivesEqualReasonsOnce(t *testing.T) {
 		t.Errorf("the reason is %q, want %q", got, want)
 	}
 }
+
+func TestAllKeepsTheFirstFigureOfAPass(t *testing.T) {
+	pass := history.Passed("fine")
+	for want, parts := range map[string][]history.Result{
+		"1 read":  {pass.Summarized("1 read"), pass.Summarized("2 reads")},
+		"2 reads": {history.Skipped("no reads").Summarized("0 reads"), pass, pass.Summarized("2 reads")},
+		"":        {pass.Sampled(history.Samples{What: "reads", Count: 1}), pass.Summarized("2 reads")},
+	} {
+		var all checker.All
+		for _, part := range parts {
+			all = append(all, checker.Func(func(*history.History) history.Result { return part }))
+		}
+		if got := all.Check(&history.History{}).Summary; got != want {
+			t.Errorf("the summary is %q, want %q", got, want)
+		}
+	}
+}

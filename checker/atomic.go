@@ -86,7 +86,8 @@ func (c Atomic) Check(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("no read saw a partly applied transaction (%s compared)", plural(told, "write pair"))
+	r := history.Passed("no read saw a partly applied transaction (%s compared)", plural(told, "write pair")).
+		Summarized("%s, none seen in part", plural(told, "write pair"))
 	r.Evidence = map[string]any{"read_together": told}
 	return sampled(r, told, or(c.AtLeast, 10), "write pairs of one transaction were compared")
 }

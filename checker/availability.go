@@ -229,7 +229,8 @@ func (a Availability) refused(intervals []interval) history.Result {
 	if asked < a.AtLeast {
 		return history.Scarce(tooFewInCondition, a.class(), asked, a.AtLeast)
 	}
-	r := history.Passed("as required, 0 of %d %s succeeded", asked, a.class())
+	r := history.Passed("as required, 0 of %d %s succeeded", asked, a.class()).
+		Summarized("0 of %d succeeded", asked)
 	r.Evidence = map[string]any{"asked": asked, "intervals": len(intervals)}
 	return r
 }
@@ -282,7 +283,8 @@ func (a Availability) judge(h *history.History, list []span, intervals []interva
 	r := history.Scarce(tooFewInCondition, a.class(), asked, a.AtLeast)
 	if judged > 0 {
 		r = history.Passed("%d of %d %s were served; the longest gap in service was %s",
-			served, asked, a.class(), seconds(worst.length))
+			served, asked, a.class(), seconds(worst.length)).
+			Summarized("%d of %d served", served, asked)
 		r = r.Sampled(history.Samples{What: a.class(), Count: asked, During: asked, Minimum: a.AtLeast})
 	} else if 2*served < asked {
 		r.Ops = a.unserved(rest.asked)

@@ -72,7 +72,8 @@ func (c Bank) Check(h *history.History) history.Result {
 	case moves > 0 && !changed:
 		r = history.Doubted("%s returned the same balances despite %s, so the snapshot may be frozen", plural(reads, "read"), plural(moves, "acknowledged transfer"))
 	default:
-		r = history.Passed("%s had the right totals and no account below its limit", plural(reads, "read"))
+		r = history.Passed("%s had the right totals and no account below its limit", plural(reads, "read")).
+			Summarized("%s had the right totals", plural(reads, "read"))
 	}
 	r.Evidence = map[string]any{"reads": reads, "transfers": moves}
 	return r

@@ -57,7 +57,8 @@ func (c Calm) check(h *history.History) history.Result {
 	}
 	sent, asked, each, seconds := c.traffic(h)
 	bound := c.PerSecond*seconds + c.PerOperation*asked + each
-	r := history.Passed("after recovery, %d of %d %s met the latency bound", judged-len(late), judged, c.Class)
+	r := history.Passed("after recovery, %d of %d %s met the latency bound", judged-len(late), judged, c.Class).
+		Summarized("%d of %d in time", judged-len(late), judged)
 	switch {
 	case judged >= c.AtLeast && BelowShare(judged-len(late), judged, c.PerMille):
 		worst := late[0]

@@ -64,7 +64,8 @@ func (c Counter) check(h *history.History, initial amount, view func(*history.Op
 	}
 	called.sum()
 	done.sum()
-	r := history.Passed("%s of the counter stayed within the range that the adds allow", plural(len(reads), "read"))
+	r := history.Passed("%s of the counter stayed within the range that the adds allow", plural(len(reads), "read")).
+		Summarized("%s in the allowed range", plural(len(reads), "read"))
 	for _, op := range reads {
 		x, _ := view(op)
 		definite := done.before(op.Call)         // acknowledged before the read started

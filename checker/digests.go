@@ -69,7 +69,8 @@ func (c Digests) Check(h *history.History) history.Result {
 		}
 		i = j
 	}
-	r := history.Passed("all replicas had the same state at %s", plural(compared, "log index"))
+	r := history.Passed("all replicas had the same state at %s", plural(compared, "log index")).
+		Summarized("same state at %s", plural(compared, "log index"))
 	if len(reports) == 0 {
 		r = history.Skipped("no node reported its state")
 	}

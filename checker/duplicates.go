@@ -38,7 +38,8 @@ func (c Duplicates) Check(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("no list held a value twice (%s read)", plural(values, "value"))
+	r := history.Passed("no list held a value twice (%s read)", plural(values, "value")).
+		Summarized("%s read, no duplicates", plural(values, "value"))
 	r.Evidence = map[string]any{"values": values}
 	return sampled(r, values, or(c.AtLeast, 50), "values were read")
 }

@@ -104,6 +104,7 @@ func (c Durable) Check(h *history.History) history.Result {
 	r := c.judge(l, acked, middle, end, first, unread)
 	if c.Spares > 0 && r.Verdict == history.Pass {
 		r.Reason = fmt.Sprintf("crashes lost %[2]d of %[1]s, none older than %[3]s", plural(acked, "acknowledged value"), spared, c.Spares)
+		r = r.Summarized("%s, %d lost in crashes", plural(acked, "value"), spared)
 	}
 	r.Evidence = map[string]any{"acknowledged": acked, "lost_middle": middle, "lost_end": end, "keys_not_read_again": len(unread)}
 	return r
@@ -121,7 +122,8 @@ func (c Durable) judge(l *lists, acked, middle, end int, first *loss, unread []s
 		return history.Doubted("%s had no complete read after the last acknowledged append: %s",
 			plural(len(unread), "key"), strings.Join(unread[:min(few, len(unread))], ", "))
 	}
-	r := history.Passed("no acknowledged write was lost: the last reads contain %s", plural(acked, "acknowledged value"))
+	r := history.Passed("no acknowledged write was lost: the last reads contain %s", plural(acked, "acknowledged value")).
+		Summarized("%s, none lost", plural(acked, "acknowledged value"))
 	return sampled(r, acked, or(c.AtLeast, 50), "appends were acknowledged")
 }
 

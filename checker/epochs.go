@@ -62,7 +62,8 @@ func (c Epochs) Check(h *history.History) history.Result {
 		}
 		w.add(e.Of, mark{e.Number, i})
 	}
-	r := history.Passed("no request was served in a stale epoch (%s, %s)", plural(done, "operation"), plural(len(epochs), "epoch"))
+	r := history.Passed("no request was served in a stale epoch (%s, %s)", plural(done, "operation"), plural(len(epochs), "epoch")).
+		Summarized("%s, none in a stale epoch", plural(done, "operation"))
 	if least := or(c.AtLeast, 2); len(epochs) < least {
 		r = history.Scarce("the history has only %s; the minimum is %d", plural(len(epochs), "epoch"), least)
 	}

@@ -30,7 +30,8 @@ func (c Invariant[T]) Check(h *history.History) history.Result {
 		}
 		reads++
 	}
-	r := history.Passed("the invariant held in %s", plural(reads, "read"))
+	r := history.Passed("the invariant held in %s", plural(reads, "read")).
+		Summarized("the invariant held in %s", plural(reads, "read"))
 	r.Evidence = map[string]any{"reads": reads}
 	return sampled(r, reads, or(c.AtLeast, 20), "reads covered the invariant")
 }

@@ -44,8 +44,10 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 		}
 	}
 	var known, dropped, resolved int
+	var sizes map[string]int // by object: the number of operations that may have taken effect
 	ops := func(yield func(linear.Op) bool) {
 		known, dropped, resolved = 0, 0, 0
+		sizes = map[string]int{}
 		for i := range h.Ops {
 			op := &h.Ops[i]
 			views := c.View(op)
@@ -72,6 +74,9 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 				}
 			}
 			for j := range views {
+				if views[j].Outcome != history.Failed {
+					sizes[c.object(views[j].In)]++
+				}
 				if !yield(views[j]) {
 					return
 				}
@@ -101,5 +106,20 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 		r.Reason = fmt.Sprintf("only %s succeeded; the minimum is %d", plural(known, "operation"), least)
 	}
 	r.Evidence = map[string]any{"succeeded": known, "resolved": resolved, "never_read": dropped}
+	if r.Verdict == history.Pass {
+		checked := 0
+		for _, n := range sizes {
+			checked += n
+		}
+		r = r.Summarized("%s on %s", plural(checked, "operation"), plural(len(sizes), "object"))
+	}
 	return r
+}
+
+// object returns the key of the object that an input acts on, or "" if the model has only one object.
+func (c Linearizable[S]) object(in any) string {
+	if c.Model.Key == nil {
+		return ""
+	}
+	return c.Model.Key(in)
 }

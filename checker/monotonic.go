@@ -54,7 +54,8 @@ func (c Monotonic) Check(h *history.History) history.Result {
 		}
 		w.add(r.Of, mark{r.Number, i})
 	}
-	r := history.Passed("no value decreased in %s", plural(readings, "reading"))
+	r := history.Passed("no value decreased in %s", plural(readings, "reading")).
+		Summarized("%s, no decrease", plural(readings, "reading"))
 	if least := or(c.AtLeast, 1); readings < least {
 		r = history.Scarce("the history has only %s; the minimum is %d", plural(readings, "reading"), least)
 	} else if c.Compared && !compared {

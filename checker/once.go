@@ -60,7 +60,8 @@ func (c Once[E]) Check(h *history.History) history.Result {
 	if c.Again != nil {
 		again = c.Again(h)
 	}
-	r := history.Passed("%s took effect exactly once", plural(len(effects), "request"))
+	r := history.Passed("%s took effect exactly once", plural(len(effects), "request")).
+		Summarized("%s took effect exactly once", plural(len(effects), "request"))
 	switch least := or(c.AtLeast, 1); {
 	case len(effects) < least:
 		r = history.Scarce("only %s took effect; the minimum is %d", plural(len(effects), "request"), least)

@@ -34,7 +34,8 @@ func (c Oracle) Check(h *history.History) history.Result {
 			return r
 		}
 	}
-	r := history.Passed("%s matched the expected values", plural(len(answers), "answer"))
+	r := history.Passed("%s matched the expected values", plural(len(answers), "answer")).
+		Summarized("%s as expected", plural(len(answers), "answer"))
 	r.Evidence = map[string]any{"answers": len(answers)}
 	return sampled(r, len(answers), or(c.AtLeast, 1), "answers were compared")
 }

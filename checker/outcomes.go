@@ -72,7 +72,8 @@ func (c Outcomes) Check(h *history.History) history.Result {
 	default:
 		r = history.Passed("no failed transaction is visible (%d failed); "+
 			"of %s with an unknown outcome, %d took full effect and %d had none",
-			failed, plural(happened+not, "transaction"), happened, not)
+			failed, plural(happened+not, "transaction"), happened, not).
+			Summarized("%s", plural(failed+happened+not, "failed or unknown transaction"))
 	}
 	r.Evidence = map[string]any{"failed": failed, "happened": happened, "did_not": not, "unresolved": len(unread)}
 	return r

@@ -314,5 +314,6 @@ func (c Recovery) judge(h *history.History, silent []string, total, served int, 
 	}
 	return history.Passed("service resumed %s after the last fault was healed; then %d of %d %s were served",
 		seconds(max(0, whole-h.Healed)), served, total, c.Class).
+		Summarized("%.1f s after the last fault", max(0, whole-h.Healed).Seconds()).
 		Sampled(history.Samples{What: c.Class, Count: total, After: total, Minimum: c.AtLeast})
 }

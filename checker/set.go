@@ -86,7 +86,8 @@ func (c Set[E]) Check(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("the last read contains %s, and none is missing", plural(acked, "acknowledged element"))
+	r := history.Passed("the last read contains %s, and none is missing", plural(acked, "acknowledged element")).
+		Summarized("%s, none lost", plural(acked, "acknowledged element"))
 	switch {
 	case lost > 0:
 		s, _ := c.View(first)

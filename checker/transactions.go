@@ -92,6 +92,9 @@ func (c Isolation) Check(h *history.History) history.Result {
 		}
 	}
 	r := report.Result()
+	if r.Verdict == history.Pass {
+		r = r.Summarized("%s", plural(committed, "acknowledged transaction"))
+	}
 	r.Evidence = map[string]any{
 		"committed": committed, "anomalies": report.Counts, "holds": report.Holds, "broken": report.Broken}
 	if report.Brief {

@@ -25,7 +25,8 @@ func (c Unique[E]) Check(h *history.History) history.Result {
 		}
 		first[id] = i
 	}
-	r := history.Passed("no id was issued twice (%s)", plural(len(first), "id"))
+	r := history.Passed("no id was issued twice (%s)", plural(len(first), "id")).
+		Summarized("%s, none issued twice", plural(len(first), "id"))
 	r.Evidence = map[string]any{"ids": len(first)}
 	return sampled(r, len(first), or(c.AtLeast, 1), "ids were issued")
 }

@@ -120,8 +120,8 @@ func (j *judge) analytics(h *history.History) history.Result {
 		checker.Func(framed),
 	}.Check(h)
 	if r.Verdict == history.Pass {
-		r.Reason = fmt.Sprintf("%s read consistent snapshots from the analytics replicas",
-			judging.Count(answeredQueries(h), "query"))
+		r = r.Summarized("%s read consistent snapshots", judging.Count(answeredQueries(h), "query"))
+		r.Reason = r.Summary + " from the analytics replicas"
 	}
 	return r
 }

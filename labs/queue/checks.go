@@ -44,7 +44,7 @@ func (j *judge) replyChecks() []labs.Guarantee {
 				"requested offset, in order and without a gap.",
 			Checker: checker.All{
 				checker.Func(j.dense),
-				j.without("", "polls returned %s without skipping or repeating any",
+				j.without("", "polls returned %s without skipping or repeating any", "polled in sequence",
 					checker.PollBackIn, checker.PollSkipIn),
 			},
 		}, {

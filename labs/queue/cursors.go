@@ -206,7 +206,8 @@ func (j *judge) sealed(h *history.History) history.Result {
 	if len(f.seals) == 0 {
 		return judging.Missing(h, "no shard was split or merged")
 	}
-	return history.Passed("no record was appended beyond the final offsets of %s", judging.Count(len(f.seals), "split or merged shard"))
+	return history.Passed("no record was appended beyond the final offsets of %s", judging.Count(len(f.seals), "split or merged shard")).
+		Summarized("%s", judging.Count(len(f.seals), "split or merged shard"))
 }
 
 func compareShards(a, b q.Shard) int {
@@ -262,7 +263,8 @@ func (j *judge) opened(h *history.History) history.Result {
 		return judging.Missing(h, "no record was polled from a shard that a split or merge created")
 	}
 	r := history.Passed("in %s of a shard created by a split or merge, the consumer group had first committed all "+
-		"records of the old shards", judging.Count(shown, "poll"))
+		"records of the old shards", judging.Count(shown, "poll")).
+		Summarized("%s after a split or merge", judging.Count(shown, "poll"))
 	r.Evidence = map[string]any{"children": len(parents), "polls": shown}
 	return r
 }

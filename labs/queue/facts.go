@@ -553,7 +553,8 @@ func (j *judge) log(h *history.History, group string) history.Result {
 }
 
 // without checks that the logs have none of these anomalies. fine is the reason of a pass, with %s for the records.
-func (j *judge) without(group, fine string, kinds ...string) checker.Checker {
+// summary follows the number of records in the summary of a pass.
+func (j *judge) without(group, fine, summary string, kinds ...string) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := j.log(h, group)
 		examples, _ := r.Evidence["examples"].(map[string]history.Result)
@@ -571,7 +572,7 @@ func (j *judge) without(group, fine string, kinds ...string) checker.Checker {
 		polled, _ := r.Evidence["polled"].(int)
 		ok := judging.Enough(history.Passed(fine, judging.Count(polled, "acknowledged record")), polled, 50, "records were acknowledged and polled")
 		ok.Evidence = evidence
-		return ok
+		return ok.Summarized("%s %s", judging.Count(polled, "record"), summary)
 	})
 }
 

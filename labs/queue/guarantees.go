@@ -36,7 +36,8 @@ func ofClass(class labs.Class, all []labs.Guarantee) []labs.Guarantee {
 // safety returns the guarantees about records, cursors and mirrors.
 func (j *judge) safety() []labs.Guarantee {
 	received := func(group string) checker.Checker {
-		return j.without(group, "group "+group+" received all %s", checker.CommitAhead, checker.LostWrite, checker.Unseen)
+		return j.without(group, "group "+group+" received all %s", "reached the consumers",
+			checker.CommitAhead, checker.LostWrite, checker.Unseen)
 	}
 	return []labs.Guarantee{
 		{
@@ -44,7 +45,8 @@ func (j *judge) safety() []labs.Guarantee {
 			Statement: "Every acknowledged record is eventually polled at the offset that its producer was given, " +
 				"unless a failover to another region left the record out of the log.",
 			Checker: checker.All{
-				j.without("", "all %s were polled at their offsets", checker.LostWrite, checker.Unseen),
+				j.without("", "all %s were polled at their offsets", "polled at their offsets",
+					checker.LostWrite, checker.Unseen),
 				checker.Func(j.complete),
 			},
 		}, {
@@ -61,7 +63,8 @@ func (j *judge) safety() []labs.Guarantee {
 				"they are retried before the producer's deduplication state expires.",
 			Checker: checker.All{
 				checker.Func(j.producerOrder),
-				j.without(unexpired, "none of %s was appended twice", checker.DuplicateValue, checker.InconsistentOffsets),
+				j.without(unexpired, "none of %s was appended twice", "appended once",
+					checker.DuplicateValue, checker.InconsistentOffsets),
 			},
 		}, {
 			ID: "Q6", Name: "no-phantom",
@@ -69,7 +72,8 @@ func (j *judge) safety() []labs.Guarantee {
 				"appears in the log.",
 			Checker: checker.NonVacuous{
 				Checker: checker.All{
-					j.without(unexpired, "all %s were sent before they were polled", checker.AbortedRead, checker.PhantomRead, checker.FutureRead),
+					j.without(unexpired, "all %s were sent before they were polled", "polled, all sent first",
+						checker.AbortedRead, checker.PhantomRead, checker.FutureRead),
 					checker.Func(j.refusedAreAbsent),
 				},
 				Needs: []checker.Need{checker.Ops("refused sends", func(op *history.Op) bool {

@@ -162,7 +162,8 @@ func (j *judge) mirrored(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("all %d records read from mirrors match their shards, as did %s", read, judging.Count(compared, "checksum comparison"))
+	r := history.Passed("all %d records read from mirrors match their shards, as did %s", read, judging.Count(compared, "checksum comparison")).
+		Summarized("%d records of mirrors match", read)
 	r = judging.Enough(r, read, 50, "records were read from mirrors")
 	r.Evidence["acknowledged"], r.Evidence["read from all copies"] = acknowledged, everywhere
 	return r

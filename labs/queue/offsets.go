@@ -89,7 +89,8 @@ func (j *judge) agreement(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("all %d repeated observations of an offset found the same record", again)
+	r := history.Passed("all %d repeated observations of an offset found the same record", again).
+		Summarized("%d observations of offsets agree", again)
 	return judging.Enough(r, again, 50, "offsets were observed twice")
 }
 
@@ -179,7 +180,8 @@ func (j *judge) producerOrder(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("all %d records are in producer order, despite %d retried or late sends", len(list), again)
+	r := history.Passed("all %d records are in producer order, despite %d retried or late sends", len(list), again).
+		Summarized("%d records in producer order", len(list))
 	return judging.Enough(r, again, 3, "sends were retried or late")
 }
 
@@ -201,6 +203,7 @@ func (j *judge) fifo(h *history.History) history.Result {
 	switch {
 	case r.Verdict == history.Pass:
 		r.Reason = fmt.Sprintf("all %d acknowledged sends are in real-time order", r.Evidence["readings"])
+		r = r.Summarized("%d sends in real-time order", r.Evidence["readings"])
 	case r.Verdict == history.Fail && len(r.Ops) == 2:
 		earlier, later := &f.merged.Ops[r.Ops[0]], &f.merged.Ops[r.Ops[1]]
 		a, b := earlier.Out.(q.SendOK), later.Out.(q.SendOK)

@@ -244,7 +244,8 @@ func (j *judge) conserved(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("every acknowledged record is in the log, or among %s reported as left out by a failover",
-		judging.Count(listed, "record"))
+		judging.Count(listed, "record")).
+		Summarized("%s left out, all reported", judging.Count(listed, "record"))
 	r.Evidence = map[string]any{"reported": listed}
 	return r
 }

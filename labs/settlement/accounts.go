@@ -142,8 +142,9 @@ func (j *judge) strictBalances(f *facts) history.Result {
 			}
 		}
 	}
-	return judging.Enough(history.Passed("all %d balance reads were current and matched the log",
-		reads), reads, 50, "balances were read")
+	r := history.Passed("all %d balance reads were current and matched the log", reads).
+		Summarized("%d balance reads were current", reads)
+	return judging.Enough(r, reads, 50, "balances were read")
 }
 
 // honestStatements judges the statements of L9.

@@ -39,7 +39,8 @@ func (j *judge) durable(f *facts) history.Result {
 	if !f.readToEnd() {
 		return history.Doubted(unreadLogs)
 	}
-	r := history.Passed("the final logs contain the entries that all %d payment acknowledgements refer to", verified)
+	r := history.Passed("the final logs contain the entries that all %d payment acknowledgements refer to", verified).
+		Summarized("%d acknowledgements, none lost", verified)
 	return judging.Enough(r, verified, 100, "acknowledgements were compared with the logs")
 }
 

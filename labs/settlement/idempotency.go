@@ -61,7 +61,8 @@ func (j *judge) idempotent(f *facts) history.Result {
 	}
 	r := history.Passed("%d retries returned the original payment, and %d requests that reused an idempotency key "+
 		"with a different body were rejected",
-		count.same, count.conflicts)
+		count.same, count.conflicts).
+		Summarized("%d retries got the original payment", count.same)
 	r.Evidence = map[string]any{"late_retries": count.late, "expired_keys": count.expired}
 	r = judging.Enough(r, count.same, 10, "retries were answered")
 	return judging.Enough(r, count.conflicts, 3, "requests reused a key with a different body")

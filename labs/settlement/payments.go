@@ -54,8 +54,9 @@ func (j *judge) doubleEntry(f *facts) history.Result {
 		}
 	}
 	n := f.posted(anyPayment)
-	return judging.Enough(history.Passed("debits and credits sum to zero in all ledger entries, including those of %d "+
-		"posted payments", n), n, 50, "payments were posted")
+	r := history.Passed("debits and credits sum to zero in all ledger entries, including those of %d posted payments", n).
+		Summarized("%d payments, all entries sum to zero", n)
+	return judging.Enough(r, n, 50, "payments were posted")
 }
 
 // atomic judges L2.
@@ -84,7 +85,8 @@ func (j *judge) atomic(f *facts) history.Result {
 		}
 	}
 	n := f.posted(func(p *ledger.Payment) bool { return len(p.Shards()) == 2 })
-	r := history.Passed("all %d posted payments between shards have all their debits and credits", n)
+	r := history.Passed("all %d posted payments between shards have all their debits and credits", n).
+		Summarized("%d cross-shard payments are complete", n)
 	return judging.Enough(r, n, 20, "payments between shards were posted")
 }
 
@@ -111,7 +113,8 @@ func (j *judge) noOverdraft(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("no account was overdrawn, and %d payments were voided for insufficient funds", voided)
+	r := history.Passed("no account was overdrawn, and %d payments were voided for insufficient funds", voided).
+		Summarized("no overdraft; %d payments voided", voided)
 	r = judging.Enough(r, voided, 10, "payments exceeded the available funds")
 	return judging.Enough(r, reads, 20, "balances were read")
 }
@@ -126,7 +129,8 @@ func (j *judge) exchanged(f *facts) history.Result {
 	}
 	n := f.posted((*ledger.Payment).Exchanges)
 	residues := f.posted(func(p *ledger.Payment) bool { return p.Original == nil && p.Residue > 0 })
-	r := history.Passed("all %d posted currency exchanges match their quotes", n)
+	r := history.Passed("all %d posted currency exchanges match their quotes", n).
+		Summarized("%d exchanges match their quotes", n)
 	r = judging.Enough(r, n, 20, "currency exchanges were posted")
 	return judging.Enough(r, residues, 5, "currency exchanges left a rounding residue")
 }
@@ -157,8 +161,9 @@ func (j *judge) windowed(f *facts) history.Result {
 		}
 	}
 	n := len(f.book.Settled)
-	return judging.Enough(history.Passed("%d settlement windows were each settled once, for the correct totals",
-		n), n, 3, "windows were settled")
+	r := history.Passed("%d settlement windows were each settled once, for the correct totals", n).
+		Summarized("%d windows were each settled once", n)
+	return judging.Enough(r, n, 3, "windows were settled")
 }
 
 // gated judges L12. A compliance verdict is a function of the payment and the rules that bind it, so a client can tell
@@ -181,7 +186,8 @@ func (j *judge) gated(f *facts) history.Result {
 	}
 	n := f.posted(anyPayment)
 	r := history.Passed("all %d posted payments had compliance approval first, and %d others were denied or held for "+
-		"review", n, stopped)
+		"review", n, stopped).
+		Summarized("%d payments were approved first", n)
 	r = judging.Enough(r, n, 50, "payments were posted")
 	return judging.Enough(r, stopped, 3, "payments were denied or held for review")
 }
@@ -211,7 +217,8 @@ func (j *judge) finished(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("all %d accepted payments ended: %d posted, %d voided, %d expired, %d held for review",
-		n, states["posted"], states["voided"], states["expired"], states["parked"])
+		n, states["posted"], states["voided"], states["expired"], states["parked"]).
+		Summarized("all %d payments ended", n)
 	return late.Or(judging.Enough(r, n, 100, "payments were accepted"))
 }
 
@@ -258,7 +265,8 @@ func (j *judge) reconciled(f *facts) history.Result {
 	}
 	n := len(f.book.Breaks)
 	r := history.Passed("reconciliation corrected %s between shards and reported no other",
-		judging.Count(n, "injected discrepancy"))
+		judging.Count(n, "injected discrepancy")).
+		Summarized("%s corrected", judging.Count(n, "injected discrepancy"))
 	return judging.Enough(r, n, 1, "discrepancies were injected")
 }
 

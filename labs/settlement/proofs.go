@@ -24,7 +24,8 @@ func (j *judge) appendOnly(f *facts) history.Result {
 		return r
 	}
 	r = history.Passed("two nodes served the same Merkle root for the same log size in all %d comparisons, and no "+
-		"entry changed", agreed)
+		"entry changed", agreed).
+		Summarized("%d comparisons of Merkle roots agree", agreed)
 	return judging.Enough(r, agreed, 20, "tree heads could be compared between two nodes")
 }
 
@@ -156,7 +157,8 @@ func (j *judge) verifiable(f *facts) history.Result {
 		return r
 	}
 	r = history.Passed("%d signed tree heads, %d receipts and %d consistency proofs are valid",
-		heads, receipts, consistencies)
+		heads, receipts, consistencies).
+		Summarized("%d receipts are valid", receipts)
 	r = judging.Enough(r, receipts, 20, "receipts were served")
 	r = judging.Enough(r, consistencies, 10, "consistency proofs were served")
 	return judging.Enough(r, heads, 20, "tree heads could be compared with entries")

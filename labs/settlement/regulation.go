@@ -175,7 +175,8 @@ func (j *judge) regulated(f *facts) history.Result {
 	}
 	changes := len(f.regulation().acks)
 	r := history.Passed("%d cross-border payments satisfy the rules of both regions; the rules denied %d payments and "+
-		"required %d reports, and %d changes were acknowledged", crossBorder, denied, reported, changes)
+		"required %d reports, and %d changes were acknowledged", crossBorder, denied, reported, changes).
+		Summarized("%d cross-border payments comply", crossBorder)
 	r = judging.Enough(r, crossBorder, 10, "cross-border payments were posted under published rules")
 	return judging.Enough(r, denied, 1, "payments were denied by published rules")
 }

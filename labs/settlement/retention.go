@@ -58,7 +58,8 @@ func (j *judge) retained(f *facts) (result history.Result) {
 		return r
 	}
 	r = history.Passed("shards made %s in time, and %s for compacted entries verified under a later tree head",
-		judging.Count(automatic, "automatic compaction"), judging.Count(renewed, "receipt"))
+		judging.Count(automatic, "automatic compaction"), judging.Count(renewed, "receipt")).
+		Summarized("%s, %s", judging.Count(automatic, "compaction"), judging.Count(renewed, "old receipt"))
 	r.Evidence = map[string]any{"automatic": automatic, "renewed": renewed}
 	return r
 }

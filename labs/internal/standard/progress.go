@@ -187,6 +187,7 @@ func (p Progress) Check(h *history.History) (result history.Result) {
 	if faulty > 0 {
 		r = history.Passed("%s; some were due for %d%% of the time under faults", r.Reason, 100*judged/faulty)
 	}
+	r = r.Summarized("%d of %d served", done, samples.Count)
 	r = found.Or(r).Sampled(samples)
 	r.Evidence = map[string]any{"done": done, "fault_ms": faulty.Milliseconds(), "judged_fault_ms": judged.Milliseconds()}
 	return r

@@ -154,6 +154,7 @@ func ascending(noun, verb string, strict bool, token func(*history.Op) (int64, b
 		r := c.Check(h)
 		if n, _ := r.Evidence["succeeded"].(int); r.Verdict == history.Pass {
 			r.Reason = fmt.Sprintf("%s were %s in ascending order", judging.Count(n, "token"), verb)
+			r = r.Summarized("%s in ascending order", judging.Count(n, "token"))
 		}
 		return r
 	})
