@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 )
 
 // Feed checks a change feed. Writes and deletes return revisions, and a watch returns the events after a revision.
@@ -97,9 +98,12 @@ type feedOp struct {
 	FeedOp
 }
 
-// String names the operation: "watch #12 (c1 via n2, after revision 5)".
+// String names the operation: "watch #12 (client c1 via n2, after revision 5)".
 func (o *feedOp) String() string {
 	by := o.Client
+	if spelling.IsClientID(by) {
+		by = "client " + by
+	}
 	if o.Node != "" {
 		by += " via " + o.Node
 	}

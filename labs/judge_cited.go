@@ -29,7 +29,7 @@ func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []
 		if n == most {
 			return append(lines, "and "+judging.Count(len(ops)-n, "more operation"))
 		}
-		route := "client " + op.Client + " to node " + op.Node // c1 may be the name of a client and of a node
+		route := spelling.Client(op.Client) + " to node " + op.Node
 		line := fmt.Sprintf("operation %d: %s at %s: %s", op.Index, route, moment(op.Call), formatBody(codec, op.In))
 		if line += ", " + string(op.Outcome); op.Outcome != history.Unknown {
 			line += " at " + moment(op.Return)
@@ -112,7 +112,7 @@ func (run *Run) CitedFaults(n int) (lines []string) {
 		}
 		line := fmt.Sprintf("fault from %.3f s to %.3f s: %s", w.Start.Seconds(), w.End.Seconds(), faultName(w.Kind, w.Form))
 		if len(w.Nodes) > 0 {
-			line += " on " + strings.Join(w.Nodes, ", ")
+			line += " on " + spelling.Targets(w.Kind, w.Nodes)
 		}
 		if w.Step != "" {
 			line += " at " + w.Step

@@ -4,7 +4,9 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/excerpt"
 	"faultlab/internal/soften"
+	"faultlab/internal/spelling"
 )
 
 // A Class is the kind of property that a [Guarantee] claims. The zero Class is inferred: a Timed guarantee is a budget;
@@ -38,10 +40,12 @@ func (g Guarantee) class() Class {
 func (g Guarantee) Safety() bool { return g.class() == ClassSafety }
 
 // Judge runs the guarantee's checker, and applies the history's stalls and the minimums of samples to the result.
+// Where the checker's reason says "client c14.8", the result says "client 14", because a node may be called c14 too.
 func (g Guarantee) Judge(h *history.History) history.Result { return g.judge(h, h.Stalls) }
 
 func (g Guarantee) judge(h *history.History, stalls []history.Stall) history.Result {
 	r := soften.Scarce(soften.Judge(g.Checker.Check, h, stalls, !g.Safety()))
 	r.Further = nil
+	r.Reason = excerpt.Reword(r.Reason, spelling.NumberClients)
 	return r
 }

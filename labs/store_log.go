@@ -6,7 +6,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -71,7 +70,7 @@ func faultLines(windows []history.Window) (lines []mergedLine) {
 		name := fmt.Sprintf("fault %d, %s", i+1, faultName(w.Kind, w.Form))
 		start := name + ", starts"
 		if len(w.Nodes) > 0 {
-			start += " on " + strings.Join(w.Nodes, ", ")
+			start += " on " + spelling.Targets(w.Kind, w.Nodes)
 		}
 		if w.Step != "" {
 			start += " at " + w.Step

@@ -92,7 +92,7 @@ func TestCellModelJudgesSmallHistories(t *testing.T) {
 			at(0, "c1", 0, 10, add(1), list()), at(1, "c2", 10, 20, read, list())}, "", nil},
 		{"a stale read is refused", []Op{
 			at(0, "c1", 0, 10, add(1), list()), at(1, "c2", 11, 20, read, list()), at(2, "c3", 11, 20, add(2), nil)},
-			"k: read the list [] (c2, 0.020 s) is not linearizable: ", []int{0, 1}},
+			"k: read the list [] (client c2, 0.020 s) is not linearizable: ", []int{0, 1}},
 		{"a value from nowhere is refused", []Op{
 			at(0, "c1", 0, 10, add(1), list()), at(1, "c2", 0, 20, read, list(1, 2))}, "has 2, which no client appended", []int{0, 1}},
 		{"two orders are refused", []Op{

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 )
 
 func (m *Model[S]) say(in, out any) string {
@@ -36,12 +37,12 @@ func clock(d time.Duration) string {
 	}
 }
 
-// client names the caller of an operation: "client 4", "c4".
+// client names the caller of an operation: "client 4", "client c4", "alice".
 func client(o *Op) string {
 	if o.Client == "" {
 		return fmt.Sprintf("operation %d", o.Index)
 	}
-	if c := o.Client[0]; c >= '0' && c <= '9' {
+	if c := o.Client[0]; c >= '0' && c <= '9' || spelling.IsClientID(o.Client) {
 		return "client " + o.Client
 	}
 	return o.Client
@@ -52,7 +53,7 @@ func client(o *Op) string {
 func who(o *Op) string {
 	caller := client(o)
 	if o.node != "" {
-		if caller == o.Client { // c1 may be the name of a client and of a node
+		if caller == o.Client { // a client and a node may have the same name
 			caller = "client " + caller
 		}
 		caller += " via node " + o.node

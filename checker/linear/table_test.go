@@ -75,7 +75,7 @@ func TestTableModelJudgesSmallHistories(t *testing.T) {
 		{"a row that is being written is found or not", []Op{
 			at(0, "c1", 0, 90, a, done), at(1, "c2", 10, 20, find(-9, 9, 0, 0), done), at(2, "c2", 30, 40, find(-9, 9, 0, 0), found(TableRow{"a", -5}))}, "", nil},
 		{"a row that was written is missed", []Op{
-			at(0, "c1", 0, 10, a, done), at(1, "c2", 11, 20, find(-9, 9, 0, 0), done)}, "k: select values -9 to 9 = [] (c2, 0.020 s) cannot happen: the result should be [a=-5]", []int{0, 1}},
+			at(0, "c1", 0, 10, a, done), at(1, "c2", 11, 20, find(-9, 9, 0, 0), done)}, "k: select values -9 to 9 = [] (client c2, 0.020 s) cannot happen: the result should be [a=-5]", []int{0, 1}},
 		{"a page lacks its last row", []Op{
 			at(0, "c1", 0, 10, a, done), at(1, "c1", 11, 20, b, done), at(2, "c2", 21, 30, find(-9, 9, 0, 1), done)}, "limit 1 = []", []int{0, 1, 2}},
 		{"a row that was seen is gone again", []Op{

@@ -143,7 +143,7 @@ func TestActionIsGreenOnTheFirstDayAndRedAtACommitWithABug(t *testing.T) {
 	// The bug: the node never appends to its log. GitHub also rejects the log's new name in an artifact.
 	bug := strings.NewReplacer(`log.Append(Body{"element": e})`, "_ = log", `"state"`, `"state:1"`)
 	f.commit(f.project, "main.go", bug.Replace(correct))
-	j = f.run(workflow...).expect(red, "\n::error title=regress/lost-add.yaml", "S1 kept", "operation 1: client c1 to node n0",
+	j = f.run(workflow...).expect(red, "\n::error title=regress/lost-add.yaml", "S1 kept", "operation 1: client 1 to node n0",
 		"repeat it: lab regress regress/lost-add.yaml", "### Regressions: fail", "### g-set, seed")
 	j.uploaded("regress.xml", "g-set/*/report.html", "g-set/*/nodes/n0/disk.tar")
 }

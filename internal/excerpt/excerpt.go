@@ -26,6 +26,14 @@ func Stderr(lines []string) string { return stderrLead + " " + strings.Join(line
 
 var quotation = regexp.MustCompile(`(?s)^(.*?(?:` + regexp.QuoteMeta(outputLead) + `|` + regexp.QuoteMeta(stderrLead) + `)) (.*)$`)
 
+// Reword applies change to a reason, but not to the output that the reason quotes.
+func Reword(reason string, change func(string) string) string {
+	if m := quotation.FindStringSubmatch(reason); m != nil {
+		return change(m[1]) + " " + m[2]
+	}
+	return change(reason)
+}
+
 // Split separates a reason into its own words and the lines that [Output] or [Stderr] quoted. It restores the line ends
 // and the indentation of a Python traceback. If the reason quotes fewer than two lines, text is the whole reason.
 func Split(reason string) (text, output string) {

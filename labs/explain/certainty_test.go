@@ -28,7 +28,7 @@ func TestCertaintySummaryNamesEventsAtJump(t *testing.T) {
 			point(0, 10, 0), point(3*s, 10, 0), point(3*s+1, 10, 10),
 		},
 		"The failure was never certain until it happened. The share of continuations that fail rises from 2 of 10 to 10 of 10 " +
-			`between 6.000 s and 6.500 s, when client c2 starts "read x".`: {point(0, 1, 0), point(6*s, 2, 2), point(6*s+s/2, 10, 10)},
+			`between 6.000 s and 6.500 s, when client 2 starts "read x".`: {point(0, 1, 0), point(6*s, 2, 2), point(6*s+s/2, 10, 10)},
 
 		"The failure was certain by 4.000 s: all 10 continuations from then or later fail. " +
 			"It was likely from the start: 8 of 10 continuations from time 0 fail. " +

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/spelling"
 	"faultlab/labs/trace"
 )
 
@@ -93,10 +94,10 @@ func (x *Explanation) happenings(from, to time.Duration) (clauses []string) {
 			continue
 		}
 		if name := x.operationName(op.Index); op.Call >= from && op.Return < to {
-			add(op.Call, "client %s runs %s", op.Client, name)
+			add(op.Call, "%s runs %s", spelling.Client(op.Client), name)
 		} else {
-			add(op.Call, "client %s starts %s", op.Client, name)
-			add(op.Return, "%s of client %s returns", name, op.Client)
+			add(op.Call, "%s starts %s", spelling.Client(op.Client), name)
+			add(op.Return, "%s of %s returns", name, spelling.Client(op.Client))
 		}
 	}
 	for _, b := range bands {

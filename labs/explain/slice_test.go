@@ -192,8 +192,8 @@ func TestKeyStepsShowLifeOfRequest(t *testing.T) {
 		{"nothing unusual", func(s *script) {
 			s.safePut(put)
 			s.safeGet("n1")
-		}, []string{"n1 and n2 (by 0.007) write to log and fsync", "n1 -> client c0", "n2 -> n1: confirmed",
-			"n1 -> client c1: ok"}},
+		}, []string{"n1 and n2 (by 0.007) write to log and fsync", "n1 -> client 0", "n2 -> n1: confirmed",
+			"n1 -> client 1: ok"}},
 		{"no fsync", func(s *script) {
 			reply := s.call("n1", put)
 			id := s.write("n1", "log", put, false)
@@ -201,7 +201,7 @@ func TestKeyStepsShowLifeOfRequest(t *testing.T) {
 			s.do(nodes.ActionCrash, "n1", nodes.Action{Detail: "power loss"})
 			s.do(nodes.ActionLost, "n1", nodes.Action{Name: "log", Cause: id})
 			s.safeGet("n3")
-		}, []string{"n1 writes to log without an fsync", "n1 -> client c0", "power loss", "n1 loses a write to log (not synced)"}},
+		}, []string{"n1 writes to log without an fsync", "n1 -> client 0", "power loss", "n1 loses a write to log (not synced)"}},
 		{"no fsync of the directory", func(s *script) {
 			reply := s.call("n1", put)
 			id := s.write("n1", "log", put, true)
@@ -216,13 +216,13 @@ func TestKeyStepsShowLifeOfRequest(t *testing.T) {
 			reply()
 			s.replicate("n2", put)
 			s.safeGet("n1")
-		}, []string{"n1 writes to log", "n1 -> client c0", "n2 writes to log"}},
+		}, []string{"n1 writes to log", "n1 -> client 0", "n2 writes to log"}},
 		{"a local read", func(s *script) {
 			s.safePut(put)
 			reply := s.call("n3", get)
 			s.do(nodes.ActionClock, "n3", nodes.Action{Detail: "2.000 s behind"})
 			reply()
-		}, []string{"Client c1 -> n3", "the clock is 2.000 s behind", "n3 -> client c1 (no message from other nodes since the request"}},
+		}, []string{"Client 1 -> n3", "the clock is 2.000 s behind", "n3 -> client 1 (no message from other nodes since the request"}},
 		{"a retry that is applied twice", func(s *script) {
 			reply := s.call("n3", put)
 			for range 2 {
@@ -393,7 +393,7 @@ func TestNodeWithTheNameOfAClientIsCalledNode(t *testing.T) {
 	reply()
 	s.safeGet("n1")
 	story := s.story()
-	wantSteps(t, story, "Client c0 -> node c0", "Node c0 -> client c0", "Client c1 -> n1")
+	wantSteps(t, story, "Client 0 -> node c0", "Node c0 -> client 0", "Client 1 -> n1")
 }
 
 func TestStoryFollowsAPositionAndNotAnEqualAmount(t *testing.T) {

@@ -6,13 +6,14 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/spelling"
 	"faultlab/labs/trace"
 )
 
 // name formats the name of a node or client for use in a sentence.
 func name(lane string) string {
 	if client, ok := trace.Client(lane); ok {
-		return clientWord + client
+		return spelling.Client(client)
 	}
 	return lane
 }

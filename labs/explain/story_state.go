@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/spelling"
 	"faultlab/internal/state"
 	"faultlab/labs/inspect"
 	"faultlab/nodes"
@@ -164,7 +165,7 @@ func (s *slice) changesKey(c inspect.Step) bool {
 // source returns the first change that brings together the most values which the violation's reason names, under
 // the index of its group.
 func (s *slice) source(groups [][]inspect.Step, reason string) map[int]state.Change {
-	reason, _, _ = strings.Cut(reason, "[") // most elements of a quoted list are right
+	reason, _, _ = strings.Cut(spelling.WithoutClientNumbers(reason), "[") // most elements of a quoted list are right
 	named := slices.DeleteFunc(words(reason), func(w string) bool { return w == "1" || slices.Contains(s.Clients, w) })
 	values := func(text string) int {
 		all := slices.Compact(slices.Sorted(slices.Values(words(fieldName.ReplaceAllString(text, " ")))))

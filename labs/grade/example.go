@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -178,7 +179,7 @@ func (g *Grader) describeOps(ops []*history.Op) (lines []string) {
 	}
 	for _, op := range ops {
 		lines = append(lines, fmt.Sprintf("at %.3f s %s sent to %s: %s -> %s",
-			op.Call.Seconds(), op.Client, op.Node, say(op.In), say(op.Out)))
+			op.Call.Seconds(), spelling.Client(op.Client), op.Node, say(op.In), say(op.Out)))
 	}
 	return lines
 }

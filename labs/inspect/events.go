@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/spelling"
 	"faultlab/internal/state"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -57,7 +58,7 @@ func (q Query) Select(t *trace.Trace) (all []trace.Event) {
 	for _, w := range t.Faults {
 		name := trace.FaultName(w)
 		if len(w.Nodes) > 0 {
-			name += " on " + strings.Join(w.Nodes, ", ")
+			name += " on " + spelling.Targets(w.Kind, w.Nodes)
 		}
 		if w.Kind == trace.AdminAction {
 			name += " (" + w.Why + ")"
@@ -87,10 +88,10 @@ func (q Query) hides(e *trace.Event) bool {
 	return e.Routine || e.Kind == nodes.ActionTimer || e.Kind == nodes.ActionSync || e.Kind == nodes.ActionClock
 }
 
-// laneName returns a lane as people read it: "a1" or "client c3".
+// laneName returns a lane as people read it: "a1" or "client 3".
 func laneName(lane string) string {
 	if name, isClient := trace.Client(lane); isClient {
-		return "client " + name
+		return spelling.Client(name)
 	}
 	return lane
 }

@@ -112,7 +112,7 @@ func (j *judge) analytics(h *history.History) history.Result {
 				return checker.Reading{}, false
 			}
 			client, _, _ := strings.Cut(op.Client, ".")
-			return checker.Reading{Of: "the watermark seen by " + client, Number: int64(watermark(op.Out))}, true
+			return checker.Reading{Of: "the watermark seen by client " + client, Number: int64(watermark(op.Out))}, true
 		}},
 		checker.Func(bankTotals),
 		checker.Func(func(*history.History) history.Result { return scans.sameAtWatermark() }),

@@ -566,7 +566,7 @@ func (j *judge) without(group, fine, summary string, kinds ...string) checker.Ch
 				}
 				evidence[kind] = r.Evidence[kind]
 				one.Evidence = evidence
-				return one
+				return withClients(h, one)
 			}
 		}
 		polled, _ := r.Evidence["polled"].(int)

@@ -16,6 +16,18 @@ func cite(op *history.Op) string {
 	return fmt.Sprintf("client %s's %s request at %s", op.Client, typeName(op.In), judging.Seconds(op.Call))
 }
 
+// withClients returns r with the client of each cited send in its reason. A shared checker names the producer instead,
+// because facts.merged treats each producer as a client.
+func withClients(h *history.History, r history.Result) history.Result {
+	for _, i := range r.Ops {
+		if send, ok := h.Ops[i].In.(q.Send); ok {
+			lead := fmt.Sprintf("operation %d (client ", i)
+			r.Reason = strings.ReplaceAll(r.Reason, lead+send.Producer, lead+h.Ops[i].Client)
+		}
+	}
+	return r
+}
+
 // citing adds operations to those that show a failure, without changing its reason. It ignores -1.
 func citing(r history.Result, ops ...int) history.Result {
 	all := slices.DeleteFunc(slices.Concat(r.Ops, ops), func(i int) bool { return i < 0 })

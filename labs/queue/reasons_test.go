@@ -34,8 +34,10 @@ func TestALostRecordCitesThePollThatShowsTheLoss(t *testing.T) {
 		ops        []int
 	}{
 		{"Q1", "although operation 3 (client c3, 0.040 s) polled p/2 at offset 1", []int{0, 3}},
+		{"Q1", "operation 0 (client c0, ", []int{0, 3}},
 		{"Q4", "got offset 1 of shard A/0000-3fff@1, but an earlier send had been acknowledged with offset 1 of", []int{0, 2}},
 		{"Q11", "for record p/2 in reply to client c2's send request at 0.030 s, and client c3's poll request at 0.040 s returned record p/2 there", []int{0, 1, 2, 3}},
+		{"Q15", "operation 0 (client c0, ", []int{0, 4}},
 		{"Q15", "never took effect, as client c4's effects request at 0.050 s shows", []int{0, 4}},
 	} {
 		g := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == c.id })]

@@ -60,7 +60,7 @@ func (j *judge) once(h *history.History) history.Result {
 	} else if r.Verdict == history.Fail {
 		r = citing(r, unrequested(h, each)...)
 	}
-	return r
+	return withClients(h, r)
 }
 
 // unrequested returns the first final page of effects that lists a record which no operation of asked sent, and the

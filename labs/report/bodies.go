@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"faultlab/internal/excerpt"
+	"faultlab/internal/spelling"
 )
 
 // This file renders requests and replies as short text. It uses only their JSON form.
@@ -210,7 +211,7 @@ func newHighlights(reason string, cited ...int) highlights {
 		indices[strconv.Itoa(i)] = true
 	}
 	tell, before := highlights{}, ""
-	for _, w := range pieces(reason) {
+	for _, w := range pieces(spelling.WithoutClientNumbers(reason)) {
 		w = strings.TrimRight(w, ".")
 		if strings.ContainsAny(w, "0123456789") && !indices[w] && !strings.HasSuffix(before, "#") {
 			tell[w] = true

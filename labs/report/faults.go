@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -85,6 +86,8 @@ func faults(schedule nemesis.Schedule, h *history.History) []fault {
 
 func aim(p places, w history.Window) string {
 	switch names := p.names(w.Nodes); {
+	case w.Kind == nemesis.Client && names != "":
+		return spelling.Clients(w.Nodes)
 	case w.Role == "":
 		return names
 	case names == "":

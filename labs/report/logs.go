@@ -11,8 +11,10 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/excerpt"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 	"faultlab/labs/internal/logs"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -319,6 +321,8 @@ func landmarks(h *history.History) (rows []logRow) {
 		text := name + " starts"
 		if len(w.Cuts) > 0 {
 			text += ": " + places.links(w.Cuts)
+		} else if len(w.Nodes) > 0 && w.Kind == nemesis.Client {
+			text += ": " + spelling.Clients(w.Nodes)
 		} else if len(w.Nodes) > 0 {
 			text += ": " + strings.Join(w.Nodes, " ")
 		}
@@ -335,7 +339,7 @@ func landmarks(h *history.History) (rows []logRow) {
 // citedRow returns the row of an operation that shows the failure.
 func citedRow(r *labs.Run, op *history.Op) logRow {
 	in, out := notation{run: r}.long(op)
-	text := fmt.Sprintf("client %s: %s: %s", strings.TrimSpace(op.Client+" "+via(op)), cut(in, 120), op.Outcome)
+	text := fmt.Sprintf("%s: %s: %s", strings.TrimSpace(spelling.Client(op.Client)+" "+via(op)), cut(in, 120), op.Outcome)
 	if op.Out != nil {
 		text += " at " + at(op.Return) + ", " + cut(out, 120)
 	}

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 )
 
@@ -158,7 +159,7 @@ func row(op *history.Op, say notation) opRow {
 		out = strings.TrimSpace(fmt.Sprintf("%s (late reply from %s at %s: %s)", out, late.Node, at(late.At), words(late.Out, say.tell)))
 	}
 	r := opRow{
-		Index: op.Index, Client: op.Client, Node: op.Node, Region: op.Region, Call: at(op.Call), Outcome: string(op.Outcome),
+		Index: op.Index, Client: spelling.ClientNumber(op.Client), Node: op.Node, Region: op.Region, Call: at(op.Call), Outcome: string(op.Outcome),
 		Return: at(op.Return), In: say.tell.mark(cut(in, 600)), Out: say.tell.mark(cut(out, 800)),
 		FullIn: cut(full(op.In), 3000), FullOut: cut(full(op.Out), 3000),
 	}
@@ -295,10 +296,10 @@ func (w *warp) end() int { return w.x[len(w.x)-1] }
 // end returns the time at which the bar of an operation ends.
 func end(op *history.Op) time.Duration { return max(op.Return, op.Call+1) }
 
-// lane returns the name of the client that ran an operation, without the suffix of its identity.
+// lane returns the number or name of the client that ran an operation, without the suffix of its identity.
 func lane(op *history.Op) string {
 	client, _, _ := strings.Cut(op.Client, ".")
-	return client
+	return spelling.ClientNumber(client)
 }
 
 // via names the node to which an operation was last sent.
@@ -369,7 +370,7 @@ func (f *failure) draw(h *history.History, shown, named []int, say notation) {
 			X: x, Y: y, W: max(w.at(end(op))-x, 3), H: barTall, Named: slices.Contains(named, i), Outcome: string(op.Outcome), Tag: indices([]int{i}, 1),
 			InX: x + 5, InY: y + 14, OutY: y + barTall + 12, TagY: y - 4, MidY: y + barTall/2, In: in, Via: via(op),
 		}
-		b.Title = fmt.Sprintf("%s client %s %s, %s: %s → %s", b.Tag, strings.TrimSpace(op.Client+" "+b.Via), at(op.Call),
+		b.Title = fmt.Sprintf("%s %s %s, %s: %s → %s", b.Tag, strings.TrimSpace(spelling.Client(op.Client)+" "+b.Via), at(op.Call),
 			op.Outcome, cut(request, 160), cut(out, 200))
 		if b.Named {
 			b.In, b.Out = fit(b.In, b.W-8), fit("→ "+out, b.W+letter)

@@ -179,7 +179,7 @@ func (j *judge) honestStatements(f *facts) history.Result {
 			return checker.Reading{}, false
 		}
 		boot, known := f.bootOf(op)
-		of := fmt.Sprintf("the size of %s on %s (boot %d) for %s", out.Head.Shard, op.Node, boot, clientOf(op.Client))
+		of := fmt.Sprintf("the size of %s on %s (boot %d) for client %s", out.Head.Shard, op.Node, boot, clientOf(op.Client))
 		return checker.Reading{Of: of, Number: int64(out.Head.Size)}, known
 	}}.Check(f.h)
 	if back.Verdict == history.Fail {

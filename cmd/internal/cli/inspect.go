@@ -186,7 +186,7 @@ func (f *inspectFlags) flagSet() *pflag.FlagSet {
 	s.Var(&f.from, "from", "the start of the period, a virtual `time` (default: the start of the run)")
 	s.Var(&f.to, "to", "the end of the period, a virtual `time` (default: the end of the run)")
 	s.Var(&f.within, "within", "bisect until the moment is known within this `time`")
-	s.StringSliceVar(&f.nodes, "node", nil, "only these `nodes`; a client is client:c3 (default: all)")
+	s.StringSliceVar(&f.nodes, "node", nil, "only these `nodes`; client 3 is client:c3 (default: all)")
 	s.StringVar(&f.filter.Key, "key", "", "only what mentions this `key`, transaction or other name")
 	s.StringVar(&f.filter.Path, "path", "", "only the fields whose `path` starts with this")
 	s.StringVar(&f.text, "text", "", "only the events that contain this `text`, in any case")

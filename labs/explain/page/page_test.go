@@ -107,7 +107,7 @@ func TestHeadlineOfRunThatDidNotFail(t *testing.T) {
 }
 
 func TestFaultTextNamesATargetOnce(t *testing.T) {
-	if got := laneNames([]string{"c1", trace.Lane("c1"), "a1"}); got != "nodes a1, c1 and client c1" {
+	if got := laneNames([]string{"c1", trace.Lane("c1"), "a1"}); got != "nodes a1, c1 and client 1" {
 		t.Errorf("the targets are %q", got)
 	}
 	for form, want := range map[string]string{"one": "kill:one on node n1", "n1": "kill:n1"} {
@@ -272,7 +272,7 @@ func TestPageInBrowser(t *testing.T) {
 }
 
 func TestFaultTextNamesClients(t *testing.T) {
-	for names, want := range map[string]string{"c1": "client c1", "c1 c2": "clients c1, c2", "a b c d e f": "6 clients"} {
+	for names, want := range map[string]string{"c1": "client 1", "c1 c2": "clients 1, 2", "a b c d e f": "6 clients"} {
 		got := FaultText(history.Window{Kind: "client", Form: "conflict", Nodes: strings.Fields(names)})
 		if got != "client:conflict on "+want {
 			t.Errorf("got %q, want %q", got, want)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/internal/spelling"
 	"faultlab/labs/explain"
 	"faultlab/labs/report"
 	"faultlab/labs/trace"
@@ -103,7 +104,7 @@ func (p *picture) svg(style string) string {
 func laneTitle(lane string) string {
 	name, client := trace.Client(lane)
 	if client {
-		return "client " + fit(name, nameChars)
+		return "client " + fit(spelling.ClientNumber(name), nameChars)
 	}
 	return "node " + fit(name, nameChars)
 }

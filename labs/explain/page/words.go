@@ -121,7 +121,7 @@ func laneNames(lanes []string) string {
 	byRole := map[string][]string{}
 	for _, lane := range names {
 		if name, client := trace.Client(lane); client {
-			byRole["client"] = append(byRole["client"], name)
+			byRole["client"] = append(byRole["client"], spelling.ClientNumber(name))
 		} else {
 			byRole["node"] = append(byRole["node"], lane)
 		}

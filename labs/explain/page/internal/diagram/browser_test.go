@@ -32,7 +32,7 @@ func TestDiagramWorksInBrowser(t *testing.T) {
 
 func checkSlice(v viewer) {
 	v.wantShown("put", "request", "request in", "write", "ack", "ack in", "put ok", "crash", "lost")
-	if lanes := v.frame().Lanes; !slices.Equal(lanes, []string{"client c1", "node c1"}) {
+	if lanes := v.frame().Lanes; !slices.Equal(lanes, []string{"client 1", "node c1"}) {
 		v.t.Errorf("lanes: %q", lanes)
 	}
 	v.wantDrawn("early ack", "put: x=5", "leader of group G1", "down: power loss", "power-loss", "+1 s")
@@ -83,7 +83,7 @@ func checkAllEvents(v viewer) {
 	if got := v.Text(".d-body"); got != body {
 		v.t.Errorf("body:\n%s", got)
 	}
-	v.wantText(".d-state", "cannot send to n3", "cannot receive from c1", "client c1 waits for")
+	v.wantText(".d-state", "cannot send to n3", "cannot receive from c1", "client 1 waits for")
 	v.clickText(".d-event .d-link", "c1 receives put")
 	v.wantSelected("request in")
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/labs/trace"
 )
 
@@ -36,6 +37,7 @@ type header struct {
 type lane struct {
 	Name   string `json:"name"`
 	Client bool   `json:"client,omitempty"`
+	Title  string `json:"title,omitempty"` // of a client
 }
 
 type step struct {
@@ -179,7 +181,11 @@ func (p *packer) lane(name string) int {
 	if !known {
 		i = len(p.lanes)
 		short, client := trace.Client(name)
-		p.laneOf[name], p.lanes = i, append(p.lanes, lane{short, client})
+		added := lane{Name: short, Client: client}
+		if client {
+			added.Title = spelling.Client(short)
+		}
+		p.laneOf[name], p.lanes = i, append(p.lanes, added)
 	}
 	return i
 }

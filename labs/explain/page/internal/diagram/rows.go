@@ -83,7 +83,7 @@ func faultText(w history.Window) string {
 	}
 	var parts []string
 	if len(w.Nodes) > 0 {
-		parts = append(parts, "on "+strings.Join(w.Nodes, ", "))
+		parts = append(parts, "on "+spelling.Targets(w.Kind, w.Nodes))
 	}
 	if w.Step != "" {
 		parts = append(parts, "at the step "+w.Step)

@@ -33,10 +33,10 @@ function buildModel(data) {
   for (const band of T.bands) placeBand(band);
 }
 
-// nameLanes gives each lane a title. A client's title has its role, and so has that of a node with the name of a client.
+// nameLanes gives each node's lane a title. The title has the word "node" if a client has the node's name as its id.
 function nameLanes() {
   const clients = new Set(T.lanes.filter(lane => lane.client).map(lane => lane.name));
-  for (const lane of T.lanes) lane.title = (lane.client ? "client " : clients.has(lane.name) ? "node " : "") + lane.name;
+  for (const lane of T.lanes) lane.title ??= (clients.has(lane.name) ? "node " : "") + lane.name;
 }
 
 // linkRows sets T.origin, the row that a row belongs to: the send of a receive or a drop, the write of a lost write, the
