@@ -22,7 +22,7 @@ func withClients(h *history.History, r history.Result) history.Result {
 	for _, i := range r.Ops {
 		if send, ok := h.Ops[i].In.(q.Send); ok {
 			lead := fmt.Sprintf("operation %d (client ", i)
-			r.Reason = strings.ReplaceAll(r.Reason, lead+send.Producer, lead+h.Ops[i].Client)
+			r.Reason = strings.ReplaceAll(r.Reason, lead+send.Producer+",", lead+h.Ops[i].Client+",")
 		}
 	}
 	return r
