@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -22,7 +23,8 @@ type Options struct {
 	// Start starts a cluster of a deterministic runtime, and must be safe for concurrent use. If it is nil, nothing is
 	// replayed, and the explanation comes from the run's own Trace.
 	Start func(nodes.Spec) (labs.Cluster, error)
-	// Check is the id of the violation to explain. "" means the earliest failure; see [labs.Run.Earliest].
+	// Check is the id of the violation to explain. "" means the first of [labs.Run.Violations], or a crash that
+	// came earlier; see [labs.Run.Earliest].
 	Check string
 	// Command is the command line that explains the original run, for notes that suggest a flag. "" means "lab explain".
 	Command string
@@ -143,13 +145,20 @@ func (x *Explanation) noteSettings() {
 func (x *Explanation) choose(check, command string) (failed bool, err error) {
 	all := x.Run.Violations()
 	if check == "" && len(all) > 0 {
-		check = x.Run.Earliest()
-		if other := all[0]; other.ID != check {
+		const hint = ". To explain that: %s --check %s"
+		main, earliest := all[0], x.Run.Earliest()
+		if earliest == "" {
 			relation := "also violated %s"
-			if len(other.Ops) > 0 || len(other.Times) > 0 {
+			if len(main.Ops) > 0 || len(main.Times) > 0 {
 				relation = "later violated %s, which may be an effect"
 			}
-			x.note("The original run "+relation+". To explain that: %s --check %[1]s", other.ID, command)
+			x.note("The original run "+relation+hint, spelling.Guarantee(main.ID, main.Name), command, main.ID)
+		} else {
+			check = main.ID
+		}
+		if i := slices.IndexFunc(all, func(j labs.Judged) bool { return j.ID == earliest }); i > 0 {
+			x.note("The original run violated %s earlier, which may be the cause"+hint,
+				spelling.Guarantee(earliest, all[i].Name), command, earliest)
 		}
 	}
 	i := slices.IndexFunc(all, func(j labs.Judged) bool { return j.ID == check })

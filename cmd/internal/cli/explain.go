@@ -40,7 +40,7 @@ func (a *app) explainCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "explain [RUN]",
 		Short: "Show why a saved run failed",
-		Long: `explain shrinks a failed run, and prints in at most 40 lines the operations of its earliest failure,
+		Long: `explain shrinks a failed run, and prints in at most 40 lines the operations of its main failure,
 what happened to their data, and the faults and admin actions that the failure needs.
 It drops steps to fit, and never cuts the violation.
 lab inspect answers further questions. explain.html adds a
@@ -74,7 +74,7 @@ build in which the bug is fixed.`,
 		}),
 	}
 	flags := c.Flags()
-	flags.StringVar(&f.Check, "check", "", "explain the violation with this `id` (default: the earliest failure)")
+	flags.StringVar(&f.Check, "check", "", "explain the violation with this `id` (default: the one that lab run printed)")
 	flags.Float64Var(&f.Budget, "budget", 1, "scale the number of replays by this `factor`; more replays give a finer plot")
 	flags.BoolVar(&f.NoShrink, "no-shrink", false, "explain the run without shrinking it")
 	flags.BoolVar(&f.NoCertainty, "no-certainty", false, "do not measure when the failure became certain")
