@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/nodes"
 )
 
@@ -112,18 +113,14 @@ func (c Count) Unmet() bool { return c.Once && c.Tier != TierAdvisory && c.Pass+
 // unmet returns the reason why a multi-seed run is unknown because of unmet guarantees (see [Count.Unmet]), or "" if
 // there are none.
 func unmet(parts []Part) string {
-	const listed = 5
-	var ids []string
+	var names []string
 	for _, p := range parts {
 		if p.counted(Guarantee{}).Unmet() {
-			ids = append(ids, p.ID)
+			names = append(names, spelling.Guarantee(p.ID, p.Name))
 		}
 	}
-	if len(ids) == 0 {
+	if len(names) == 0 {
 		return ""
 	}
-	if len(ids) > listed {
-		ids = append(ids[:listed], "and others")
-	}
-	return strings.Join(ids, ", ") + " held in no run (use more --seeds or a longer --time)"
+	return spelling.First(maxNamed, names) + " held in no run (use more --seeds or a longer --time)"
 }

@@ -66,13 +66,13 @@ func TestAssertionsAreJudgedOverASetAndOverItsParts(t *testing.T) {
 		reason string
 	}{
 		"true in one run of 30": {func(seed uint64) []stated { return []stated{{"S1", seed == 25}} }, history.Pass, ""},
-		"true in no run":        {func(uint64) []stated { return []stated{{"S1", false}} }, history.Undetermined, "S1 held in no run"},
+		"true in no run":        {func(uint64) []stated { return []stated{{"S1", false}} }, history.Undetermined, "S1 name-of-S1 held in no run"},
 		"false in the only run that reports it": {func(seed uint64) []stated {
 			if seed == 20 {
 				return []stated{{"I1", false}, {"S1", true}}
 			}
 			return []stated{{"U1", true}}
-		}, history.Fail, "I1 violated"},
+		}, history.Fail, "I1 name-of-I1 violated"},
 	} {
 		lab, o := asserting(c.of)
 		do := func(seed uint64, count int) *labs.Set {

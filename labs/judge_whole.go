@@ -51,7 +51,7 @@ func (j *judgment) judgeWhole() {
 		j.inconclusive(strings.Join(j.waived, ", ") + " not judged: " + onlySafety)
 	}
 	if run.Verdict == history.NotJudged {
-		j.inconclusive("the faults of this run exercise none of the selected guarantees")
+		j.inconclusive("the faults of this run exercise none of the selected guarantees (use other faults or a longer --time)")
 	}
 	j.judgeRequired()
 	var texts []string

@@ -137,7 +137,7 @@ type Line struct {
 
 	Impact *Impact `json:"-"` // see Run.Impact; Sum.Impact has the total
 
-	First string    `json:"-"` // the id of the most basic violation, preferring new ones; see Run.Violations
+	First string    `json:"-"` // the id of the first of Run.Violations, preferring new ones; "" if a new crash came earlier
 	Notes []Finding `json:"-"` // advisory checks that failed
 
 	Whole         history.Verdict `json:"-"` // the verdict that belongs to Reason
@@ -181,7 +181,10 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 	line.Known = o.Known.Covers(line.Signatures)
 	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
 	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned
-	if fresh := o.Known.New(line.Signatures); len(fresh) > 0 && signatureID(fresh[0]) != crashID {
+	fresh := o.Known.New(line.Signatures)
+	if crashes := slices.ContainsFunc(fresh, func(s string) bool { return signatureID(s) == crashID }); crashes && run.Earliest() == "" {
+		line.First = ""
+	} else if len(fresh) > 0 && signatureID(fresh[0]) != crashID {
 		line.First = signatureID(fresh[0])
 	}
 	within := !line.stepTriggered && run.beyond(lab) == ""

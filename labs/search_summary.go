@@ -69,7 +69,8 @@ type Part struct {
 	Pools  bool `json:"pools,omitempty"`
 	Pooled int  `json:"pooled,omitempty"`
 
-	// The name and statement of an assertion come from the system under test, not from the lab, so they are saved here.
+	// The statement of an assertion comes from the system under test, not from the lab, so it is saved here. Older versions
+	// saved a name only for an assertion.
 	Asserted  bool   `json:"asserted,omitempty"`
 	Name      string `json:"name,omitempty"`
 	Statement string `json:"statement,omitempty"`
@@ -82,9 +83,10 @@ func (c Count) part(should, could bool) Part {
 	p := Part{
 		ID: c.ID, Pass: c.Pass, Fail: c.Fail, Unknown: c.Unknown, NotJudged: c.NotJudged, Chance: c.Chance,
 		Should: should, Could: could, Tier: c.Tier, Once: c.Once, Asserted: c.Asserted, WhyNotJudged: c.WhyNotJudged,
+		Name: c.Name,
 	}
 	if c.Asserted {
-		p.Name, p.Statement = c.Name, c.Statement
+		p.Statement = c.Statement
 	}
 	return p
 }

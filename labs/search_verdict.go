@@ -21,6 +21,9 @@ const SetRule = "each required guarantee must be judged in at least 5% of the ru
 // largeSet is the number of runs from which a gap in all of them is not put down to chance.
 const largeSet = 20
 
+// maxNamed is the number of guarantees that a clause of a set's reason names. The set's counts have all of them.
+const maxNamed = 3
+
 // judge counts the verdicts of the lines, builds the set's [Sum], and gives the set the verdict of that sum.
 //
 // stopped means that the set ended early at its first failure.
@@ -175,7 +178,7 @@ func (s *Sum) MissedFaults() []string {
 // causes returns clauses that name the guarantees and seeds of the runs with verdict v that have, or do not have,
 // only doubted failures. It leaves out excused runs and known failures.
 func (s *Sum) causes(v history.Verdict, doubted bool) (clauses []string) {
-	var ids []string
+	var names []string
 	var named, whole Kind // runs in which a guarantee has the verdict, and in which only the run as a whole has it
 	for _, k := range s.Kinds {
 		if k.Verdict != v || k.Doubted != doubted || s.excuses(&k) || s.Known.Covers(k.Signatures) {
@@ -185,7 +188,7 @@ func (s *Sum) causes(v history.Verdict, doubted bool) (clauses []string) {
 		for _, f := range k.Found {
 			if slices.ContainsFunc(symptoms, func(t symptom) bool { return signatureID(t.name) == f.ID }) {
 				found = true
-				ids = appendNew(ids, spelling.Guarantee(f.ID, f.Name))
+				names = appendNew(names, spelling.Guarantee(f.ID, f.Name))
 			}
 		}
 		if found {
@@ -194,14 +197,17 @@ func (s *Sum) causes(v history.Verdict, doubted bool) (clauses []string) {
 			whole.merge(&k)
 		}
 	}
-	outcome, reason := "undecided", whole.Whole
+	format, reason := "no verdict on %s in %s", whole.Whole
 	if v == history.Fail {
-		outcome, reason = "violated", "a node broke"
+		format, reason = "%s violated in %s", "a node broke"
 	} else if doubted {
-		outcome, reason = "violated but doubted", "a node broke, but that failure is doubted"
+		format, reason = "%s violated but doubted in %s", "a node broke, but that failure is doubted"
+	}
+	if len(names) > maxNamed {
+		names = []string{fmt.Sprintf("%d guarantees or checks", len(names))}
 	}
 	if named.Runs > 0 {
-		clauses = append(clauses, fmt.Sprintf("%s %s in %s", strings.Join(ids, ", "), outcome, named.seedList()))
+		clauses = append(clauses, fmt.Sprintf(format, strings.Join(names, ", "), named.seedList()))
 	}
 	switch {
 	case whole.Runs == 1 || whole.Runs > 1 && (v == history.Fail || doubted):
@@ -222,9 +228,9 @@ func (s *Sum) coverageGaps() (reasons []string) {
 			p.Chance = p.Unknown
 		}
 		if p.Should && p.Could && !p.Enough(max(1, s.Runs-s.Drilled)) {
-			rare = append(rare, p.ID)
+			rare = append(rare, spelling.Guarantee(p.ID, p.Name))
 		} else if s.neverSampled(p) {
-			never = append(never, p.ID)
+			never = append(never, spelling.Guarantee(p.ID, p.Name))
 		}
 	}
 	if len(rare) > 0 {

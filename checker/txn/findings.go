@@ -121,11 +121,11 @@ func (f *findings) sum(c *compiled) Report {
 		r.Verdict, r.Reason = history.Undetermined, "no transaction is known to have committed: there is nothing to judge"
 		r.Holds, r.Broken, r.Open = nil, nil, nil
 	case requested != "":
-		r.Verdict, r.Reason = history.Undetermined, requested+" is undecided: "+cause.why
+		r.Verdict, r.Reason = history.Undetermined, requested+" is unknown: "+cause.why
 		r.OutOfSteps, r.cause = cause.exhausted, cause.why
 	case unexplained != nil:
 		r.Verdict, r.Ops = history.Undetermined, unexplained.Ops
-		r.Reason = fmt.Sprintf("%s is undecided, because the recorded writes do not explain a read (%s): %s",
+		r.Reason = fmt.Sprintf("%s is unknown, because the recorded writes do not explain a read (%s): %s",
 			strings.Join(slices.Concat(f.opts.models(), f.opts.Anomalies), ", "), unexplained.Name, unexplained.Reason)
 	case c.unseen():
 		r.Verdict, r.Reason = history.Undetermined, fmt.Sprintf(

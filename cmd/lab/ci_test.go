@@ -193,11 +193,11 @@ func TestActionExcusesNothingForAnOpenFileThatHolds(t *testing.T) {
 	steps = withInputs(steps, "for", "", "flags", "--bug "+bug+" --check O1 --nemesis none --time 1s --clients 6 --seeds 2")
 
 	f.commit(f.project, name, fmt.Sprintf(open, gentle))
-	f.run(steps...).expect(red, "### Regressions: pass", "holds now", "remove the field open",
+	f.run(steps...).expect(red, "### Regressions: pass", "pass (was open)", "remove the field open",
 		"::warning title=lab::An open regression file now holds", "seeds 1 to 2: fail")
 
 	f.commit(f.project, name, fmt.Sprintf(open, ", bug: "+bug), "regress/fixed.yaml", fmt.Sprintf(open, gentle))
-	f.run(steps...).expect(green, "breaks still", "holds now")
+	f.run(steps...).expect(green, "fail (known)", "pass (was open)")
 }
 
 func TestActionKeepsTheGoOfTheJob(t *testing.T) {

@@ -25,5 +25,5 @@ func TestActionFailsOnViolationAfterUnsupportedCall(t *testing.T) {
 		expect 254 replay "$run" --on docker
 		expect 1 replay "$run" --on process`}
 	f.run(append(withInputs(job, "fail-on-doubt", "false"), followUp)...).
-		expect(green, "doubted failure: U1", "shrunk in", "1 breaks", "use --on process", "confirmed on processes: U1")
+		expect(green, "doubted failure: U1", "shrunk in", "1 unknown (doubted)", "use --on process", "confirmed on processes: U1")
 }

@@ -1,9 +1,17 @@
 package spelling
 
-// Guarantee returns the id of a guarantee. It adds the name if the id is a hash, such as "I-4fk2xq".
-func Guarantee(id, name string) string {
-	if len(id) > 2 && id[1] == '-' {
-		return id + " " + name
+import (
+	"fmt"
+	"strings"
+)
+
+// Guarantee returns the id and the name of a guarantee, as in "Q1 durable-ack". Files of older versions may lack the name.
+func Guarantee(id, name string) string { return strings.TrimSpace(id + " " + name) }
+
+// First joins the first n names, and counts the others, as in "a, b and 3 more".
+func First(n int, names []string) string {
+	if len(names) <= n {
+		return strings.Join(names, ", ")
 	}
-	return id
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:n], ", "), len(names)-n)
 }

@@ -201,7 +201,7 @@ func init() { assert.Sometimes(false, "the moon is full", nil) }
 `)
 	p.write("off.yaml", "x-lab: {assertions: false}")
 	run := []string{"run", "compose.yaml", "--nemesis", "kill:one", "--time", "4s"}
-	p.contains(p.lab(unknown, run...), "C1 linearizable pass", "the-moon-is-full is undecided")
+	p.contains(p.lab(unknown, append(run, "--verbose")...), "C1 linearizable pass", "the-moon-is-full is unknown")
 	p.contains(p.lab(unknown, append(run, "--seeds", "2")...), "2 passed", `held in no run: Sometimes("the moon is full") at go-service/server/assertions.go:5`)
 	p.lab(passed, append(run, "off.yaml")...)
 }

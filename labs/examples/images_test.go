@@ -34,15 +34,15 @@ type simulatedImages struct {
 func imageExamples() []simulatedImages {
 	return []simulatedImages{{
 		name:   "redis-sentinel",
-		unsafe: "--nemesis partition:leader --time 20s", violation: "W1 violated",
+		unsafe: "--nemesis partition:leader --time 20s", violation: "W1 no-lost-writes",
 		safe: "--nemesis partition:leader --time 20s --set wait=2",
 	}, {
 		name:   "postgres-replica",
-		unsafe: "--nemesis failover --time 10s", violation: "W1 violated",
+		unsafe: "--nemesis failover --time 10s", violation: "W1 no-lost-writes",
 		safe: "--nemesis failover --time 10s --set synchronous_commit=on",
 	}, {
 		name:   "etcd",
-		unsafe: "--nemesis partition:leader --time 10s --set reads=serializable", violation: "C1 violated",
+		unsafe: "--nemesis partition:leader --time 10s --set reads=serializable", violation: "C1 linearizable",
 		safe: "--time 15s",
 	}, {
 		name: "antithesis", prepare: func(p *project) { p.run("sh", "build.sh") },
@@ -50,12 +50,12 @@ func imageExamples() []simulatedImages {
 		safe: "--time 20s",
 	}, {
 		name: "zookeeper", inTestdata: true,
-		unsafe: "--nemesis partition --time 15s --seeds 2 --set reads=local", violation: "C1 violated",
+		unsafe: "--nemesis partition --time 15s --seeds 2 --set reads=local", violation: "C1 linearizable",
 		safe: "--time 15s",
 	}, {
 		name: "sqlite", inTestdata: true,
 		prepare: func(p *project) { p.run("sh", "build.sh") },
-		unsafe:  "--nemesis power-loss:all --time 10s --seeds 2 --set synchronous=NORMAL", violation: "W1 violated",
+		unsafe:  "--nemesis power-loss:all --time 10s --seeds 2 --set synchronous=NORMAL", violation: "W1 no-lost-writes",
 		safe: "--time 15s",
 	}}
 }
@@ -192,7 +192,7 @@ func TestServersInImagesFailOnlyWithAnUnsafeSetting(t *testing.T) {
 			skipWithoutPackagesOf(t, e.name)
 			t.Parallel()
 			p := e.newProject(t)
-			p.contains(p.failInSimulator("images/"+e.name, e.unsafe), "W1 violated")
+			p.contains(p.failInSimulator("images/"+e.name, e.unsafe), "W1 no-lost-writes")
 			output := p.lab(passed, simulatedRun(e.safe)...)
 			p.contains(output, "after power-loss of")
 			if strings.Contains(output, "does not support") {

@@ -90,7 +90,7 @@ func TestRegressionsSurviveEdits(t *testing.T) {
 					t.Logf("MISSED after the edit: %s", edit)
 				}
 			}
-			p.contains(p.lab(passed, "regress", "bug.yaml", "--set", bug.fix), "1 holds", "lowest power")
+			p.contains(p.lab(passed, "regress", "bug.yaml", "--set", bug.fix), "1 pass", "lowest power")
 		})
 	}
 	t.Logf("caught in %d of %d cases", caught, cases)

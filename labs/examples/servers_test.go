@@ -137,7 +137,7 @@ func TestServersTheRaftStoreIsLinearizableOnlyIfReadsUseTheLog(t *testing.T) {
 	p.expectSimulatedSeedsToPass(seeds, "--knobs=default") // the release has open bugs that need other limits
 	p.lab(passed, "run", "compose.yaml", "--nemesis", "kill:one")
 	p.contains(p.logs("n1", "n2", "n3"), "snapshot complete", "Installed remote snapshot")
-	p.contains(p.failInSimulator("servers/raft-local-reads", "--nemesis partition --set reads=local"), "C1 violated")
+	p.contains(p.failInSimulator("servers/raft-local-reads", "--nemesis partition --set reads=local"), "C1 linearizable was violated")
 }
 
 func TestServersAStoreThatForgetsDeletesFails(t *testing.T) {
@@ -147,7 +147,7 @@ func TestServersAStoreThatForgetsDeletesFails(t *testing.T) {
 	const path, remove = "current/server/store.go", "return tx.Delete(key)"
 	forget := "if deletes++; deletes%5 == 0 { return nil }; " + remove
 	p.write(path, strings.Replace(p.read(path), remove, forget, 1)+"var deletes int\n")
-	p.contains(p.lab(failed, args...), "C1 violated")
+	p.contains(p.lab(failed, args...), "C1 valid-deliveries")
 }
 
 func TestServersGiveTheSameBytesTwice(t *testing.T) {

@@ -82,7 +82,7 @@ func TestComposeEtcdPassesTenSeeds(t *testing.T) {
 func TestComposeEtcdWithSerializableReadsIsNotLinearizable(t *testing.T) {
 	p := newExample(t, "etcd")
 	output := p.failOnContainers("run", "compose.yaml", "--nemesis", "partition:leader", "--time", "10s", "--set", "reads=serializable")
-	p.contains(output, "C1 violated")
+	p.contains(output, "C1 linearizable was violated")
 	p.contains(p.logs("etcd1", "etcd2", "etcd3"), "stepped down to follower")
 }
 

@@ -35,7 +35,7 @@ func TestBuildMakesSimulatorNode(t *testing.T) {
 	typed(Usage, "go build failed", "build -C "+source+" ./missing")
 
 	const run = "run echo --bin ./node --time 10s --rate 20 "
-	typed(Unknown, "faults: upgrade", run+"--nemesis upgrade:bin=node") // echo promises nothing under upgrades
+	typed(Unknown, ": upgrade", run+"--nemesis upgrade:bin=node") // echo promises nothing under upgrades
 	out := typed(Held, "simulated", run+"--nemesis kill")
 	typed(Held, "", "replay "+regexp.MustCompile(`run folder: (\S+)`).FindStringSubmatch(out)[1])
 	typed(Usage, "lab build made it for the simulator", run+"--on process")

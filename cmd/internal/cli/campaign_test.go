@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
@@ -30,7 +31,8 @@ func TestPartsOfSetMergeIntoWholeSet(t *testing.T) {
 	if status != whole || !strings.Contains(out, "register, seeds 1 to 7: 7 runs, ") || !strings.Contains(out, "repeat it:    lab run register --nemesis power-loss:all --seed ") {
 		t.Errorf("%d, and the whole %d:\n%s%s", status, whole, out, err)
 	}
-	if _, out, err := lab(t, "summary", "parts/1", "parts/i"); !strings.Contains(out, "register, seeds 1 to 7: 5 runs, ") || !strings.Contains(out, "5 of 7 runs were done") {
+	if _, out, err := lab(t, "summary", "parts/1", "parts/i"); !strings.Contains(out, "register, seeds 1 to 7: 5 runs, ") ||
+		!strings.Contains(phrase.OneLine(out), "5 of 7 runs were done") {
 		t.Errorf("without the second part:\n%s%s", out, err)
 	}
 	for _, format := range []string{"json", "junit", "github", "markdown"} {

@@ -97,7 +97,7 @@ func TestExplainFailedRun(t *testing.T) {
 	out := explainTyped(t, Failed, "explain --no-shrink --no-certainty --budget 0.1 --check "+check+" "+original)
 	wantAll(t, out, j.Violation.ID+" "+j.Violation.Name+" was violated.", "Known bug ack-before-sync", "next: ./lab inspect ",
 		"page: "+filepath.Join(original, "explain.html"))
-	for _, once := range []string{"was violated.", "In this run,", "\nKey steps", "first page: ", "\npage: ", "Ctrl-C prints"} {
+	for _, once := range []string{"was violated.", "  seen: ", "\nKey steps", "first page: ", "\npage: ", "Ctrl-C prints"} {
 		if n := strings.Count(out, once); n != 1 {
 			t.Errorf("%q occurs %d times in:\n%s", once, n, out)
 		}

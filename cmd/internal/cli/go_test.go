@@ -243,14 +243,14 @@ func TestBuildAndRunTheRegressionOfAGoTest(t *testing.T) {
 		}
 	}
 	goLab(t, "go test ./bad -run Flaky --seeds 20 --env FIXED=no --save regress --store runs", Failed, "saved: "+file)
-	goLab(t, "regress regress", Failed, "breaks with seed", "goroutine 1 was first")
+	goLab(t, "regress regress", Failed, "failed with seed", "goroutine 1 was first")
 	edit("promise:", "open: not fixed yet\npromise:")
 	goLab(t, "go test ./bad -run Flaky --seed next --seeds 20 --known regress --store runs", Held,
 		"1 known to fail", "seeds 21 to 40")
-	goLab(t, "regress regress --measure", Held, "breaks still", "fresh seeds hit the bug")
+	goLab(t, "regress regress --measure", Held, "fail (known)", "fresh seeds hit the bug")
 	edit("FIXED=no", "FIXED=yes")
-	goLab(t, "regress regress", Held, "holds now", "power 99")
-	goLab(t, "go test ./bad -run Flaky --seeds 20 --known regress", Failed, "which holds now")
+	goLab(t, "regress regress", Held, "pass (was open)", "power 99")
+	goLab(t, "go test ./bad -run Flaky --seeds 20 --known regress", Failed, "which now passes")
 	edit("seeds:", "seedz:")
 	goLab(t, "regress regress", Usage, "seedz")
 	edit("seedz:", "seeds:")
@@ -267,7 +267,7 @@ func TestBuildGoTestWhoseOpenRegressionExcusesOnlyItsSignature(t *testing.T) {
 	put(t, file, open)
 	put(t, source, "// The lines have moved.\n\n"+contents(t, source))
 	goLab(t, search+" -shuffle on", Held, "1 known to fail", "-shuffle is ignored")
-	goLab(t, "regress regress --on docker --bug b --bin ./n", Held, "breaks still", "ignored --bin, --bug, --on")
+	goLab(t, "regress regress --on docker --bug b --bin ./n", Held, "fail (known)", "ignored --bin, --bug, --on")
 	for failure, signature := range map[string]string{
 		"error":  `TestOrder/error: got want, at t.Errorf("got %d, want %d", first, 0) #2`,
 		"panic":  "TestOrder/crash: known.TestOrder: the database is gone",
@@ -284,7 +284,7 @@ func TestBuildGoTestWhoseOpenRegressionExcusesOnlyItsSignature(t *testing.T) {
 	put(t, file, panics)
 	goLab(t, "regress "+file, Failed, "not open for the signature TestOrder/crash", "run folder: store/go-test/")
 	put(t, file, regexp.MustCompile(`(?m)^signature: .*\n`).ReplaceAllString(panics, "")) // as earlier versions wrote it
-	goLab(t, "regress "+file, Held, "breaks still", "the file has no signature")
+	goLab(t, "regress "+file, Held, "fail (known)", "the file has no signature")
 	goLab(t, search+" --env BREAK=panic", Held, "the file has no signature")
 }
 
@@ -310,9 +310,9 @@ func TestBuildGoTestsWhoseFailuresAreDoubtedOnlyForACause(t *testing.T) {
 	if text := contents(t, "lab.json"); !strings.Contains(text, "\n  \"doubted\": 4") {
 		t.Errorf("the line that the GitHub Action looks for is missing:\n%s", text)
 	}
-	goLab(t, "regress regress", Unknown, "1 breaks", "is doubted")
+	goLab(t, "regress regress", Unknown, "1 unknown (doubted)", "is doubted")
 	put(t, file, contents(t, file)+"open: the simulator lacks acct\n")
-	goLab(t, "regress regress", Held, "breaks still")
+	goLab(t, "regress regress", Held, "fail (known)")
 	goLab(t, doubted+"--known regress", Held, "1 known to fail")
 }
 

@@ -40,7 +40,7 @@ func (a *app) holdsNow(ctx context.Context, name string, overrides map[string]st
 		a.warn(fmt.Sprintf("--known uses %s, although it cannot run the file: %s", name, err))
 		return false
 	case result.Held():
-		a.warn(fmt.Sprintf("--known skips %s, which holds now; remove its field open", name))
+		a.warn(fmt.Sprintf("--known skips %s, which now passes; remove its field open", name))
 	}
 	return result.Held()
 }

@@ -13,10 +13,10 @@ func TestKnownSkipsAnOpenFileThatHoldsOnTheSystemOfTheRun(t *testing.T) {
 		open = "lab: register\nopen: later\npromise: R1 keeps\nsignature: [R1, R3]\n"
 	)
 	writeKnown(t, "lost", open+"faults: []\nrun: {seed: 1, seeds: 1, time: 20s}")
-	expect(t, register.Lab(), run, Failed, "--known skips regress/lost.yaml, which holds now")
+	expect(t, register.Lab(), run, Failed, "--known skips regress/lost.yaml, which now passes")
 
 	writeKnown(t, "lost", open+"run: {seed: 1, seeds: 7, time: 20s, nemesis: 'power-loss:all'}") // it fails only with --bug
-	expect(t, register.Lab(), run, Held, "known failure (regress/lost.yaml)", "!holds now")
+	expect(t, register.Lab(), run, Held, "known failure (regress/lost.yaml)", "!now passes")
 
 	writeKnown(t, "lost", open+"run: {nemesis: absent}")
 	expect(t, register.Lab(), run, Held, "although it cannot run the file")

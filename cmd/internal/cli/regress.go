@@ -52,13 +52,13 @@ run violates a guarantee. PATH is a file or a folder of files. Each regression r
 another build may make different random choices. The regression of a compose file runs on fresh
 containers, or in the simulator if it says "on: sim".
 
-A regression tests nothing if most of its runs were undecided, as when a fault never took effect
+A regression is unknown if most of its runs were unknown, as when a fault never took effect
 or the guarantee was not judged, or if its power is below 5%.
 
-Each "holds" comes with its power: the probability that its runs would have caught the bug. The
+Each pass comes with its power: the probability that its runs would have caught the bug. The
 power follows from the hit rate in the file. --measure renews that rate, on a build with the bug.
 
-The exit status is 1 if a regression fails, and 2 if one tests nothing or its failure is doubted.
+The exit status is 1 if a regression fails, and 2 if one is unknown or its failure is doubted.
 A file with the field "open: REASON" is expected to fail, so the failures that it lists under
 "signature" do not count. Any other failure does. Without "signature", an open file of a Go test
 excuses every failure of that test. Any other open file then excuses a run that violates its

@@ -84,17 +84,17 @@ func TestOpenFileExcusesOnlyItsSignature(t *testing.T) {
 		status           int
 		want             string
 	}{
-		{"promise: A1", "A1/down", Held, "breaks still"},
+		{"promise: A1", "A1/down", Held, "fail (known)"},
 		{"promise: A1", "C1/lost", Failed, "seed 1: C1"},
 		{"promise: A1", "A1/down C1/lost", Failed, "seed 1: C1"},
-		{"promise: C1", "A1/down C1/lost", Held, "breaks still"},
+		{"promise: C1", "A1/down C1/lost", Held, "fail (known)"},
 		{"promise: C1", "A1/down", Failed, "seed 1: A1"},
-		{"signature: C1/stale", "C1/stale", Held, "breaks still"},
+		{"signature: C1/stale", "C1/stale", Held, "fail (known)"},
 		{"signature: C1/stale", "C1/lost", Failed, "C1/lost"},
 		{"signature: [C1/stale]", "C1/stale A1/down", Failed, "A1/down"},
 		{"signature: C1", "C1/lost", Failed, "C1/lost"},
 		{"signature: C1/stale", "C1/stale,lost", Failed, "C1/lost"},
-		{"signature: [C1/stale, A1/*]", "C1/stale A1/down", Held, "breaks still"},
+		{"signature: [C1/stale, A1/*]", "C1/stale A1/down", Held, "fail (known)"},
 	} {
 		l := register.Lab()
 		l.Defaults.Calm = time.Second
@@ -241,13 +241,13 @@ func TestRegressionWithTooFewDecidedRunsIsUnknown(t *testing.T) {
 		{"promise: C1", hitrate.Rate{}, 5, budget, Unknown, "2 of 10 runs decided: no budget left; correct that cause"},
 		{"promise: C1\nopen: later", hitrate.Rate{}, 5, budget, Unknown, "2 of 10 runs decided"},
 		{"", hitrate.Rate{}, 5, budget, Unknown, "2 of 10 runs decided"},
-		{"promise: C1", hitrate.Rate{}, 2, budget, Held, "5 of 10 runs undecided: no budget left"},
+		{"promise: C1", hitrate.Rate{}, 2, budget, Held, "5 of 10 runs unknown: no budget left"},
 		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 40}, 5, budget, Unknown, "2 of 10 runs decided"},
 		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 20}, 5, budget, Held, "power 98% with 2 runs"},
 		{"promise: C1", hitrate.Rate{Hits: 0, Runs: 40}, 1, budget, Unknown, "is too low; raise seeds"},
 		{"promise: C1", hitrate.Rate{Hits: 1, Runs: 400}, 1, budget, Unknown, "is too low; raise seeds"},
 		{"promise: C1", hitrate.Rate{}, 99, scarce, Unknown, "0 of 10 runs decided: only 2 reads"},
-		{"promise: C1\nbroke: once", hitrate.Rate{}, 99, scarce, Held, "1 holds"},
+		{"promise: C1\nbroke: once", hitrate.Rate{}, 99, scarce, Held, "1 pass"},
 		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 40}, 99, scarce, Held, "with 10 runs"},
 	} {
 		write(test.fields, test.rate)

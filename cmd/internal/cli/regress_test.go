@@ -55,23 +55,23 @@ func TestFailedRunIsSavedAsShortRegressionAndRerun(t *testing.T) {
 		}
 		return out
 	}
-	out := try(Failed, "breaks with seed ")
+	out := try(Failed, "failed with seed ")
 	if n := strings.Count(out, "\n"); n > 16 || !strings.Contains(out, "operation ") || !strings.Contains(out, "run folder: store/register/") {
 		t.Errorf("%d lines:\n%s", n, out)
 	}
-	try(Held, "1 holds", "--bug", "none")
+	try(Held, "1 pass", "--bug", "none")
 	change("bug: ack-before-sync", "calm: 5s") // as on the build that mends it
-	try(Held, "1 holds", "--note")
+	try(Held, "1 pass", "--note")
 	if text := contents(t, "regress/lost-ack.yaml"); !strings.Contains(text, "\nholds: 20") {
 		t.Errorf("it does not say since when it holds:\n%s", text)
 	}
-	try(Failed, "breaks anew", "--bug", "ack-before-sync")
+	try(Failed, "fail (new)", "--bug", "ack-before-sync")
 	change("\nholds: ", "\nopen: nobody knows why\nholds: ")
-	try(Held, "breaks still", "--bug", "ack-before-sync")
-	try(Held, "holds now")
+	try(Held, "fail (known)", "--bug", "ack-before-sync")
+	try(Held, "pass (was open)")
 	change("promise: R", "promise: Q")
-	try(Unknown, "has no guarantee or")
-	try(skipCommit, "tests nothing", "--bisect")
+	try(Unknown, "guarantee or check Q1")
+	try(skipCommit, "1 unknown", "--bisect")
 	change("promise: Q", "promise: R")
 	change("kind: power-loss", "kind: power")
 	if status, _, err := lab(t, "regress", "regress"); status != Usage || !strings.Contains(err, "regress/lost-ack.yaml") {
@@ -102,7 +102,7 @@ func TestErrorDoesNotHideEarlierFailureOfRegression(t *testing.T) {
 	}
 	for _, command := range []string{"regress both.yaml", "regress first.yaml second.yaml"} {
 		status, out, err := labOf(t, t.Context(), l, terminal.Screen{Width: 80}, strings.Fields(command)...)
-		hasBoth := strings.Contains(out, "breaks with seed 1") && strings.Contains(err, "out of cheese")
+		hasBoth := strings.Contains(out, "failed with seed 1") && strings.Contains(err, "out of cheese")
 		if status != Internal || !hasBoth {
 			t.Errorf("%s: status %d:\n%s%s", command, status, out, err)
 		}

@@ -323,6 +323,9 @@ func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *outp
 	}
 	result := runResult(run, lab, dir, st.Command(o.Seed, o.Vary...), loadNotes(run, o.Clients, lab.Defaults.Rate)...)
 	result.Next = a.afterFailure(lab, o, dir)
+	if len(lab.Protocol) > 0 && run.Diagnostics != nil && run.Results().Operations.OK == 0 && !run.Stopped {
+		result.Next.Remedy = a.commandLine("protocol", lab.Name)
+	}
 	if err := out.PrintRun(result); err != nil {
 		return err
 	}

@@ -24,11 +24,11 @@ func TestActionsArePrintedSelectedAndSaved(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	const run = "run register --time 1s --calm 1s "
+	const run = "run register --time 1s --calm 1s --verbose "
 	expect(t, l, run+"--actions split", Usage, `no admin action "split"`)
-	expect(t, l, run+"--plan new.yaml", Failed, "!actions:")
-	expect(t, l, run+"--plan new.yaml --actions all", Failed, "actions: write")
-	expect(t, l, run+"--plan old.yaml", Failed, "actions: write")
+	expect(t, l, run+"--plan new.yaml", Failed, "!actions of")
+	expect(t, l, run+"--plan new.yaml --actions all", Failed, "actions of the workload: write")
+	expect(t, l, run+"--plan old.yaml", Failed, "actions of the workload: write")
 	expect(t, l, "shrink --save r.yaml --budget 0", Failed, "also fails without the workload's admin actions")
 	if text, _ := os.ReadFile("r.yaml"); !strings.Contains(string(text), "actions: none") {
 		t.Errorf("the regression is:\n%s", text)

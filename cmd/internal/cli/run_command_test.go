@@ -26,7 +26,7 @@ func TestComposeCommandThatRetriesPassesAndOneThatDoesNotFails(t *testing.T) {
 	address := inWebProject(t, true)
 	expectOutput(t, Held, underKill(`while fetch web:8080; do sleep 0.1; done; echo it is down
 		for a in web:8080 $LAB_HOST_WEB:8080 $LAB_ADDR_WEB_8080 `+address+`; do until fetch $a; do sleep 0.1; done; done`),
-		"it is down", "C1", "faults: kill")
+		"it is down", "C1", ": kill (")
 	expectOutput(t, Failed, underKill(`while fetch web:8080; do sleep 0.1; done; echo lost the "server"; exit 3`,
 		"--format", "junit=j.xml"),
 		"exited with status 3", "the last fault was kill web", "| lost the server")

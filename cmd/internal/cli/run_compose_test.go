@@ -206,7 +206,7 @@ func TestAFailedComposeRunFitsOnAScreenAndItsCommandsWork(t *testing.T) {
 	wantAll(t, typeShop(t, Failed, "lab replay"), "the same faults", "durable=no")
 
 	shrunk := typeShop(t, Failed, lineAfter(t, out, "next:"))
-	wantAll(t, shrunk, "attempt 1:", "with 1 fault (kill)", " to 1, load from 40s", "faults: kill")
+	wantAll(t, shrunk, "attempt 1:", "with 1 fault (kill)", " to 1, load from 40s", "1 fault: kill")
 	typeShop(t, Held, lineAfter(t, shrunk, "next:"))
 	typeShop(t, Failed, "lab regress regress")
 }
@@ -261,14 +261,14 @@ func TestRunsAndRegressionsOfAComposeFileWorkInAnotherClone(t *testing.T) {
 	t.Chdir(clone)
 	typeShop(t, Failed, "lab replay "+filepath.Join(here, folder))
 	t.Chdir("app")
-	wantAll(t, typeShop(t, Failed, "lab regress ."), "1 regression: 1 breaks") // the compose file is no regression
+	wantAll(t, typeShop(t, Failed, "lab regress ."), "1 regression: 1 fail") // the compose file is no regression
 	text, err := os.ReadFile("regress/lost.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	wantAll(t, string(text), "compose: [../compose.yaml]")
 	put(t, "regress/lost.yaml", strings.Replace(string(text), "durable=no", "durable=yes", 1))
-	wantAll(t, typeShop(t, Held, "lab regress regress"), "1 holds")
+	wantAll(t, typeShop(t, Held, "lab regress regress"), "1 pass")
 }
 
 func TestOnlyTheCommandLineGrantsHostAccess(t *testing.T) {

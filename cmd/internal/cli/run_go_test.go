@@ -241,8 +241,8 @@ func testGoShrink(t *testing.T) {
 	wantAll(t, out, "faults from 5 to 1", "fresh seeds hit the bug")
 	wantAll(t, typeGo(t, Failed, lineAfter(t, out, "repeat it:")), "the same bytes as the saved run")
 	wantAll(t, contentOf(t, "regress/lost.yaml"), "on: sim", "kind: power-loss", `date: "2026-01-01"`, "machine: ")
-	wantAll(t, typeGo(t, Failed, "lab regress regress"), "1 breaks")
-	wantAll(t, typeGo(t, Held, "lab regress regress --set sync=yes"), "1 holds")
+	wantAll(t, typeGo(t, Failed, "lab regress regress"), "1 fail")
+	wantAll(t, typeGo(t, Held, "lab regress regress --set sync=yes"), "1 pass")
 
 	put(t, "compose.yaml", strings.Replace(goSetFile, "${sync:-yes}", "yes", 1))
 	wantAll(t, typeGo(t, Held, next), "does not occur")

@@ -88,7 +88,8 @@ func TestThreeBugsFormThreeGroupsAndOnlyNewOnesFail(t *testing.T) {
 	const search = buggySearch + "--known regress" + save
 	l, all := buggyLab(), []string{staleRead, compactCrash, indexCrash}
 
-	expect(t, l, buggySearch+save, Failed, "signatures: "+staleRead, "signatures: "+compactCrash, "signatures: "+indexCrash)
+	expect(t, l, buggySearch+save, Failed, "lacks entry", "index out of range", "runs have a similar crash", "R1 keeps was violated")
+	expect(t, l, buggySearch+save+" --verbose", Failed, "signatures: "+staleRead, "signatures: "+compactCrash, "signatures: "+indexCrash)
 	for _, g := range wantGroups(t, all, nil) {
 		expect(t, l, strings.TrimPrefix(g.Cheapest.Command, "lab "), Failed)
 	}
@@ -97,7 +98,7 @@ func TestThreeBugsFormThreeGroupsAndOnlyNewOnesFail(t *testing.T) {
 	writeKnown(t, "compact", fmt.Sprintf("lab: register\nopen: later\nsignature: [%q]", compactCrash))
 	writeKnown(t, "index", fmt.Sprintf("lab: register\nsignature: [%q]", indexCrash))
 	writeKnown(t, "other", "lab: queue\nopen: later")
-	expect(t, l, search, Failed, "known failure (regress/stale.yaml)", "!R1 violated in")
+	expect(t, l, search, Failed, "known failure (regress/stale.yaml)", "!R1 keeps violated in")
 	fresh := wantGroups(t, all[2:], all[:2])[0]
 	var set labs.Set
 	if err := json.Unmarshal([]byte(contents(t, "out.json")), &set); err != nil {

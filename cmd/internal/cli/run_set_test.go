@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/phrase"
 	"faultlab/labs"
 )
 
@@ -60,7 +61,7 @@ func TestFailFastStopsAtTheFirstFailingSeed(t *testing.T) {
 		status, out, set := runSet(t, fmt.Sprintf("%s --fail-fast --seed %d %s", bug, first, c.args))
 		runs := int(last - first + 1)
 		if status != Failed || len(set.Runs) != runs || set.Seeds != runs || set.Sum.Runs != runs ||
-			!strings.Contains(out, "stopped at the first failure") {
+			!strings.Contains(phrase.OneLine(out), "stopped at the first failure") {
 			t.Errorf("%s: status %d, %d runs of %d seeds; want %d runs\n%s", c.args, status, len(set.Runs), set.Seeds, runs, out)
 		}
 		if kept, _ := filepath.Glob("store/register/*/run.json"); len(kept) != int(c.folders) {

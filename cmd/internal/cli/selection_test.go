@@ -86,8 +86,9 @@ func TestImplementationChecksAreShownOnlyIfTheyDoNotPass(t *testing.T) {
 	for _, run := range []string{shortRun, shortRun + "--seeds 2 "} {
 		expect(t, fine, run, Held, "R1 keeps pass", "2 implementation checks: 2 pass", "!X1", "!X2")
 		expect(t, fine, run+"--verbose", Held, "Implementation checks: X1 fast pass", "X2 small pass")
-		expect(t, slow, run, Failed, "2 implementation checks: 1 pass, 1 fail X1 fast fail", "!X2", "verdict: fail: X1 violated")
-		expect(t, slow, run+"--quiet", Failed, "(X1 violated")
+		expect(t, slow, run, Failed, "X1 fast was violated", "2 implementation checks: 1 pass, 1 fail", "!X2",
+			"verdict: fail: X1 fast violated")
+		expect(t, slow, run+"--quiet", Failed, "(X1 fast violated")
 		expect(t, slow, run+"--format markdown", Failed, "X1 fast", "1 guarantee and 1 implementation check held")
 	}
 	expect(t, fine, "list register", Held, "R1 keeps", "and 2 implementation checks", "!X1")
@@ -101,7 +102,7 @@ func TestTheSelectionIsSavedReplayedAndRepeated(t *testing.T) {
 	expect(t, l, shortRun+"--check r9", Usage, `unknown tier or id "r9"`, "X1, X2, R1")
 	expect(t, l, shortRun+"--check guarantee", Usage, "did you mean guarantees?")
 	expect(t, l, shortRun+"--check=", Usage, "--check is empty")
-	expect(t, l, shortRun+"--check x1,keeps", Failed, "checked: X1, R1", "--time 5s --check x1,keeps")
+	expect(t, l, shortRun+"--check x1,keeps", Failed, "checked: X1 fast, R1 keeps", "--time 5s --check x1,keeps")
 	expect(t, l, shortRun+"--check guarantees", Held, "note: X1 fast failed")
 	dir := last(t)
 	expect(t, l, "check "+dir, Held, "the same results")
@@ -131,33 +132,36 @@ func TestARunOfAVersionWithoutTiersKeepsItsVerdict(t *testing.T) {
 	}
 }
 
-func TestAFailingRunEndsWithItsMostBasicViolation(t *testing.T) {
+func TestAFailingRunLeadsWithItsMostBasicViolation(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l := tiered(labs.TierImplementation, tooSlow)
 	const run = "run register --nemesis power-loss:all --bug ack-before-sync"
-	ending := regexp.MustCompile(`(?s)\n\nR1 keeps was violated\. It states: A read never returns.*\nIn (this run|seed 1), .*\.\n` +
-		`Also violated: (R3, X1|X1, R3)\.\n\nrepeat it:  \./lab run [^\n]*\n` +
-		`see why:    \./lab explain store/register/\S+\nnext:       \./lab shrink store/register/\S+\n$`)
+	layout := regexp.MustCompile(`(?s)^[^\n]+(\n[^\n]+)*\n\nR1 keeps was violated[^\n]*\n  rule: A read never returns.*\n  seen: .*\.\n` +
+		`Also violated: (R3 \S+, X1 fast|X1 fast, R3 \S+)\.\n.*\nrepeat it:  \./lab run [^\n]*\n` +
+		`see why:    \./lab explain store/register/\S+\nnext:       \./lab shrink store/register/\S+\n`)
 	for _, command := range []string{run, run + " --seeds 2"} {
-		if out := expect(t, l, command, Failed); !ending.MatchString(out) {
+		if out := expect(t, l, command, Failed, "!X2"); !layout.MatchString(out) {
 			t.Errorf("lab %s:\n%s", command, out)
 		}
 	}
-	expect(t, l, run+" --quiet", Failed, "(R1, R3, X1 violated)")
+	expect(t, l, run+" --seeds 2", Failed, "2 of 2 runs have a similar failure: seeds 1, 2.", "!signatures")
+	expect(t, l, run+" --verbose", Failed, "X2 small pass", "R1 keeps was violated")
+	expect(t, l, run+" --quiet", Failed, "(R1 keeps, R3 ", ", X1 fast violated)")
 	expect(t, register.Lab(), "run register --nemesis none --bug panic-at-1000", Failed, "verdict: fail: node ", "The run failed because node ")
 }
 
-func TestUnknownRunNamesUndecidedChecks(t *testing.T) {
+func TestUnknownRunNamesOneCauseAndOneRemedy(t *testing.T) {
 	t.Chdir(t.TempDir())
 	few := history.Scarce("only 3 replies")
 	l := tiered(labs.TierGuarantee, few)
-	expect(t, l, shortRun, Unknown, "verdict: unknown: X1 undecided", "X1 fast is undecided: only 3 replies.", "A longer --time")
-	expect(t, l, shortRun+"--quiet", Unknown, "(X1 undecided)")
-	expect(t, l, shortRun+"--seeds 2 --quiet", Unknown, "X1 undecided in seeds 1, 2")
+	expect(t, l, shortRun, Unknown, "verdict: unknown: no verdict on X1 fast", "X1 fast is unknown: only 3 replies.",
+		"A longer --time", "!R1")
+	expect(t, l, shortRun+"--quiet", Unknown, "(no verdict on X1 fast)")
+	expect(t, l, shortRun+"--seeds 2 --quiet", Unknown, "no verdict on X1 fast in seeds 1, 2")
 	l = tiered(labs.TierImplementation, few)
 	for _, run := range []string{shortRun, shortRun + "--seeds 2 "} {
 		expect(t, l, run, Held, "2 implementation checks: 1 pass, 1 not judged")
-		expect(t, l, run+"--check all", Unknown, "X1 undecided")
+		expect(t, l, run+"--check all", Unknown, "no verdict on X1 fast")
 	}
 }
 
@@ -175,7 +179,7 @@ func TestPassListsAGuaranteeThatLacksSamples(t *testing.T) {
 		for _, format := range []string{"text", "json", "junit", "github", "markdown"} {
 			expect(t, l, run+"--format "+format, Held, "X1", "only 3 replies")
 		}
-		expect(t, l, run+"--check default,X1", Unknown, "X1 undecided")
+		expect(t, l, run+"--check default,X1", Unknown, "no verdict on X1 fast")
 	}
 	put(t, "r.yaml", "format: 1\nlab: register\nrun: {seed: 1, time: 5s, check: default}\nfaults: []\n")
 	expect(t, l, "regress r.yaml", Unknown, "only 3 replies")
@@ -195,7 +199,7 @@ func TestEighteenGuaranteesWithLongReasonsFitOnOneScreen(t *testing.T) {
 		}
 		return all
 	}
-	if out := expect(t, l, "run register", Held, "faults: ", "Y14 fast pass", "!and on"); strings.Count(out, "\n") > screenLines {
+	if out := expect(t, l, "run register", Held, "faults: ", "Y14 fast pass and on"); strings.Count(out, "\n") > screenLines {
 		t.Errorf("more than %d lines:\n%s", screenLines, out)
 	}
 	expect(t, l, "run register --verbose", Held, "and on", "succeeded in")
@@ -207,7 +211,7 @@ func TestTheHeaderShowsTheKnobsThatDifferFromTheirDefaults(t *testing.T) {
 	l := register.Lab()
 	l.System.Knobs = []nodes.Knob{nodes.IntKnob("batch", 4, 1, 9, "batch size"), nodes.IntKnob("window", 2, 1, 9, "window size")}
 	for _, run := range []string{shortRun, shortRun + "--seeds 2 "} {
-		expect(t, l, run+"--set batch=7,window=2", Held, "knobs: batch=7", "!window")
+		expect(t, l, run+"--set batch=7,window=2", Held, "settings: batch=7", "!window")
 	}
-	expect(t, l, shortRun, Held, "!knobs")
+	expect(t, l, shortRun, Held, "!settings")
 }

@@ -207,13 +207,13 @@ func TestBuildWasmNodeAndKeepTestSettings(t *testing.T) {
 	expect(test+" --test-count 2 broadcast", Held, "seed 1, nemesis none", "seed 2, nemesis none", "stable latencies (ms): min ")
 	expect(test+" --log-stderr", Failed, "\na: ", "which workload?")
 	const cut = test + " --nemesis partition --nemesis-interval 1000"
-	expect(cut+" --test-count 2 broadcast tells-once", Failed, "B3 violated", "messages sent by the nodes: ", "repeat it:  ./lab "+cut+" --seed 1 -- broadcast tells-once\n")
+	expect(cut+" --test-count 2 broadcast tells-once", Failed, "B3 not-lost was violated", "messages sent by the nodes: ", "repeat it:  ./lab "+cut+" --seed 1 -- broadcast tells-once\n")
 	expect("check", Failed, "the same results as in the saved run", "messages per operation: all ", "messages sent by the nodes: ")
 	expect("replay --exact", Failed, "the same bytes as the saved run")
 	expect("report", Held)
 	if page, err := labs.ReadFile("store/latest/report.html"); !bytes.Contains(page, []byte("messages per operation")) {
 		t.Errorf("the report has no statistics: %v", err)
 	}
-	expect("shrink --save lost", Failed, "B3 violated", "to 1s")
+	expect("shrink --save lost", Failed, "B3 not-lost was violated", "to 1s")
 	expect("regress lost.yaml", Failed, "B3 not-lost")
 }

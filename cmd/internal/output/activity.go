@@ -42,7 +42,7 @@ func activityLines(v history.Verdict, a *labs.Activity) (lines []string) {
 			fmt.Sprintf("during faults: %d of %s succeeded", ops.OK, phrase.Count(ops.Asked, "operation")))
 	}
 	if len(a.UntriedOfAll) > 0 {
-		lines = append(lines, "in --nemesis all, but never took effect: "+strings.Join(a.UntriedOfAll, ", "))
+		lines = append(lines, "not injected, although in --nemesis all: "+strings.Join(a.UntriedOfAll, ", "))
 	}
 	others := slices.DeleteFunc(slices.Clone(a.Untried), func(name string) bool { return slices.Contains(a.UntriedOfAll, name) })
 	if len(others) > 0 {

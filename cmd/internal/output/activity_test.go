@@ -17,7 +17,7 @@ func TestActivityOmitsFiguresThatWereNotObserved(t *testing.T) {
 		},
 		"during faults: 0 of 5 operations succeeded":                     {DuringFaults: labs.Operations{Asked: 5}},
 		"faults not tried: clock, wipe; to try one, use --nemesis clock": {Untried: []string{"clock", "wipe"}},
-		"in --nemesis all, but never took effect: kill\nfaults not tried: wipe; to try one, use --nemesis wipe": {
+		"not injected, although in --nemesis all: kill\nfaults not tried: wipe; to try one, use --nemesis wipe": {
 			Untried: []string{"kill", "wipe"}, UntriedOfAll: []string{"kill"},
 		},
 	} {

@@ -7,12 +7,13 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/junit"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 )
 
 // gaps are the parts of a test that a pass left out. Any other verdict has no gaps.
 type gaps struct {
-	unjudged []row    // guarantees, of which only the id and the reason are set
+	unjudged []row    // guarantees, of which only the id, the name and the reason are set
 	faults   []string // that were scheduled and hit nothing
 }
 
@@ -22,7 +23,7 @@ func (r Run) gaps() (g gaps) {
 	}
 	for _, j := range r.Run.Judged {
 		if j.Tier == labs.TierGuarantee && j.Verdict == history.NotJudged {
-			g.unjudged = append(g.unjudged, row{id: j.ID, reason: j.Reason})
+			g.unjudged = append(g.unjudged, row{id: j.ID, name: j.Name, reason: j.Reason})
 		}
 	}
 	g.faults = r.Run.MissedFaults()
@@ -44,7 +45,7 @@ func countedGaps(v history.Verdict, counts []labs.Count, missed []string) (g gap
 	}
 	for _, c := range counts {
 		if c.Tier == labs.TierGuarantee && c.Judged() == 0 && c.WhyNotJudged != "" {
-			g.unjudged = append(g.unjudged, row{id: c.ID, reason: c.WhyNotJudged})
+			g.unjudged = append(g.unjudged, row{id: c.ID, name: c.Name, reason: c.WhyNotJudged})
 		}
 	}
 	g.faults = missed
@@ -54,15 +55,15 @@ func countedGaps(v history.Verdict, counts []labs.Count, missed []string) (g gap
 // lines returns a line for each distinct reason, and one for the faults.
 func (g gaps) lines() (lines []string) {
 	var reasons []string
-	ids := map[string][]string{}
+	names := map[string][]string{}
 	for _, r := range g.unjudged {
-		if ids[r.reason] == nil {
+		if names[r.reason] == nil {
 			reasons = append(reasons, r.reason)
 		}
-		ids[r.reason] = append(ids[r.reason], r.id)
+		names[r.reason] = append(names[r.reason], spelling.Guarantee(r.id, r.name))
 	}
 	for _, reason := range reasons {
-		lines = append(lines, strings.Join(ids[reason], ", ")+" not judged: "+reason)
+		lines = append(lines, strings.Join(names[reason], ", ")+" not judged: "+reason)
 	}
 	if len(g.faults) > 0 {
 		lines = append(lines, "faults that hit nothing: "+strings.Join(g.faults, ", "))

@@ -131,7 +131,7 @@ func githubRegress(w io.Writer, _ terminal.Screen, r regressionResults) error {
 		for _, t := range r.Regressions {
 			if t.Verdict == v {
 				text := append([]string{t.Reason}, t.Operations...)
-				p.annotate(v, t.File+" "+t.Outcome+phrase.Colon(t.Guarantee),
+				p.annotate(v, t.File+" "+outcomeWord(t)+phrase.Colon(t.Guarantee),
 					strings.Join(append(text, "repeat it: "+t.Command), "\n"))
 			}
 		}
@@ -141,6 +141,6 @@ func githubRegress(w io.Writer, _ terminal.Screen, r regressionResults) error {
 			held++
 		}
 	}
-	p.Line(fmt.Sprintf("regressions: %d of %d hold", held, len(r.Regressions)) + lowestPower(r.Regressions))
+	p.Line(fmt.Sprintf("regressions: %d of %d pass", held, len(r.Regressions)) + lowestPower(r.Regressions))
 	return p.Err
 }

@@ -8,7 +8,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
-	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 )
 
@@ -36,16 +35,24 @@ func groupTitle(g labs.Group) string {
 
 // describeGroup describes a group of runs with the same cause: the number of runs, their seeds, and the reason.
 func describeGroup(g labs.Group, runs int) string {
-	listed := g.Seeds[:min(len(g.Seeds), maxSeedsExplained)]
 	also := ""
-	if more := g.Runs - len(listed); more > 0 {
-		also = fmt.Sprintf(" and %d more", more)
+	if n := len(g.Also); n > 0 {
+		also = " (some also for " + phrase.Count(n, "other check") + ")"
 	}
-	if len(g.Also) > 0 {
-		also += " (some also " + strings.Join(g.Also, ", ") + ")"
+	return fmt.Sprintf("%d of %s, with %s%s%s",
+		g.Runs, phrase.Count(runs, "run"), groupSeeds(g), also, phrase.Colon(g.Reason))
+}
+
+// groupSeeds returns "seed 1" or "seeds 1, 2, 3, 4, 5 and 7 more".
+func groupSeeds(g labs.Group) string {
+	listed := g.Seeds[:min(len(g.Seeds), maxSeedsExplained)]
+	switch more := g.Runs - len(listed); {
+	case more > 0:
+		return fmt.Sprintf("seeds %s and %d more", labs.Seeds(listed), more)
+	case g.Runs == 1:
+		return "seed " + labs.Seeds(listed)
 	}
-	return fmt.Sprintf("%d of %s, with seed %s%s%s",
-		g.Runs, phrase.Count(runs, "run"), labs.Seeds(listed), also, phrase.Colon(g.Reason))
+	return "seeds " + labs.Seeds(listed)
 }
 
 // groupVerdict returns the verdict of a group, with the reason why it does not count, if any.
@@ -103,29 +110,29 @@ func newVerdict(c labs.Count, runs int, groups []labs.Group) history.Verdict {
 }
 
 // group prints a group as text. The parameter runs is the total number of runs.
-func (p *printer) group(g labs.Group, runs int) {
+func (p *printer) group(g labs.Group, runs int, verbose bool) {
 	if g.Cheapest != nil {
 		g.Also = nil // the signatures name them
 	}
 	p.Text(fmt.Sprintf("%s: %s: %s", groupVerdict(g), groupTitle(g), describeGroup(g, runs)))
-	if g.Cheapest != nil {
-		label := "  signatures:   "
-		for _, line := range terminal.Wrap(strings.Join(g.Signatures, ", "), p.Screen.Width-len(label)) {
-			p.Line(label + line)
-			label = strings.Repeat(" ", len(label))
-		}
+	if g.Cheapest != nil && verbose {
+		p.Prefixed("  signatures:   ", strings.Join(g.Signatures, ", "))
 		p.Line("  cheapest run: " + describeExample(g.Cheapest))
 	}
-	label := "  errors:       "
-	for _, line := range g.Errors.Lines() {
-		p.Prefixed(label, line)
-		label = strings.Repeat(" ", len(label))
-	}
+	p.groupErrors("  errors:       ", g)
 	if g.Shrunk != "" {
 		p.Line("  smallest run: " + g.Shrunk)
 	}
 	if command := groupCommand(g); g.Failed() && command != "" {
 		p.Line("  repeat it:    " + command)
+	}
+}
+
+// groupErrors prints the errors that the clients of a group's runs got.
+func (p *printer) groupErrors(label string, g labs.Group) {
+	for _, line := range g.Errors.Lines() {
+		p.Prefixed(label, line)
+		label = strings.Repeat(" ", len(label))
 	}
 }
 

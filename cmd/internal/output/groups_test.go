@@ -13,7 +13,7 @@ func TestGroupShowsCommonestErrorsOfItsRuns(t *testing.T) {
 	errors := labs.ErrorCounts{{Node: "n1", Text: "stuck", Times: 2200}, {Node: "n2", Text: "not the leader", Times: 9}}
 	for _, g := range []labs.Group{{Verdict: history.Fail, Errors: errors}, {Verdict: history.Fail}} {
 		var text, markdown strings.Builder
-		newPrinter(&text, terminal.Screen{Width: 80}).group(g, 1)
+		newPrinter(&text, terminal.Screen{Width: 80}).group(g, 1, false)
 		(&markdownPage{newPrinter(&markdown, terminal.Screen{})}).group(g, nil, 1)
 		for _, got := range []string{text.String(), markdown.String()} {
 			for _, part := range []string{"errors", "stuck", "2200 times", "not the leader"} {

@@ -141,13 +141,14 @@ func markdownRegress(w io.Writer, _ terminal.Screen, r regressionResults) error 
 		if t.Outcome == regression.Holds {
 			held++
 		}
-		p.Line("- **" + escape.Markdown(t.File) + "** " + t.Outcome + ": " + escape.Markdown(t.Guarantee+phrase.Colon(t.Reason)))
+		p.Line("- **" + escape.Markdown(t.File) + "** " + outcomeWord(t) + ": " +
+			escape.Markdown(t.Guarantee+phrase.Colon(t.Reason)))
 		for _, op := range t.Operations {
 			p.Line("  - " + escape.Markdown(op))
 		}
 	}
 	p.Line("")
-	p.Line(fmt.Sprintf("%d of %d hold.", held, len(r.Regressions)))
+	p.Line(fmt.Sprintf("%d of %d pass.", held, len(r.Regressions)))
 	p.Line("")
 	return p.Err
 }

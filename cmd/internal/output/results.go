@@ -38,6 +38,7 @@ func (r Run) Text() string {
 type FollowUp struct {
 	Explain, Next string
 	Confirm       string // replays the run on a real kernel; printed only if the run has unsupported calls
+	Remedy        string // printed instead of the others if the run is unknown
 }
 
 // A Set is a multi-seed run to be printed, with its notes and follow-up commands.

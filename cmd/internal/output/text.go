@@ -61,6 +61,9 @@ func (p *printer) measure(print func(*printer)) int {
 	return trial.Lines
 }
 
+// fits reports whether the output so far, and the lines that the given function would print, fit on a screen.
+func (p *printer) fits(print func(*printer)) bool { return p.Lines+p.measure(print) < screenLines }
+
 // reportPath prints the path of a run's report, if it has one.
 func (p *printer) reportPath(folder string) {
 	path := filepath.Join(folder, "report.html")

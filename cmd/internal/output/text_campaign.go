@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
@@ -14,7 +15,7 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	p := newPrinter(w, s)
 	head := fmt.Sprintf("%s: %s, %d passed, %d failed%s, %d unknown%s",
 		r.title(), phrase.Count(r.Runs, "run"), r.Passed, r.Failed, knownRuns(r.Groups), r.Unknown,
-		byChance(r.ByChance)+doubtedRuns(r.Doubted))
+		excusedRuns(r.ByChance)+doubtedRuns(r.Doubted))
 	if r.quiet {
 		p.Line(s.Paint(r.Verdict, r.Verdict.String()) + "  " + head + "  " + r.folder +
 			phrase.Aside(phrase.OneLine(r.Reason)))
@@ -22,10 +23,10 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	}
 	p.Text(head)
 	p.Line("")
-	p.countedResults(countedRows(r.Guarantees, r.Runs), r.gaps(), r.verbose)
+	p.countedResults(r.Guarantees, r.Runs, r.gaps(), r.verbose, r.Verdict == history.Pass)
 	p.Line("")
 	for _, g := range r.Groups {
-		p.group(g, r.Runs)
+		p.group(g, r.Runs, r.verbose)
 	}
 	var notes []advisoryNote
 	for _, c := range r.Guarantees {

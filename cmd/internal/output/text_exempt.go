@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 )
 
@@ -14,7 +15,7 @@ import (
 func (p *printer) runExemptions(run *labs.Run) {
 	var rows []terminal.Entry
 	for _, j := range run.Judged {
-		rows = appendExemptions(rows, j.ID, j.Exempt)
+		rows = appendExemptions(rows, spelling.Guarantee(j.ID, j.Name), j.Exempt)
 	}
 	p.exemptions(run.Lab, rows)
 }
@@ -23,12 +24,12 @@ func (p *printer) runExemptions(run *labs.Run) {
 func (p *printer) setExemptions(set *labs.Set) {
 	var rows []terminal.Entry
 	for _, c := range set.Guarantees {
-		rows = appendExemptions(rows, c.ID, set.Sum.Exempt[c.ID])
+		rows = appendExemptions(rows, spelling.Guarantee(c.ID, c.Name), set.Sum.Exempt[c.ID])
 	}
 	p.exemptions(set.Lab, rows)
 }
 
-func appendExemptions(rows []terminal.Entry, id string, exempt map[string]int) []terminal.Entry {
+func appendExemptions(rows []terminal.Entry, guarantee string, exempt map[string]int) []terminal.Entry {
 	if len(exempt) == 0 {
 		return rows
 	}
@@ -36,7 +37,7 @@ func appendExemptions(rows []terminal.Entry, id string, exempt map[string]int) [
 	for _, name := range slices.Sorted(maps.Keys(exempt)) {
 		counts = append(counts, fmt.Sprintf("%s=%d", name, exempt[name]))
 	}
-	return append(rows, terminal.Entry{Name: "  " + id, About: strings.Join(counts, ", ")})
+	return append(rows, terminal.Entry{Name: "  " + guarantee, About: strings.Join(counts, ", ")})
 }
 
 func (p *printer) exemptions(lab string, rows []terminal.Entry) {

@@ -55,7 +55,7 @@ func (o *Writer) PrintExplanation(x *explain.Explanation, folder string, next []
 	if run := x.Original; o.Quiet {
 		p.Line(fmt.Sprintf("%s  %s seed %d  %s%s",
 			p.Screen.Paint(run.Verdict, run.Verdict.String()), run.Lab, run.Options.Seed, path,
-			phrase.Aside(phrase.OneLine(verdictReason(run)))))
+			phrase.Aside(phrase.OneLine(verdictReason(run, true)))))
 		return p.Err
 	}
 	const above = 3 // the lines that name the run and the first page

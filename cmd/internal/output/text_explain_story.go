@@ -23,11 +23,11 @@ func (p *printer) story(x *explain.Explanation, d detail) {
 		for _, l := range terminal.Wrap(page.Headline(x), p.Screen.Width) {
 			p.Line(p.Screen.Paint(history.Fail, l))
 		}
-		if verbose && x.Violation.Statement != "" {
-			p.Paragraph("It states: " + x.Violation.Statement)
+		if verbose {
+			p.Prefixed(ruleLabel, phrase.OneLine(x.Violation.Statement))
 		}
 		reason, output, _ := strings.Cut(phrase.Sentence(page.Reason(x)), "\n")
-		p.hanging("", "In this run, "+reason, 0)
+		p.hanging(seenLabel, reason, 0)
 		if output != "" { // the reason quotes a log or a traceback
 			p.hanging("", output, d.textLines)
 		}

@@ -42,7 +42,7 @@ func TestTheHeaderStatesTheFaultPhaseThatReallyRan(t *testing.T) {
 	if err := textRun(&out, terminal.Screen{Width: 200}, Run{Run: run}); err != nil {
 		t.Fatal(err)
 	}
-	if header, _, _ := strings.Cut(out.String(), "\n"); !strings.Contains(header, " 4s of load with 1 of 2 faults") {
+	if header, _, _ := strings.Cut(out.String(), "\n\n"); !strings.Contains(header, "\n4s of load with 1 of 2 faults") {
 		t.Errorf("the header is %q", header)
 	}
 }

@@ -1,6 +1,7 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -12,12 +13,25 @@ import (
 	"faultlab/cmd/internal/terminal"
 )
 
+// outcomeWord returns the outcome in words for people. JSON and JUnit have the outcome itself.
+func outcomeWord(t regression.Result) string {
+	switch {
+	case t.Outcome == regression.BreaksStill:
+		return "fail (known)"
+	case t.Doubted:
+		return "unknown (doubted)"
+	case t.Outcome == regression.BreaksAnew:
+		return "fail (new)"
+	case t.Outcome == regression.HoldsNow:
+		return "pass (was open)"
+	}
+	return t.Verdict.String()
+}
+
 func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
 	p := newPrinter(w, s)
-	counts := map[string]int{}
 	var rows []row
 	for _, t := range r.Regressions {
-		counts[t.Outcome]++
 		about := t.Guarantee
 		if t.Doubted {
 			about = strings.TrimPrefix(about+"; the failure is doubted", "; ")
@@ -26,7 +40,7 @@ func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
 		} else if t.Held() {
 			about = strings.TrimPrefix(about+"; "+t.Reason, "; ")
 		}
-		rows = append(rows, row{id: t.File, name: t.Lab, verdict: t.Verdict, word: t.Outcome, reason: about})
+		rows = append(rows, row{id: t.File, name: t.Lab, verdict: t.Verdict, word: outcomeWord(t), reason: about})
 	}
 	if !r.quiet {
 		p.rows(rows, false)
@@ -37,11 +51,11 @@ func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
 			}
 		}
 	}
-	p.verdict(r.Verdict, tally(counts, len(r.Regressions))+lowestPower(r.Regressions))
+	p.verdict(r.Verdict, countOutcomes(r.Regressions)+lowestPower(r.Regressions))
 	return p.Err
 }
 
-// lowestPower returns a clause about the weakest of the regressions that hold, or "" if none holds.
+// lowestPower returns a clause about the weakest of the regressions that pass, or "" if none passes.
 func lowestPower(all []regression.Result) (clause string) {
 	var powers []float64
 	unknown := 0
@@ -67,7 +81,7 @@ func (p *printer) failedRegression(t regression.Result) {
 	if t.Since != "" {
 		since = " (it had passed since " + t.Since + ")"
 	}
-	p.Text(fmt.Sprintf("%s %s with seed %d: %s%s", t.File, t.Outcome, t.Seed, t.Guarantee, since))
+	p.Text(fmt.Sprintf("%s failed with seed %d: %s%s", t.File, t.Seed, t.Guarantee, since))
 	p.Text("  " + t.Reason)
 	for _, op := range t.Operations {
 		p.Text("  " + op)
@@ -79,17 +93,19 @@ func (p *printer) failedRegression(t regression.Result) {
 	p.Line("")
 }
 
-// tally counts the outcomes, as in "3 regressions: 1 breaks anew, 2 holds".
-func tally(counts map[string]int, all int) string {
+// countOutcomes counts the outcomes, the worst first, as in "3 regressions: 1 fail (new), 2 pass".
+func countOutcomes(all []regression.Result) string {
 	var words []string
-	worstFirst := []string{
-		regression.BreaksAnew, regression.Breaks, regression.TestsNothing,
-		regression.BreaksStill, regression.HoldsNow, regression.Holds,
-	}
-	for _, outcome := range worstFirst {
-		if counts[outcome] > 0 {
-			words = append(words, fmt.Sprintf("%d %s", counts[outcome], outcome))
+	counts := map[string]int{}
+	worstFirst := func(a, b regression.Result) int { return cmp.Compare(b.Verdict, a.Verdict) }
+	for _, t := range slices.SortedStableFunc(slices.Values(all), worstFirst) {
+		word := outcomeWord(t)
+		if counts[word]++; counts[word] == 1 {
+			words = append(words, word)
 		}
 	}
-	return phrase.Count(all, "regression") + ": " + strings.Join(words, ", ")
+	for i, word := range words {
+		words[i] = fmt.Sprintf("%d %s", counts[word], word)
+	}
+	return phrase.Count(len(all), "regression") + ": " + strings.Join(words, ", ")
 }

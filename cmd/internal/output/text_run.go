@@ -12,6 +12,7 @@ import (
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/byhand"
 	"faultlab/internal/policy"
 	"faultlab/internal/spelling"
 	"faultlab/labs"
@@ -20,9 +21,8 @@ import (
 )
 
 const (
-	screenLines  = 30 // a passing run without gaps prints no more, if its lab has at most 18 guarantees
-	frameLines   = 5  // the line about the runtime, and the last lines: a blank, the verdict, the folder and the report
-	maxExplained = 3  // undecided checks, advisory notes or groups of seeds whose reasons are printed without --verbose
+	screenLines  = 30 // the output aims to fit into this many lines, the first of which names the runtime
+	maxExplained = 3  // advisory notes, places or groups of seeds that are printed in full without --verbose
 )
 
 func textRun(w io.Writer, s terminal.Screen, r Run) error {
@@ -30,47 +30,68 @@ func textRun(w io.Writer, s terminal.Screen, r Run) error {
 	if r.quiet {
 		_, err := fmt.Fprintf(w, "%s  %s seed %d  %s%s\n",
 			s.Paint(run.Verdict, run.Verdict.String()), run.Lab, run.Options.Seed,
-			r.Folder, phrase.Aside(phrase.OneLine(verdictReason(run))))
+			r.Folder, phrase.Aside(phrase.OneLine(verdictReason(run, true))))
 		return err
 	}
-	p, results := newPrinter(w, s), run.Results()
-	ops := results.Operations
-	load := fmt.Sprintf("; %s: %d ok, %d failed, %d unknown",
-		phrase.Count(ops.Asked, "operation"), ops.OK, ops.Failed, ops.Unknown)
-	if r.Lab.Workload == nil { // a command's operations are not recorded
-		load = ""
+	p := newPrinter(w, s)
+	// A design's pass has more rows than a screen, whatever the other parts leave out.
+	if !r.verbose && (run.Verdict != history.Pass || run.Traits().Services) {
+		p.tight = !p.fits(func(p *printer) { p.run(r) })
 	}
-	p.Text(fmt.Sprintf("%s, seed %d, nemesis %s%s: %s, %s%s",
-		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), phrase.Count(results.Nodes, "node"),
-		FaultPhase(run), load))
-	p.faults(run.History.Windows, r.verbose)
-	p.actions(run, r.verbose)
-	p.settings(r.Lab, run.Options)
-	p.Line("")
-	lastLine := screenLines - frameLines - len(r.Notes) - p.measure(func(p *printer) { p.impact(run.Impact, r.verbose) })
-	if run.Porcupine() != nil {
-		lastLine--
-	}
-	if run.Traits().Services { // the run of a compose file fits on a screen even if it fails
-		room := func() int { return screenLines - 1 - p.measure(func(p *printer) { p.ending(r) }) }
-		if !r.verbose {
-			results.Availability = nil // the impact says the same in fewer lines
-			p.tight = p.Lines+len(run.Judged)+1 > room()
-		}
-		lastLine = room()
-	}
-	p.body(runRows(run), r.gaps(), results.Availability, r.verbose, lastLine)
-	p.ending(r)
+	p.run(r)
 	return p.Err
 }
 
-// ending prints everything below the table of guarantees.
-func (p *printer) ending(r Run) {
-	run := r.Run
+// run prints a run. Without --verbose, only a pass has the table of results.
+func (p *printer) run(r Run) {
+	run, results := r.Run, r.Run.Results()
+	p.Text(fmt.Sprintf("%s, seed %d, nemesis %s%s: %s",
+		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), phrase.Count(results.Nodes, "node")))
+	p.faults(run, r.verbose)
+	if ops := results.Operations; r.Lab.Workload != nil { // a command's operations are not recorded
+		p.Text(fmt.Sprintf("%s: %d ok, %d failed, %d unknown",
+			phrase.Count(ops.Asked, "operation"), ops.OK, ops.Failed, ops.Unknown))
+	}
+	if r.verbose {
+		p.actions(run)
+	}
+	p.settings(r.Lab, run.Options, runRows(run))
 	p.Line("")
+	if run.Traits().Services && !r.verbose {
+		results.Availability = nil // the impact says the same in fewer lines
+	}
+	if run.Verdict == history.Pass || r.verbose {
+		p.body(r, results.Availability)
+		p.Line("")
+	}
 	if r.verbose {
 		p.runExemptions(run)
 	}
+	if run.Verdict != history.Pass {
+		p.cause(r)
+	}
+	p.ending(r)
+}
+
+// cause prints why a run did not pass, and counts the verdicts if the table of results is left out.
+func (p *printer) cause(r Run) {
+	before := p.Lines
+	if r.Run.Failed() {
+		p.failure(failureOf(r.Run), r.verbose)
+	} else {
+		p.whyUnknown(r.Run, r.verbose)
+	}
+	if !r.verbose {
+		p.tally(runRows(r.Run))
+	}
+	if p.Lines > before {
+		p.gap()
+	}
+}
+
+// ending prints everything below the results.
+func (p *printer) ending(r Run) {
+	run := r.Run
 	p.impact(run.Impact, r.verbose)
 	for _, line := range run.Statistics.Lines() {
 		p.Text(line)
@@ -85,28 +106,21 @@ func (p *printer) ending(r Run) {
 	if run.Coverage != nil {
 		p.Text("code coverage: " + run.Coverage.Count().String())
 	}
-	if c := run.Porcupine(); c != nil {
+	confirms := func(j labs.Judged) bool { return j.Porcupine != nil && j.Verdict == run.Verdict }
+	if c := run.Porcupine(); c != nil && (r.verbose || slices.ContainsFunc(run.Judged, confirms)) {
 		p.Text(c.String())
 	}
 	p.caveat(unsupportedOf(run), r.verbose)
 	p.remarks(r)
-	p.verdict(run.Verdict, verdictReason(run))
+	p.verdict(run.Verdict, verdictReason(run, r.verbose))
 	if r.Folder != "" {
 		p.Line("run folder: " + r.Folder)
 	}
 	p.reportPath(r.Folder)
-	switch {
-	case run.Failed():
-		p.Line("")
-		p.failure(run, r.verbose)
+	if run.Failed() {
 		p.commands(r.Command, r.Next, unsupportedOf(run))
-	case run.Verdict == history.Undetermined:
-		if stack := stackOf(run); stack != "" {
-			p.gap()
-			p.Line(fmt.Sprintf("The simulator stopped %s here:", run.Broken[0].Node))
-			p.stack(stack, r.verbose)
-		}
-		p.undecided(run)
+	} else if run.Verdict == history.Undetermined {
+		p.commands("", FollowUp{Next: r.Next.Remedy}, nil)
 	}
 }
 
@@ -125,12 +139,19 @@ func (p *printer) diagnostics(d *labs.Diagnostics) {
 	}
 }
 
-// body prints the results in the most detailed layout that does not go past lastLine. The layouts are: full reasons
-// plus the availability table, full reasons only, and one line per guarantee. The reasons of gaps are always printed.
-func (p *printer) body(rows []row, g gaps, cells []labs.Availability, verbose bool, lastLine int) {
-	fits := func(print func(*printer)) bool { return p.Lines+p.measure(print) <= lastLine }
+// body prints the results in the most detailed layout that leaves room for the ending. The layouts are: full reasons plus
+// the availability table, full reasons only, and the main figure of each guarantee. The reasons of gaps are always printed.
+func (p *printer) body(r Run, cells []labs.Availability) {
+	rows, g := runRows(r.Run), r.gaps()
+	fits := func(print func(*printer)) bool {
+		return p.fits(func(p *printer) {
+			print(p)
+			p.Line("")
+			p.ending(r)
+		})
+	}
 	whole := func(p *printer) {
-		p.results(rows, verbose, false)
+		p.results(rows, r.verbose, false)
 		p.gaps(gaps{faults: g.faults})
 	}
 	withAvailability := func(p *printer) {
@@ -140,7 +161,7 @@ func (p *printer) body(rows []row, g gaps, cells []labs.Availability, verbose bo
 		}
 	}
 	switch {
-	case verbose || fits(withAvailability):
+	case r.verbose || fits(withAvailability):
 		withAvailability(p)
 	case fits(whole):
 		whole(p)
@@ -174,9 +195,37 @@ func (p *printer) remarks(r Run) {
 // runRows returns the rows of a run's results table, one for each guarantee or check.
 func runRows(run *labs.Run) (rows []row) {
 	for _, j := range run.Judged {
-		rows = append(rows, row{j.ID, j.Name, j.Tier, j.Verdict, j.Verdict.String(), j.Reason, j.Asserted, false})
+		rows = append(rows, row{
+			id: j.ID, name: j.Name, tier: j.Tier, verdict: j.Verdict, word: j.Verdict.String(),
+			reason: j.Reason, brief: briefReason(j), asserted: j.Asserted,
+		})
 	}
 	return rows
+}
+
+// briefReason returns the main figure of a pass. For a liveness guarantee, it adds the number of exempt requests. For any
+// other verdict, it returns the reason.
+func briefReason(j labs.Judged) string {
+	if j.Verdict != history.Pass {
+		return j.Reason
+	}
+	text := j.Summary
+	if text == "" && len(j.Samples) > 0 {
+		text = fmt.Sprint(j.Samples[0].Count, " ", j.Samples[0].What)
+	}
+	if text == "" {
+		text, _, _ = strings.Cut(j.Reason, "; ")
+	}
+	exempt := 0
+	for _, a := range j.Assumptions {
+		if a.Unit == "" && !j.Safety() {
+			exempt += j.Exempt[a.Name]
+		}
+	}
+	if exempt > 0 {
+		text += fmt.Sprintf("; %d exempt", exempt)
+	}
+	return text
 }
 
 // advisoriesOfRun returns a note for each advisory check that failed in a run.
@@ -189,111 +238,11 @@ func advisoriesOfRun(run *labs.Run) (notes []advisoryNote) {
 	return notes
 }
 
-// failure explains why a run failed.
-func (p *printer) failure(run *labs.Run, verbose bool) {
-	if run.Whole == history.Fail || run.Doubted() && run.Has("") {
-		p.Paragraph("The run failed because " + phrase.Sentence(run.Reason))
-		p.stack(stackOf(run), verbose)
-	}
-	if all := run.Violations(); len(all) > 0 {
-		first := all[0]
-		p.violation(first.ID+" "+first.Name, first.Statement, "this run", first.Reason, ids(all[1:]))
-	}
-}
-
-// violation explains one violation, and names the other violations. The parameter where is "this run" or names a seed.
-func (p *printer) violation(what, statement, where, reason string, others []string) {
-	if statement != "" {
-		statement = " It states: " + statement
-	}
-	p.Paragraph(what + " was violated." + statement)
-	p.Paragraph("In " + where + ", " + phrase.Sentence(reason))
-	if len(others) > 0 {
-		p.Paragraph("Also violated: " + strings.Join(others, ", ") + ".")
-	}
-}
-
-// commands prints the command that reproduces a failure, and the suggested follow-up commands. Any of the commands may
-// be empty. unsupported has the names of the unsupported calls.
-func (p *printer) commands(repeat string, f FollowUp, unsupported []string) {
-	if repeat != "" {
-		p.gap()
-		p.Line("repeat it:  " + repeat)
-	}
-	if f.Confirm != "" && len(unsupported) > 0 {
-		p.Line("confirm it: " + f.Confirm)
-	}
-	if f.Explain != "" {
-		p.Line("see why:    " + f.Explain)
-	}
-	if f.Next != "" {
-		p.Line("next:       " + f.Next)
-	}
-}
-
-// undecided explains the first guarantees that make a run unknown.
-func (p *printer) undecided(run *labs.Run) {
-	all := undecided(run)
-	if len(all) == 0 || run.Stopped {
-		return
-	}
-	p.Line("")
-	for _, j := range all[:min(len(all), maxExplained)] {
-		p.Paragraph(j.ID + " " + j.Name + " is undecided: " + phrase.Sentence(j.Reason))
-	}
-	if len(all) > maxExplained {
-		p.Paragraph("--verbose prints the reasons of the others.")
-	}
-	switch {
-	case !slices.ContainsFunc(all, func(j labs.Judged) bool { return j.Chance }):
-	case run.Variant != nil:
-		p.Paragraph("A longer --time-limit or a higher --rate gives more samples.")
-	default:
-		p.Paragraph("A longer --time or more --seeds gives more samples.")
-	}
-}
-
-// undecided returns the unknown results that count towards the verdict, except for doubted violations.
-func undecided(run *labs.Run) []labs.Judged {
-	if slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return b.RuntimeLimit }) {
-		return nil // the run ended there, which is the only reason worth printing
-	}
-	return slices.DeleteFunc(slices.Clone(run.Judged), func(j labs.Judged) bool {
-		return j.Verdict != history.Undetermined || j.Doubt || j.Tier == labs.TierAdvisory
-	})
-}
-
-func ids(all []labs.Judged) (ids []string) {
-	for _, j := range all {
-		ids = append(ids, spelling.Guarantee(j.ID, j.Name))
-	}
-	return ids
-}
-
-// verdictReason names what failed or is unknown in a run. It returns "" for a pass.
-func verdictReason(run *labs.Run) string {
-	var clauses []string
-	broke := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() })
-	if broke >= 0 {
-		clauses = append(clauses, fmt.Sprintf("node %s broke", run.Broken[broke].Node))
-	}
-	if all := run.Violations(); len(all) > 0 {
-		clauses = append(clauses, strings.Join(ids(all), ", ")+" violated")
-	}
-	if run.Doubted() {
-		clauses = []string{strings.Join(clauses, "; ") + ", but the failure is doubted"}
-	}
-	if run.Whole == history.Undetermined && (broke < 0 || !run.Doubted()) {
-		clauses = append(clauses, run.Reason)
-	}
-	if all := undecided(run); len(all) > 0 && run.Verdict == history.Undetermined {
-		clauses = append(clauses, strings.Join(ids(all), ", ")+" undecided")
-	}
-	return strings.Join(clauses, "; ")
-}
-
 // FaultPhase describes the fault phase as it really was: "41.3s of load with 1 of 2 faults".
 func FaultPhase(run *labs.Run) string {
+	if summary := byhand.Summary(run.History); summary != "" {
+		return summary
+	}
 	phase, injected := run.Injected()
 	faults := phrase.Count(injected, "fault")
 	if planned := len(run.Schedule); injected < planned {
@@ -302,11 +251,15 @@ func FaultPhase(run *labs.Run) string {
 	return phrase.Duration(phase.Round(100*time.Millisecond)) + " of load with " + faults
 }
 
-// faults prints the kinds and forms of the faults that took effect, as "partition (region, link), kill (one)".
-func (p *printer) faults(windows []history.Window, verbose bool) {
+// faults prints the length of the fault phase, and the kinds and forms of the faults that took effect, as "partition
+// (region, link), kill (one)".
+func (p *printer) faults(run *labs.Run, verbose bool) {
 	var kinds []string
 	forms := map[string][]string{}
-	for _, w := range windows {
+	for _, w := range run.History.Windows {
+		if name := w.Kind + ":" + w.Form; name == nemesis.ManualRequest || name == nemesis.ManualIdle {
+			continue
+		}
 		if w.Kind == nemesis.Custom { // the user knows it by its name
 			w.Kind, w.Form = w.Form, ""
 		}
@@ -317,33 +270,29 @@ func (p *printer) faults(windows []history.Window, verbose bool) {
 			forms[w.Kind] = append(forms[w.Kind], w.Form)
 		}
 	}
-	if len(kinds) == 0 {
-		return
-	}
 	detailed := slices.Clone(kinds)
 	for i, kind := range kinds {
 		if len(forms[kind]) > 0 {
 			detailed[i] += " (" + strings.Join(forms[kind], ", ") + ")"
 		}
 	}
-	text := "faults: " + strings.Join(detailed, ", ")
+	phase := FaultPhase(run)
+	if byhand.Summary(run.History) != "" && len(kinds) > 0 { // that summary does not end with the faults
+		phase += "; faults"
+	}
+	text := phase + phrase.Colon(strings.Join(detailed, ", "))
 	if !verbose && len(terminal.Wrap(text, p.Screen.Width-2)) > 2 {
-		text = "faults: " + strings.Join(kinds, ", ")
+		text = phase + phrase.Colon(strings.Join(kinds, ", "))
 	}
 	p.Text(text)
 }
 
-// actions prints the kinds of the workload's admin actions. If verbose is set, it prints their numbers and times too.
-func (p *printer) actions(run *labs.Run, verbose bool) {
+// actions prints the kinds of the workload's admin actions, with their numbers and times.
+func (p *printer) actions(run *labs.Run) {
 	kinds := run.ActionKinds()
-	if len(kinds) == 0 {
-		return
+	if len(kinds) > 0 {
+		p.Text("admin actions of the workload:")
 	}
-	if !verbose {
-		p.Text("admin actions: " + strings.Join(kinds, ", "))
-		return
-	}
-	p.Text("admin actions:")
 	for _, kind := range kinds {
 		all := slices.DeleteFunc(run.Actions(), func(a labs.Action) bool { return a.Kind != kind })
 		from, to := all[0].Start.Seconds(), all[len(all)-1].End.Seconds()
@@ -356,32 +305,33 @@ func (p *printer) actions(run *labs.Run, verbose bool) {
 }
 
 // settings prints the knobs or server settings that differ from their defaults, and the selection of --check.
-func (p *printer) settings(lab labs.Lab, o labs.Options) {
+func (p *printer) settings(lab labs.Lab, o labs.Options, rows []row) {
 	values := o.Settings.Map()
 	if server := lab.System.Of(o.Program).Server; server != nil {
 		if words := server.Words(values); len(words) > 0 {
 			p.Text("settings: " + strings.Join(words, ", "))
 		}
 	}
-	var knobs, variables []string
+	var settings []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		changed := func(k nodes.Knob) bool {
 			v, err := k.Parse(values[name])
 			return k.Name == name && err == nil && v != k.Default
 		}
-		if slices.ContainsFunc(lab.System.Knobs, changed) {
-			knobs = append(knobs, name+"="+values[name])
-		} else if policy.Of(lab.Traits(o)).Variables {
-			variables = append(variables, name+"="+values[name])
+		if slices.ContainsFunc(lab.System.Knobs, changed) || policy.Of(lab.Traits(o)).Variables {
+			settings = append(settings, name+"="+values[name])
 		}
 	}
-	if len(variables) > 0 {
-		p.Text("settings: " + strings.Join(variables, ", "))
-	}
-	if len(knobs) > 0 {
-		p.Text("knobs: " + strings.Join(knobs, ", "))
+	if len(settings) > 0 {
+		p.Text("settings: " + strings.Join(settings, ", "))
 	}
 	if len(o.Check) > 0 && !slices.Equal(o.Check, []string{labs.CheckAll}) {
-		p.Text("checked: " + strings.Join(o.Check, ", "))
+		checked := slices.Clone(o.Check)
+		for _, r := range rows {
+			if i := slices.IndexFunc(checked, func(word string) bool { return strings.EqualFold(word, r.id) }); i >= 0 {
+				checked[i] = spelling.Guarantee(r.id, r.name)
+			}
+		}
+		p.Text("checked: " + strings.Join(checked, ", "))
 	}
 }

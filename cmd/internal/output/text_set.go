@@ -1,7 +1,6 @@
 package output
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -20,25 +19,48 @@ const maxSeedsListed = 20
 
 func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	set := r.Set
-	failed, unknown := set.With(history.Fail), set.With(history.Undetermined)
-	groups, of := r.groups()
-	counts := fmt.Sprintf("%d passed, %d failed%s, %d unknown%s", len(set.Runs)-len(failed)-len(unknown),
-		len(failed), knownRuns(groups), len(unknown), byChance(len(set.Excused()))+doubtedRuns(set.Doubted))
-	seeds := phrase.Seeds(set.Seed, set.Seeds)
 	if r.quiet {
 		_, err := fmt.Fprintf(w, "%s  %s %s: %s  %s%s\n", s.Paint(set.Verdict, set.Verdict.String()),
-			set.Lab, seeds, counts, r.Folder, phrase.Aside(phrase.OneLine(set.Reason)))
+			set.Lab, phrase.Seeds(set.Seed, set.Seeds), r.counts(), r.Folder, phrase.Aside(phrase.OneLine(set.Reason)))
 		return err
 	}
 	p := newPrinter(w, s)
-	p.Text(fmt.Sprintf("%s, %s, nemesis %s%s: %s, %s",
-		set.Lab, seeds, set.Nemesis, bugNote(set.Bug), phrase.Count(len(set.Runs), "run"), counts))
-	p.settings(r.Lab, r.Options)
+	table := set.Verdict == history.Pass && firstFailure(set) < 0 && p.fits(func(p *printer) { p.set(r, true) })
+	p.tight = !r.verbose && !p.fits(func(p *printer) { p.set(r, table) })
+	p.set(r, table)
+	return p.Err
+}
+
+// counts says how many runs got each verdict.
+func (r Set) counts() string {
+	set := r.Set
+	failed, unknown := len(set.With(history.Fail)), len(set.With(history.Undetermined))
+	groups, _ := set.Groups()
+	return fmt.Sprintf("%d passed, %d failed%s, %d unknown%s", len(set.Runs)-failed-unknown,
+		failed, knownRuns(groups), unknown, excusedRuns(len(set.Excused()))+doubtedRuns(set.Doubted))
+}
+
+// set prints a multi-seed run. It has the table of results only if table is set, or with --verbose.
+func (p *printer) set(r Set, table bool) {
+	set := r.Set
+	p.Text(fmt.Sprintf("%s, %s, nemesis %s%s: %s, %s", set.Lab, phrase.Seeds(set.Seed, set.Seeds),
+		set.Nemesis, bugNote(set.Bug), phrase.Count(len(set.Runs), "run"), r.counts()))
+	p.settings(r.Lab, r.Options, countedRows(set.Guarantees, len(set.Runs)))
 	p.Line("")
-	p.countedResults(countedRows(set.Guarantees, len(set.Runs)), r.gaps(), r.verbose)
-	p.Line("")
-	if r.verbose && set.Sum != nil {
-		p.setExemptions(set)
+	results := func() {
+		p.countedResults(set.Guarantees, len(set.Runs), r.gaps(), r.verbose, table)
+		p.gap()
+	}
+	if r.verbose {
+		results()
+		if set.Sum != nil {
+			p.setExemptions(set)
+		}
+		p.eachRun(set)
+	}
+	p.groups(r)
+	if !r.verbose {
+		results()
 	}
 	p.impactSum(set.Sum)
 	if set.Sum != nil {
@@ -49,16 +71,9 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	if set.Coverage != nil {
 		p.Text("code coverage: " + set.Coverage.String())
 	}
-	if r.verbose {
-		p.eachRun(set)
-	}
-	if i := firstFailure(set); i >= 0 {
-		groups[of[i]].Reason = "" // the output ends with that run
-	}
-	p.groups(groups, len(set.Runs), r.verbose)
 	p.unmet(set.Guarantees)
-	p.seeds("failing seeds: ", failed, r.verbose)
-	if len(unknown) == len(set.Excused()) {
+	p.seeds("failing seeds: ", set.With(history.Fail), r.verbose)
+	if unknown := set.With(history.Undetermined); len(unknown) == len(set.Excused()) {
 		p.seeds("unknown seeds whose gaps other runs filled: ", unknown, r.verbose)
 	} else {
 		p.seeds("unknown seeds: ", unknown, r.verbose)
@@ -77,9 +92,8 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	p.verdict(set.Verdict, set.Reason)
 	p.Line("summary:    " + r.Folder)
 	if i := firstFailure(set); i >= 0 {
-		p.failedRun(r, set.Runs[i])
+		p.reportPath(set.Runs[i].Folder)
 	}
-	return p.Err
 }
 
 // firstFailure returns the index of the first run with a new failure, or -1. It prefers one that is not doubted.
@@ -105,21 +119,39 @@ func (p *printer) eachRun(set *labs.Set) {
 	}
 }
 
-// groups prints each group of failed runs. Unless the runs were listed, it also prints the first few causes of unknown
-// runs, except for those that are unknown only by chance (see [labs.Line.Excused]).
-func (p *printer) groups(groups []labs.Group, runs int, listed bool) {
-	unknown := 0
-	for _, g := range groups {
-		if g.Failed() {
-			p.group(g, runs)
-		} else if !g.Excused && !listed {
-			if unknown++; unknown <= maxExplained {
-				p.group(g, runs)
+// groups prints the first run of each group of new failures, and a short entry for the other groups. With --verbose, every
+// group of failures also has that entry. Without, the causes of unknown runs follow, except for excused runs.
+func (p *printer) groups(r Set) {
+	set := r.Set
+	groups, of := r.groups()
+	first, shown := firstFailure(set), 0
+	if first >= 0 { // lab explain chooses that run
+		p.failedRun(r, first, groups[of[first]])
+	}
+	before, unknown := p.Lines, 0
+	for i, g := range groups {
+		isFirst := first >= 0 && i == of[first]
+		switch {
+		case !g.Failed():
+			if g.Excused || r.verbose {
+				continue
 			}
+			if unknown++; unknown <= p.limit(maxExplained, 1) {
+				p.group(g, len(set.Runs), false)
+				shown++
+			}
+		case r.verbose || g.Known != nil:
+			p.group(g, len(set.Runs), r.verbose)
+		case !isFirst:
+			p.failedRun(r, slices.Index(of, i), g)
+			before = p.Lines
 		}
 	}
-	if more := unknown - maxExplained; more > 0 {
+	if more := unknown - shown; more > 0 {
 		p.Text(phrase.Count(more, "other cause") + " not shown; --verbose lists the runs")
+	}
+	if p.Lines > before {
+		p.gap()
 	}
 }
 
@@ -127,7 +159,7 @@ func (p *printer) groups(groups []labs.Group, runs int, listed bool) {
 func (p *printer) unmet(counts []labs.Count) {
 	counts = slices.DeleteFunc(slices.Clone(counts), func(c labs.Count) bool { return !c.Unmet() })
 	for _, c := range counts[:min(len(counts), maxExplained)] {
-		p.Text(c.ID + " held in no run: " + c.Statement)
+		p.Text(spelling.Guarantee(c.ID, c.Name) + " held in no run: " + c.Statement)
 	}
 }
 
@@ -142,43 +174,59 @@ func (p *printer) seeds(heading string, seeds []uint64, all bool) {
 	}
 }
 
-// failedRun explains one failing seed of a multi-seed run.
-func (p *printer) failedRun(r Set, l labs.Line) {
-	p.reportPath(l.Folder)
-	p.Line("")
-	seed := fmt.Sprint("seed ", l.Seed)
-	if l.Whole == history.Fail || l.Doubted && l.First == "" {
-		p.Paragraph("The run with " + seed + " failed because " + phrase.Sentence(l.Reason))
-		p.stack(r.Details.stack, r.verbose)
+// failedRun explains the run with index i, which stands for its group.
+func (p *printer) failedRun(r Set, i int, g labs.Group) {
+	l, details := r.Set.Runs[i], &SetDetails{}
+	if i == firstFailure(r.Set) {
+		details = r.Details
 	}
-	var others []string
-	for _, f := range l.Findings {
-		if (f.Verdict == history.Fail || f.Doubted) && f.ID != l.First {
-			others = append(others, spelling.Guarantee(f.ID, f.Name))
+	f := failureOfLine(l, r.Set.Guarantees)
+	f.stack = details.stack
+	p.failure(f, r.verbose)
+	if g.Runs > 1 {
+		shared := "a similar failure"
+		if g.ID == "" && f.name != "" {
+			shared = "a similar crash"
 		}
+		p.Text(fmt.Sprintf("%d of %d runs have %s: %s.", g.Runs, len(r.Set.Runs), shared, groupSeeds(g)))
 	}
-	for _, c := range r.Set.Guarantees {
-		if c.ID == l.First {
-			reason := cmp.Or(l.Of(c.ID, history.Fail), l.Of(c.ID, history.Undetermined))
-			p.violation(c.ID+" "+c.Name, c.Statement, seed, reason, others)
-		}
+	if l.First != "" && !(labs.Guarantee{ID: l.First}).Safety() && !r.verbose && !p.tight {
+		p.groupErrors("errors: ", g)
 	}
-	if r.Details.diagnostics != nil {
-		p.Line("")
-		p.diagnostics(r.Details.diagnostics)
-	}
+	p.diagnostics(details.diagnostics)
 	if l.Impact != nil && l.Impact.Losses != nil && len(l.Impact.Losses.Writes) > 0 {
-		p.Line("")
 		p.losses(*l.Impact.Losses, r.verbose)
 	}
 	if len(l.Knobs) > 0 && !slices.Equal(l.Knobs, r.Set.Pinned) {
-		p.Text("knobs of " + seed + ": " + strings.Join(l.Knobs, ", "))
+		p.Text(fmt.Sprintf("settings of seed %d: %s", l.Seed, strings.Join(l.Knobs, ", ")))
 	}
 	var next FollowUp
 	if l.Folder != "" && r.Next != nil {
 		next = r.Next(l.Folder)
 	}
 	p.commands(r.Command(l.Seed), next, r.unsupported())
+	p.Line("")
+}
+
+// failureOfLine is like failureOf, for a run of a set with these guarantees.
+func failureOfLine(l labs.Line, guarantees []labs.Count) failure {
+	seed := fmt.Sprint(" with seed ", l.Seed)
+	f := failure{subject: "The run" + seed, where: seed}
+	if l.Whole == history.Fail || l.Doubted && l.First == "" {
+		f.whole = l.Reason
+	}
+	for _, found := range l.Findings {
+		name := spelling.Guarantee(found.ID, found.Name)
+		if found.ID == l.First {
+			f.name, f.seen = name, found.Reason
+		} else if found.Verdict == history.Fail || found.Doubted {
+			f.others = append(f.others, name)
+		}
+	}
+	if i := slices.IndexFunc(guarantees, func(c labs.Count) bool { return c.ID == l.First }); i >= 0 {
+		f.statement = guarantees[i].Statement
+	}
+	return f
 }
 
 // advisoriesOf returns a note for each advisory check that failed in a multi-seed run, with the reason from the first
@@ -201,13 +249,37 @@ func advisoriesOf(set *labs.Set) (notes []advisoryNote) {
 	return notes
 }
 
-// countedResults prints the results table and the gaps of a multi-seed run or a campaign.
-func (p *printer) countedResults(rows []row, g gaps, verbose bool) {
+// countedResults prints the results and the gaps of a multi-seed run or a campaign. Unless table or verbose is set, it only
+// counts the verdicts, and names the guarantees that few runs judged.
+func (p *printer) countedResults(counts []labs.Count, runs int, g gaps, verbose, table bool) {
+	rows := countedRows(counts, runs)
 	if verbose {
 		g.unjudged = nil // their rows have the reasons
 	}
-	p.results(g.others(rows), verbose, false)
+	if table || verbose {
+		p.results(g.others(rows), verbose, false)
+	} else {
+		p.tally(rows)
+		p.seldomJudged(counts, runs)
+	}
 	p.gaps(g)
+}
+
+// seldomJudged names the guarantees that fewer than half of the runs judged, the rarest first. It prints nothing if a
+// guarantee failed.
+func (p *printer) seldomJudged(counts []labs.Count, runs int) {
+	if slices.ContainsFunc(counts, func(c labs.Count) bool { return c.Fail > 0 && c.Tier != labs.TierAdvisory }) {
+		return
+	}
+	var seldom []string
+	for _, c := range slices.SortedStableFunc(slices.Values(counts), func(a, b labs.Count) int { return a.Pass - b.Pass }) {
+		if c.Tier == labs.TierGuarantee && !c.Once && c.Pass > 0 && 2*c.Pass < runs {
+			seldom = append(seldom, fmt.Sprintf("%s (%s)", spelling.Guarantee(c.ID, c.Name), phrase.Count(c.Pass, "run")))
+		}
+	}
+	if len(seldom) > 0 {
+		p.Text("seldom judged: " + spelling.First(maxExplained, seldom))
+	}
 }
 
 // countedRows returns the rows of the results table for a multi-seed run or a campaign. The parameter runs is the total
@@ -215,7 +287,9 @@ func (p *printer) countedResults(rows []row, g gaps, verbose bool) {
 func countedRows(counts []labs.Count, runs int) (rows []row) {
 	for _, c := range counts {
 		v := c.Verdict(runs)
-		rows = append(rows, row{c.ID, c.Name, c.Tier, v, v.String(), verdictCounts(c), c.Asserted, true})
+		rows = append(rows, row{
+			id: c.ID, name: c.Name, tier: c.Tier, verdict: v, word: v.String(), reason: verdictCounts(c), asserted: c.Asserted,
+		})
 	}
 	return rows
 }
@@ -229,7 +303,7 @@ func verdictCounts(c labs.Count) string {
 	for _, part := range []struct {
 		n    int
 		word string
-	}{{c.Pass, "pass"}, {c.Fail, "fail"}, {c.Unknown, "unknown" + byChance(c.Chance)}, {c.NotJudged, "not judged"}} {
+	}{{c.Pass, "pass"}, {c.Fail, "fail"}, {c.Unknown, "unknown" + scarceRuns(c.Chance)}, {c.NotJudged, "not judged"}} {
 		if part.n > 0 {
 			words = append(words, fmt.Sprint(part.n, " ", part.word))
 		}
@@ -240,19 +314,27 @@ func verdictCounts(c labs.Count) string {
 	return strings.Join(words, ", ")
 }
 
-// byChance says how many of the unknown runs only lacked samples or an effective fault.
-func byChance(n int) string {
+// scarceRuns says how many of a guarantee's unknown runs only lacked samples.
+func scarceRuns(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" (%d by chance)", n)
+	return fmt.Sprintf(" (%d for lack of samples)", n)
+}
+
+// excusedRuns says how many of the unknown runs do not affect the overall verdict; see [labs.Line.Excused].
+func excusedRuns(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (%d covered by other seeds)", n)
 }
 
 // excuse returns the remark printed after the verdict of excused runs, which do not affect the overall verdict of a
 // multi-seed run.
 func excuse(excused bool) string {
 	if excused {
-		return " by chance, but judged in other runs"
+		return ", but covered by other seeds"
 	}
 	return ""
 }

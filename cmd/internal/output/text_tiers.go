@@ -10,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 )
 
@@ -23,8 +24,8 @@ type row struct {
 	verdict  history.Verdict
 	word     string
 	reason   string
-	asserted bool // see labs.Guarantee
-	counted  bool // the reason only counts the verdicts of several runs
+	brief    string // replaces the reason if space is short
+	asserted bool   // see labs.Guarantee
 }
 
 // ofTier returns the rows of one tier.
@@ -33,8 +34,7 @@ func ofTier(rows []row, tier labs.Tier) []row {
 }
 
 // results prints a row for each guarantee, and one line for all other checks, followed by those that failed or are
-// unknown. verbose prints a row for every check. clip makes each row one line. With clip, and in a multi-seed run, the
-// guarantees that were not judged share one line.
+// unknown. verbose prints a row for every check. clip prints the brief reasons.
 func (p *printer) results(rows []row, verbose, clip bool) {
 	main, checks := ofTier(rows, labs.TierGuarantee), ofTier(rows, labs.TierImplementation)
 	advisory := ofTier(rows, labs.TierAdvisory)
@@ -42,9 +42,7 @@ func (p *printer) results(rows []row, verbose, clip bool) {
 		main, checks = checks, nil
 	}
 	main, omitted := withoutAssertions(main, verbose)
-	folds := func(r row) bool { return r.verdict == history.NotJudged && !verbose && (clip || r.counted) }
-	p.rows(slices.DeleteFunc(slices.Clone(main), folds), clip)
-	p.notJudged(slices.DeleteFunc(main, func(r row) bool { return !folds(r) }))
+	p.rows(main, clip)
 	if len(omitted) > 0 {
 		p.Text(fmt.Sprintf("%s: %s (--verbose lists them)",
 			phrase.Count(len(omitted), "more assertion"), rowCounts(omitted)))
@@ -59,36 +57,28 @@ func (p *printer) results(rows []row, verbose, clip bool) {
 		}
 		return
 	}
-	summary := otherChecks(checks, advisory)
-	if clip && !p.tight {
-		summary += " (--verbose prints all reasons)"
-	}
-	if summary != "" {
-		p.Text(summary)
+	if summary := otherChecks(checks); summary != "" {
+		p.Text(summary + " " + seeVerbose)
 	}
 	p.rows(slices.DeleteFunc(checks, func(r row) bool { return r.verdict <= history.Pass }), clip)
 }
 
-// notJudged names guarantees that were not judged in one line. The line has their reason if they all have the same
-// reason and it fits; a reason is never cut.
-func (p *printer) notJudged(rows []row) {
-	if len(rows) == 0 {
-		return
+const seeVerbose = "(see --verbose)"
+
+// tally counts the verdicts of each tier, in place of the table of results.
+func (p *printer) tally(rows []row) {
+	var lines []string
+	if main := ofTier(rows, labs.TierGuarantee); len(main) > 0 {
+		lines = append(lines, phrase.Count(len(main), "guarantee")+": "+rowCounts(main))
 	}
-	var ids []string
-	for _, r := range rows {
-		ids = append(ids, r.id)
+	if checks := otherChecks(ofTier(rows, labs.TierImplementation)); checks != "" {
+		lines = append(lines, checks)
 	}
-	text := phrase.Count(len(rows), "guarantee") + " not judged: " + strings.Join(ids, ", ")
-	withReason := text + " (" + rows[0].reason + ")"
-	shared := !slices.ContainsFunc(rows, func(r row) bool { return r.reason != rows[0].reason })
-	switch {
-	case rows[0].counted:
-		p.Text(text)
-	case shared && utf8.RuneCountInString(withReason) <= p.Screen.Width-2:
-		p.Text(withReason)
-	default:
-		p.Text(text + " (--verbose says why)")
+	for i, line := range lines {
+		if i == len(lines)-1 {
+			line += " " + seeVerbose
+		}
+		p.Text(line)
 	}
 }
 
@@ -110,18 +100,12 @@ func withoutAssertions(rows []row, verbose bool) (kept, omitted []row) {
 	return rows[:end], rows[end:]
 }
 
-// otherChecks sums up the implementation and advisory checks in one line. It returns "" if there are none.
-func otherChecks(checks, advisory []row) string {
-	switch {
-	case len(checks) > 0 && len(advisory) > 0:
-		return phrase.Count(len(checks), "implementation check") + ": " + rowCounts(checks) + "; " +
-			phrase.Count(len(advisory), "advisory check")
-	case len(checks) > 0:
-		return phrase.Count(len(checks), "implementation check") + ": " + rowCounts(checks)
-	case len(advisory) > 0:
-		return phrase.Count(len(advisory), "advisory check") + ": " + rowCounts(advisory)
+// otherChecks sums up the implementation checks in one line. It returns "" if there are none.
+func otherChecks(checks []row) string {
+	if len(checks) == 0 {
+		return ""
 	}
-	return ""
+	return phrase.Count(len(checks), "implementation check") + ": " + rowCounts(checks)
 }
 
 // heldSummary returns "17 guarantees and 3 implementation checks held", or "" if none did.
@@ -151,12 +135,16 @@ func rowCounts(rows []row) string {
 	})
 }
 
-// rows prints rows in columns. On a narrow screen each reason stands below its row. With clip, a row takes one line,
-// and has no reason, because the reasons for the run's verdict follow the table.
+// rows prints rows in columns. On a narrow screen each reason stands below its row. clip prints the brief reasons, and
+// cuts that of a pass to one line.
 func (p *printer) rows(rows []row, clip bool) {
+	rows = slices.Clone(rows)
 	id, name, word, reason := 0, 0, 0, 0
-	for _, r := range rows {
-		reason = max(reason, utf8.RuneCountInString(r.reason))
+	for i, r := range rows {
+		if clip {
+			rows[i].reason = r.brief
+		}
+		reason = max(reason, utf8.RuneCountInString(rows[i].reason))
 		id, name, word = max(id, utf8.RuneCountInString(r.id)), max(name, utf8.RuneCountInString(r.name)),
 			max(word, len(r.word))
 	}
@@ -168,21 +156,17 @@ func (p *printer) rows(rows []row, clip bool) {
 	for _, r := range rows {
 		if p.Screen.Width < terminal.Narrow || p.Screen.Width-left < min(max(reason, 8), 24) {
 			p.Line(terminal.Pad(r.id, id) + "  " + r.name + "  " + p.Screen.Paint(r.verdict, r.word))
-			if !clip {
-				indent := min(id+2, p.Screen.Width/4) // the id of a regression is a path of any length
-				for _, l := range terminal.Wrap(r.reason, p.Screen.Width-indent) {
-					p.Line(strings.Repeat(" ", indent) + l)
-				}
-			}
+			indent := min(id+2, p.Screen.Width/4) // the id of a regression is a path of any length
+			p.Prefixed(strings.Repeat(" ", indent), phrase.OneLine(r.reason))
 			continue
-		}
-		lines := terminal.Wrap(r.reason, p.Screen.Width-left)
-		if clip {
-			lines = []string{""}
 		}
 		head := terminal.Pad(r.id, id) + gap + terminal.Pad(r.name, name) + "  " +
 			p.Screen.Paint(r.verdict, r.word) + strings.Repeat(" ", word-len(r.word)+2)
-		for _, l := range lines {
+		limit := 0
+		if clip && r.verdict == history.Pass {
+			limit = 1
+		}
+		for _, l := range wrapIndented(phrase.OneLine(r.reason), p.Screen.Width-left, limit) {
 			p.Line(strings.TrimRight(head+l, " "))
 			head = strings.Repeat(" ", left)
 		}
@@ -196,17 +180,17 @@ func (a advisoryNote) String() string {
 	return a.id + " " + a.name + " failed" + a.where + ", which does not affect the verdict: " + a.reason
 }
 
-// advisories prints the first notes in full, and the ids of the others.
+// advisories prints the first notes in full, and the names of the others.
 func (p *printer) advisories(notes []advisoryNote) {
 	var more []string
 	for i, note := range notes {
 		if i < maxExplained {
 			p.Text("note: " + note.String())
 		} else {
-			more = append(more, note.id)
+			more = append(more, spelling.Guarantee(note.id, note.name))
 		}
 	}
 	if len(more) > 0 {
-		p.Text("note: other advisory checks failed too: " + strings.Join(more, ", "))
+		p.Text("note: these also failed without affecting the verdict: " + strings.Join(more, ", "))
 	}
 }

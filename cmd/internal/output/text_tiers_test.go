@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/labs"
 )
 
 func TestARowWithAnIDOfAnyLengthHasAReadableReason(t *testing.T) {
@@ -34,15 +36,36 @@ func TestLongAssertionListShowsOnlyThoseThatDidNotPass(t *testing.T) {
 }
 
 func TestGuaranteesThatWereNotJudgedShareOneLineWithoutACutReason(t *testing.T) {
-	for reason, want := range map[string]string{
-		"no fault":                      "2 guarantees not judged: A1, A2 (no fault)\n",
-		strings.Repeat("no fault ", 10): "2 guarantees not judged: A1, A2 (--verbose says why)\n",
-	} {
+	for _, reason := range []string{"no fault", strings.Repeat("no fault ", 10) + "at all"} {
 		var out strings.Builder
-		rows := []row{{id: "A1", reason: reason}, {id: "O1", verdict: history.Pass}, {id: "A2", reason: reason}}
-		newPrinter(&out, terminal.Screen{Width: 80}).results(rows, false, true)
-		if !strings.HasPrefix(out.String(), "O1\n"+want) {
-			t.Errorf("no %q in:\n%s", want, &out)
+		rows := []row{{id: "A1", name: "up", reason: reason}, {id: "A2", name: "fast", reason: reason}}
+		newPrinter(&out, terminal.Screen{Width: 80}).gaps(gaps{unjudged: rows})
+		if got, want := phrase.OneLine(out.String()), "A1 up, A2 fast not judged: "+reason; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestBriefReasonHasTheMainFigureAndTheExemptRequests(t *testing.T) {
+	pass := history.Passed("all 9 reads were current; no write was lost")
+	sampled := pass.Sampled(history.Samples{What: "reads returned", Count: 9})
+	served := pass.Summarized("9 of 9 served")
+	served.Exempt = map[string]int{"quorum": 2, "settled": 3, "unlocked": 100}
+	assumptions := []history.Assumption{{Name: "quorum"}, {Name: "settled"}, {Name: "unlocked", Unit: "lock"}}
+	for _, test := range []struct {
+		id     string
+		result history.Result
+		want   string
+	}{
+		{"S1", pass, "all 9 reads were current"},
+		{"S1", sampled, "9 reads returned"},
+		{"S1", served, "9 of 9 served"},
+		{"A1", served, "9 of 9 served; 5 exempt"},
+		{"S1", history.Doubted("no budget; try again").Summarized("9 reads"), "no budget; try again"},
+	} {
+		j := labs.Judged{Guarantee: labs.Guarantee{ID: test.id, Assumptions: assumptions}, Result: test.result}
+		if got := briefReason(j); got != test.want {
+			t.Errorf("%s: got %q, want %q", test.id, got, test.want)
 		}
 	}
 }

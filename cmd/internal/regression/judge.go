@@ -50,7 +50,7 @@ func (r *File) Judge(t *Result, runs Runs) {
 		t.AddNote("if its bug is fixed, remove the field open")
 	}
 	if undecided := runs.Done - runs.Decided; undecided > 0 {
-		t.AddNote(fmt.Sprintf("%d of %d runs undecided%s", undecided, runs.Done, phrase.Colon(runs.Why)))
+		t.AddNote(fmt.Sprintf("%d of %d runs unknown%s", undecided, runs.Done, phrase.Colon(runs.Why)))
 	}
 }
 

@@ -4,6 +4,7 @@ package terminal
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -73,11 +74,17 @@ func Wrap(text string, width int) []string {
 	return append(lines, line)
 }
 
-// unbreakable splits text at white space, but keeps the units s and ms with the number before them.
+// guaranteeID matches an id such as "A7".
+var guaranteeID = regexp.MustCompile(`^[A-Z][0-9]{1,2}$`)
+
+// unbreakable splits text at white space. It keeps the units s and ms with the number before them, and a guarantee's id
+// with the name after it.
 func unbreakable(text string) (words []string) {
 	for _, word := range strings.Fields(text) {
 		unit, last := strings.TrimRight(word, ",;:.)"), len(words)-1
-		if (unit == "s" || unit == "ms") && last >= 0 && strings.TrimRight(words[last], "0123456789") != words[last] {
+		afterNumber := last >= 0 && strings.TrimRight(words[last], "0123456789") != words[last]
+		isName := afterNumber && guaranteeID.MatchString(words[last])
+		if isName || afterNumber && (unit == "s" || unit == "ms") {
 			words[last] += " " + word
 		} else {
 			words = append(words, word)

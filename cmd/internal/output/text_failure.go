@@ -1,0 +1,192 @@
+package output
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/spelling"
+	"faultlab/labs"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// This file prints why a run failed or is unknown.
+
+const ruleLabel, seenLabel = "  rule: ", "  seen: "
+
+// A failure is what the text says about a failed run, alone or in a set.
+type failure struct {
+	subject string // "The run", or "The run with seed 3"
+
+	whole string // why the run failed apart from its guarantees, as by a crash; may be empty
+	stack string // of that crash
+
+	// The main violation is the one that lab explain chooses. Its name is empty if the failure as a whole came first.
+	name, where     string
+	statement, seen string
+	others          []string // the names of the other violations
+}
+
+// failureOf returns the failure of a single run.
+func failureOf(run *labs.Run) failure {
+	f, all := failure{subject: "The run"}, run.Violations()
+	if run.Whole == history.Fail || run.Doubted() && run.Has("") {
+		f.whole, f.stack = run.Reason, stackOf(run)
+	}
+	if len(all) > 0 && (f.whole == "" || run.Earliest() != "") {
+		main := all[0]
+		f.name, f.where = spelling.Guarantee(main.ID, main.Name), duringFault(run, main)
+		f.statement, f.seen, all = main.Statement, main.Reason, all[1:]
+	}
+	f.others = names(all)
+	return f
+}
+
+// duringFault returns " during partition:halves" if that fault alone was active when a safety violation became evident,
+// and otherwise "". The reason of any other violation names its own period.
+func duringFault(run *labs.Run, j labs.Judged) string {
+	ops := run.Evidence(j.Result)
+	if !j.Safety() || len(ops) == 0 {
+		return ""
+	}
+	at := slices.MaxFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Return, b.Return) }).Return
+	active := slices.DeleteFunc(slices.Clone(run.History.Windows), func(w history.Window) bool {
+		return !w.Took || at < w.Start || at > w.End
+	})
+	switch {
+	case len(active) != 1:
+		return ""
+	case active[0].Kind == nemesis.Custom:
+		return " during " + active[0].Form
+	}
+	return " during " + strings.TrimSuffix(active[0].Kind+":"+active[0].Form, ":")
+}
+
+// failure prints the main violation with its rule and its evidence, the failure of the run as a whole, and the names of the
+// other violations.
+func (p *printer) failure(f failure, verbose bool) {
+	failed := " failed because "
+	if f.name != "" {
+		p.Paragraph(f.name + " was violated" + f.where + ".")
+		p.Prefixed(ruleLabel, phrase.OneLine(f.statement))
+		p.Prefixed(seenLabel, phrase.OneLine(phrase.Sentence(f.seen)))
+		failed = " also" + failed
+	}
+	if f.whole != "" {
+		p.Paragraph(f.subject + failed + phrase.Sentence(f.whole))
+		p.stack(f.stack, verbose)
+	}
+	p.named("Also violated: ", f.others, verbose)
+}
+
+// named prints a sentence with all names, or else with those that fit into one line. It prints nothing without names.
+func (p *printer) named(heading string, names []string, all bool) {
+	for n := len(names); n > 0; n-- {
+		text := heading + spelling.First(n, names) + "."
+		if all || n == 1 || utf8.RuneCountInString(text) <= p.Screen.Width-2 {
+			p.Text(text)
+			return
+		}
+	}
+}
+
+// commands prints the command that reproduces a failure, and the suggested follow-up commands. Any of the commands may
+// be empty. unsupported has the names of the unsupported calls.
+func (p *printer) commands(repeat string, f FollowUp, unsupported []string) {
+	if repeat != "" {
+		p.Line("repeat it:  " + repeat)
+	}
+	if f.Confirm != "" && len(unsupported) > 0 {
+		p.Line("confirm it: " + f.Confirm)
+	}
+	if f.Explain != "" {
+		p.Line("see why:    " + f.Explain)
+	}
+	if f.Next != "" {
+		p.Line("next:       " + f.Next)
+	}
+}
+
+// whyUnknown prints the first guarantee that makes a run unknown, and the remedy. If the run is unknown as a whole, the
+// verdict has the cause instead.
+func (p *printer) whyUnknown(run *labs.Run, verbose bool) {
+	if stack := stackOf(run); stack != "" {
+		p.Line(fmt.Sprintf("The simulator stopped %s here:", run.Broken[0].Node))
+		p.stack(stack, verbose)
+	}
+	all := undecided(run)
+	if len(all) == 0 || run.Whole == history.Undetermined {
+		return
+	}
+	first := all[0]
+	p.Paragraph(spelling.Guarantee(first.ID, first.Name) + " is unknown: " + phrase.Sentence(first.Reason))
+	p.named("Also unknown: ", names(all[1:]), verbose)
+	switch {
+	case !first.Chance:
+	case run.Variant != nil:
+		p.Paragraph("A longer --time-limit or a higher --rate gives more samples.")
+	default:
+		p.Paragraph("A longer --time or more --seeds gives more samples.")
+	}
+}
+
+// undecided returns the unknown results that count towards the verdict, except for doubted violations. Those that more
+// samples would not decide come first.
+func undecided(run *labs.Run) []labs.Judged {
+	if slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return b.RuntimeLimit }) {
+		return nil // the run ended there, which is the only reason worth printing
+	}
+	var lasting, scarce []labs.Judged
+	for _, j := range run.Judged {
+		switch {
+		case j.Verdict != history.Undetermined || j.Doubt || j.Tier == labs.TierAdvisory:
+		case j.Chance:
+			scarce = append(scarce, j)
+		default:
+			lasting = append(lasting, j)
+		}
+	}
+	return append(lasting, scarce...)
+}
+
+func names(all []labs.Judged) (names []string) {
+	for _, j := range all {
+		names = append(names, spelling.Guarantee(j.ID, j.Name))
+	}
+	return names
+}
+
+// verdictReason names what failed or is unknown in a run. It returns "" for a pass. Unless all is set, it names only the
+// first of three or more guarantees.
+func verdictReason(run *labs.Run, all bool) string {
+	list := func(results []labs.Judged) string {
+		if all || len(results) <= 2 {
+			return strings.Join(names(results), ", ")
+		}
+		return spelling.First(1, names(results))
+	}
+	var clauses []string
+	broke := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() })
+	if broke >= 0 {
+		clauses = append(clauses, fmt.Sprintf("node %s broke", run.Broken[broke].Node))
+	}
+	if violations := run.Violations(); len(violations) > 0 {
+		clauses = append(clauses, list(violations)+" violated")
+	}
+	if run.Doubted() {
+		clauses = []string{strings.Join(clauses, "; ") + ", but the failure is doubted"}
+	}
+	if run.Whole == history.Undetermined && (broke < 0 || !run.Doubted()) {
+		clauses = append(clauses, run.Reason)
+	}
+	unknown := undecided(run)
+	if len(unknown) > 0 && run.Verdict == history.Undetermined && (all || run.Whole != history.Undetermined) {
+		clauses = append(clauses, "no verdict on "+list(unknown))
+	}
+	return strings.Join(clauses, "; ")
+}
