@@ -202,6 +202,8 @@ var explained = []string{
 	"id | guarantee | not judged",
 	"consistency | C1 and C2 use | choose it if",
 	"to | use",
+	"text | `became` in JSON | meaning",
+	"verdict | meaning | exit status",
 
 	// The pages about Go programs in the simulator.
 	"`x-lab-go` | the program",

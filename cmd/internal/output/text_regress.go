@@ -100,9 +100,10 @@ func countOutcomes(all []regression.Result) string {
 	worstFirst := func(a, b regression.Result) int { return cmp.Compare(b.Verdict, a.Verdict) }
 	for _, t := range slices.SortedStableFunc(slices.Values(all), worstFirst) {
 		word := outcomeWord(t)
-		if counts[word]++; counts[word] == 1 {
+		if counts[word] == 0 {
 			words = append(words, word)
 		}
+		counts[word]++
 	}
 	for i, word := range words {
 		words[i] = fmt.Sprintf("%d %s", counts[word], word)
