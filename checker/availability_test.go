@@ -171,9 +171,12 @@ func TestRecoveryRequiresLastingServiceAfterHeal(t *testing.T) {
 			return history.OK
 		}
 	}
+	faulted := h(until(19 * time.Second))
+	faulted.Windows = []history.Window{{Kind: "partition", End: healed, Took: true}}
 	r := checker.Recovery{Class: "requests"}
 	run(t, r, []verdictCase{
-		{"everybody is served again in time", h(until(19 * time.Second)), history.Pass, "resumed 9.015 s after the last fault was healed", nil},
+		{"everybody is served again in time", faulted, history.Pass, "resumed 9.015 s after the last fault was healed", nil},
+		{"no fault was injected", h(fine), history.Pass, "the run had no faults", nil},
 		{"one region is served again too late", h(until(21 * time.Second)), history.Fail, "clients in B: none of 500 requests was served within 10.000 s", nil},
 		{"one region is never served again", h(until(end)), history.Fail, "none was served later", nil},
 		{"it does not last", h(func(at time.Duration, region string) history.Outcome {

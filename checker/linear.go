@@ -111,7 +111,8 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 		for _, n := range sizes {
 			checked += n
 		}
-		r = r.Summarized("%s on %s", plural(checked, "operation"), plural(len(sizes), "object"))
+		// One operation may access several objects, so this number can exceed the operations of the run.
+		r = r.Summarized("%d accesses to %s", checked, plural(len(sizes), "object"))
 	}
 	return r
 }

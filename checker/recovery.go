@@ -312,8 +312,12 @@ func (c Recovery) judge(h *history.History, silent []string, total, served int, 
 	case total < c.AtLeast:
 		return history.Scarce("too few %s after recovery (%d; the minimum is %d)", c.Class, total, c.AtLeast)
 	}
+	samples := history.Samples{What: c.Class, Count: total, After: total, Minimum: c.AtLeast}
+	if len(h.Windows) == 0 {
+		return history.Passed("the run had no faults; %d of %d %s were served", served, total, c.Class).
+			Summarized("%d of %d served, without faults", served, total).Sampled(samples)
+	}
 	return history.Passed("service resumed %s after the last fault was healed; then %d of %d %s were served",
 		seconds(max(0, whole-h.Healed)), served, total, c.Class).
-		Summarized("%.1f s after the last fault", max(0, whole-h.Healed).Seconds()).
-		Sampled(history.Samples{What: c.Class, Count: total, After: total, Minimum: c.AtLeast})
+		Summarized("%.1f s after the last fault", max(0, whole-h.Healed).Seconds()).Sampled(samples)
 }
