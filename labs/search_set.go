@@ -137,7 +137,7 @@ type Line struct {
 
 	Impact *Impact `json:"-"` // see Run.Impact; Sum.Impact has the total
 
-	First string    `json:"-"` // the id of the first of Run.Violations, preferring new ones; "" if a new crash came earlier
+	First string    `json:"-"` // the id of the first of Run.Violations, preferring new ones; "" if a new crash leads
 	Notes []Finding `json:"-"` // advisory checks that failed
 
 	Whole         history.Verdict `json:"-"` // the verdict that belongs to Reason
@@ -182,9 +182,10 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
 	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned
 	fresh := o.Known.New(line.Signatures)
-	if crashes := slices.ContainsFunc(fresh, func(s string) bool { return signatureID(s) == crashID }); crashes && run.Earliest() == "" {
+	crash := slices.IndexFunc(fresh, func(s string) bool { return signatureID(s) == crashID }) // violations are listed first
+	if crash == 0 && run.Whole == history.Fail || crash >= 0 && run.Earliest() == "" {
 		line.First = ""
-	} else if len(fresh) > 0 && signatureID(fresh[0]) != crashID {
+	} else if len(fresh) > 0 && crash != 0 {
 		line.First = signatureID(fresh[0])
 	}
 	within := !line.stepTriggered && run.beyond(lab) == ""

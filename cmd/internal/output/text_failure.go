@@ -56,7 +56,7 @@ func duringFault(run *labs.Run, j labs.Judged) string {
 	}
 	at := slices.MaxFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Return, b.Return) }).Return
 	active := slices.DeleteFunc(slices.Clone(run.History.Windows), func(w history.Window) bool {
-		return !w.Took || at < w.Start || at > w.End
+		return !w.Took || isManualAction(w) || at < w.Start || at > w.End
 	})
 	switch {
 	case len(active) != 1:
@@ -65,6 +65,12 @@ func duringFault(run *labs.Run, j labs.Judged) string {
 		return " during " + active[0].Form
 	}
 	return " during " + strings.TrimSuffix(active[0].Kind+":"+active[0].Form, ":")
+}
+
+// isManualAction reports whether a window records a request by hand or a pause of the load. Neither is a fault.
+func isManualAction(w history.Window) bool {
+	name := w.Kind + ":" + w.Form
+	return name == nemesis.ManualRequest || name == nemesis.ManualIdle
 }
 
 // failure prints the main violation with its rule and its evidence, the failure of the run as a whole, and the names of the

@@ -257,7 +257,7 @@ func (p *printer) faults(run *labs.Run, verbose bool) {
 	var kinds []string
 	forms := map[string][]string{}
 	for _, w := range run.History.Windows {
-		if name := w.Kind + ":" + w.Form; name == nemesis.ManualRequest || name == nemesis.ManualIdle {
+		if isManualAction(w) {
 			continue
 		}
 		if w.Kind == nemesis.Custom { // the user knows it by its name

@@ -203,6 +203,10 @@ func (p *printer) failedRun(r Set, i int, g labs.Group) {
 	var next FollowUp
 	if l.Folder != "" && r.Next != nil {
 		next = r.Next(l.Folder)
+		if l.First != "" && len(r.Options.Known.New(l.Signatures)) < len(l.Signatures) { // they may choose a known failure
+			next.Explain += " --check " + l.First
+			next.Next += " --check " + l.First
+		}
 	}
 	p.commands(r.Command(l.Seed), next, r.unsupported())
 	p.Line("")
