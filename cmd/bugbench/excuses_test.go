@@ -29,9 +29,9 @@ func TestPlansShowMistakesThatNoExemptionMayHide(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "lab")
 	must(t, buildLab(t.Context(), root, bugs, binary))
 	for _, c := range []struct{ mistake, args, violates string }{
-		{"commit-waits-for-all-clouds", "settlement --plan testdata/excuses/light-loss.yaml --time 30s", "A8"},
-		{"sheds-load", "multi-master --plan testdata/excuses/two-nodes-down.yaml", "A7"},
-		{"log-size-not-summed", "queue --nemesis none --time 4m", "Q43"},
+		{"commit-waits-for-all-clouds", "settlement --plan testdata/excuses/light-loss.yaml --time 30s", "A8 progress"},
+		{"sheds-load", "multi-master --plan testdata/excuses/two-nodes-down.yaml", "A7 makes-progress"},
+		{"log-size-not-summed", "queue --nemesis none --time 4m", "Q43 logs-are-compacted"},
 	} {
 		for mistake, want := range map[string]string{c.mistake: "fail: " + c.violates + " violated", "": "pass"} {
 			cmd := exec.CommandContext(t.Context(), binary, append(strings.Fields("run "+c.args+" --seed 1 --store"), t.TempDir())...)

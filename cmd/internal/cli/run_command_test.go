@@ -69,7 +69,7 @@ func TestComposeCommandThatFailsBecauseOfAnInterruptIsUnknown(t *testing.T) {
 	}()
 	script := `trap 'exit 1' TERM; while fetch web:8080; do sleep 0.1; done; touch down; sleep 1000 & wait`
 	status, out, errs := labOf(t, ctx, register.Lab(), terminal.Screen{Width: 80}, underKill(script, "--nemesis", "kill:for=1m")...)
-	if status != Unknown || !strings.Contains(out, "did not finish") {
+	if status != Unknown || !strings.Contains(out, "interrupted") {
 		t.Errorf("status %d\n%s%s", status, out, errs)
 	}
 }

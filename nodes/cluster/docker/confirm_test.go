@@ -86,6 +86,6 @@ func TestComposeFailureOfGoServicesIsConfirmedOnContainers(t *testing.T) {
 	lab("run app --set fsync=false --plan plan.yaml --time 16s", cmd.Failed, "simulator")
 	lab("replay --on docker", cmd.Failed, "real containers", "confirmed on containers: W1", "kernel's clock")
 	lab("regress lost.yaml --on docker --set fsync=false", cmd.Failed, "no real counterpart")
-	lab("regress lost.yaml --on docker", cmd.Unknown, "tests nothing", "no real counterpart")
+	lab("regress lost.yaml --on docker", cmd.Unknown, "1 regression: 1 unknown", "no real counterpart")
 	lab("run app/compose.yaml upgrade.yaml --on docker --nemesis upgrade:n2 --time 8s", cmd.Held, "real containers")
 }
