@@ -69,7 +69,7 @@ func TestTransactionModelsSkipNothingSilently(t *testing.T) {
 		{"a key that is written twice", "long-fork", plain, []string{writeX, "0 done txn [[:w :x 2] [:w :y 1]]",
 			"2 done read [[:r :x 2] [:r :y nil]]"}, history.Pass, "more than once"},
 		{"an unwritten element", "list-append", anomaly("G2"),
-			[]string{appendX, "1 done txn [[:r :x [1 9]]]"}, history.Undetermined, "G2 is undecided"},
+			[]string{appendX, "1 done txn [[:r :x [1 9]]]"}, history.Undetermined, "G2 is unknown"},
 		{"an unwritten value under a session model", "rw-register", model("monotonic-reads"),
 			[]string{writeX, "2 done txn [[:r :x 7]]"}, history.Undetermined, "garbage-read"},
 		{"an anomaly that was not requested", "list-append", anomaly("G0"),
@@ -107,7 +107,7 @@ func TestTransactionModelsSkipNothingSilently(t *testing.T) {
 			[]string{writeX, readX}, history.Pass, "linearizable"},
 		{"an exhausted budget", "rw-register", checker.Question{Steps: 1, Txn: model("snapshot-isolation").Txn}, []string{
 			"0 done txn [[:w :x 1] [:w :y 1]]", "1 done txn [[:r :x 1] [:w :y 2]]", "2 done txn [[:r :y 1] [:w :x 2]]"},
-			history.Undetermined, "snapshot-isolation is undecided: the search for an order of the writes to each key " +
+			history.Undetermined, "snapshot-isolation is unknown: the search for an order of the writes to each key " +
 				"exceeded its budget of 1 step; raise --budget"},
 	} {
 		j, err := judge(t, c.model, txnEvents(c.lines...), c.q)

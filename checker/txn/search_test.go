@@ -125,7 +125,7 @@ func TestExhaustedBudgetNamesRequestedCheck(t *testing.T) {
 		opts.Steps = 10
 		name := slices.Concat(opts.Models, opts.Anomalies)[0]
 		r := Check(txns, opts)
-		if r.Verdict != history.Undetermined || !r.OutOfSteps || !strings.HasPrefix(r.Reason, name+" is undecided: the search") {
+		if r.Verdict != history.Undetermined || !r.OutOfSteps || !strings.HasPrefix(r.Reason, name+" is unknown: the search") {
 			t.Errorf("%s: %s, out of steps %v: %s", name, r.Verdict, r.OutOfSteps, r.Reason)
 		}
 	}

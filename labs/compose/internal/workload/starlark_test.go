@@ -12,6 +12,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -185,6 +186,7 @@ func TestStarlarkCatchesAnOversoldStock(t *testing.T) {
 	expect(t, run, "C1", history.Fail, "= True")
 	expect(t, run, "C1", history.Fail, "cannot happen: the stock is")
 	j := checkSaved(t, run)
+	j.Reason = spelling.NumberClients(j.Reason) // the check of a file keeps the ids of its clients
 	if !slices.ContainsFunc(run.Judged,
 		func(g labs.Judged) bool { return strings.HasPrefix(g.Reason, j.Reason) && slices.Equal(g.Ops, j.Ops) }) {
 		t.Errorf("the saved history has another verdict: %v: %s", j.Verdict, j.Reason)
