@@ -21,7 +21,7 @@ const SetRule = "each required guarantee must be judged in at least 5% of the ru
 // largeSet is the number of runs from which a gap in all of them is not put down to chance.
 const largeSet = 20
 
-// maxNamed is the number of guarantees that a clause of a set's reason names. The set's counts have all of them.
+// maxNamed is the number of unknown guarantees that a clause of a set's reason names. The set's counts have all of them.
 const maxNamed = 3
 
 // judge counts the verdicts of the lines, builds the set's [Sum], and gives the set the verdict of that sum.
@@ -199,11 +199,11 @@ func (s *Sum) causes(v history.Verdict, doubted bool) (clauses []string) {
 	}
 	format, reason := "no verdict on %s in %s", whole.Whole
 	if v == history.Fail {
-		format, reason = "%s violated in %s", "a node broke"
+		format, reason = "%s"+spelling.ViolatedIn+"%s", "a node broke"
 	} else if doubted {
 		format, reason = "%s violated but doubted in %s", "a node broke, but that failure is doubted"
 	}
-	if len(names) > maxNamed {
+	if len(names) > maxNamed && v != history.Fail {
 		names = []string{fmt.Sprintf("%d guarantees or checks", len(names))}
 	}
 	if named.Runs > 0 {

@@ -24,3 +24,17 @@ func TestGroupShowsCommonestErrorsOfItsRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestVerdictOfASetNamesItsMainViolation(t *testing.T) {
+	const many = "Q1 a, Q2 b, Q3 c violated in seeds 1, 2; stopped"
+	for _, test := range []struct{ reason, main, want string }{
+		{many, "Q2 b", "Q2 b and 2 more violated in seeds 1, 2; stopped"},
+		{many, "", "Q1 a and 2 more violated in seeds 1, 2; stopped"},
+		{"Q1 a, Q2 b violated in seed 1", "Q2 b", "Q1 a, Q2 b violated in seed 1"},
+		{"in seeds 1, 2, 3, a node broke", "", "in seeds 1, 2, 3, a node broke"},
+	} {
+		if got := shortSetReason(test.reason, test.main); got != test.want {
+			t.Errorf("got %q, want %q", got, test.want)
+		}
+	}
+}

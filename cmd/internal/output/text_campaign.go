@@ -51,7 +51,11 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	if len(r.Unsupported) > 0 && r.Failed+r.Doubted > 0 {
 		p.Text(confirmAdvice)
 	}
-	p.verdict(r.Verdict, r.Reason)
+	reason := r.Reason
+	if len(r.Groups) > 0 && !r.verbose {
+		reason = shortSetReason(reason, groupTitle(r.Groups[0]))
+	}
+	p.verdict(r.Verdict, reason)
 	p.Line("campaign:   " + r.folder)
 	return p.Err
 }

@@ -19,6 +19,9 @@ import (
 
 const ruleLabel, seenLabel = "  rule: ", "  seen: "
 
+// maxInVerdict is the number of guarantees that a verdict names in full without --verbose.
+const maxInVerdict = 2
+
 // A failure is what the text says about a failed run, alone or in a set.
 type failure struct {
 	subject string // "The run", or "The run with seed 3"
@@ -171,7 +174,7 @@ func names(all []labs.Judged) (names []string) {
 // first of three or more guarantees.
 func verdictReason(run *labs.Run, all bool) string {
 	list := func(results []labs.Judged) string {
-		if all || len(results) <= 2 {
+		if all || len(results) <= maxInVerdict {
 			return strings.Join(names(results), ", ")
 		}
 		return spelling.First(1, names(results))

@@ -89,11 +89,30 @@ func (p *printer) set(r Set, table bool) {
 	for _, note := range r.Notes {
 		p.Text(note)
 	}
-	p.verdict(set.Verdict, set.Reason)
-	p.Line("summary:    " + r.Folder)
+	reason, folder := set.Reason, ""
 	if i := firstFailure(set); i >= 0 {
-		p.reportPath(set.Runs[i].Folder)
+		folder = set.Runs[i].Folder
+		if !r.verbose {
+			reason = shortSetReason(reason, failureOfLine(set.Runs[i], set.Guarantees).name)
+		}
 	}
+	p.verdict(set.Verdict, reason)
+	p.Line("summary:    " + r.Folder)
+	p.reportPath(folder)
+}
+
+// shortSetReason returns the reason of a set with only one of three or more violated guarantees. That is main, if the
+// reason names it.
+func shortSetReason(reason, main string) string {
+	list, rest, found := strings.Cut(reason, spelling.ViolatedIn)
+	names := strings.Split(list, ", ")
+	if !found || len(names) <= maxInVerdict {
+		return reason
+	}
+	if slices.Contains(names, main) {
+		names[0] = main
+	}
+	return spelling.First(1, names) + spelling.ViolatedIn + rest
 }
 
 // firstFailure returns the index of the first run with a new failure, or -1. It prefers one that is not doubted.
