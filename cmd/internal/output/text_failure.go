@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/excerpt"
 	"faultlab/internal/spelling"
 	"faultlab/labs"
 	"faultlab/nemesis"
@@ -29,6 +30,8 @@ type failure struct {
 	whole string // why the run failed apart from its guarantees, as by a crash; may be empty
 	stack string // of that crash
 
+	diagnostics *labs.Diagnostics // are printed below the failure; may be nil
+
 	// The main violation is the one that lab explain chooses. Its name is empty if the failure as a whole came first.
 	name, where     string
 	statement, seen string
@@ -37,7 +40,7 @@ type failure struct {
 
 // failureOf returns the failure of a single run.
 func failureOf(run *labs.Run) failure {
-	f, all := failure{subject: "The run"}, run.Violations()
+	f, all := failure{subject: "The run", diagnostics: run.Diagnostics}, run.Violations()
 	if run.Whole == history.Fail || run.Doubted() && run.Has("") {
 		f.whole, f.stack = run.Reason, stackOf(run)
 	}
@@ -87,10 +90,23 @@ func (p *printer) failure(f failure, verbose bool) {
 		failed = " also" + failed
 	}
 	if f.whole != "" {
+		if !verbose {
+			f.whole = withoutTraceback(f.whole, f.diagnostics)
+		}
 		p.Paragraph(f.subject + failed + phrase.Sentence(f.whole))
 		p.stack(f.stack, verbose)
 	}
 	p.named("Also violated: ", f.others, verbose)
+}
+
+// withoutTraceback returns a reason without its last clause, if that clause quotes one of the exceptions in d. d may be nil.
+func withoutTraceback(reason string, d *labs.Diagnostics) string {
+	text, quoted := excerpt.Split(reason)
+	isQuoted := func(e labs.Exception) bool { return len(e.Lines) > 0 && strings.Contains(quoted, e.Lines[len(e.Lines)-1]) }
+	if end := strings.LastIndex(text, "; "); d != nil && end > 0 && slices.ContainsFunc(d.Exceptions, isQuoted) {
+		return text[:end]
+	}
+	return reason
 }
 
 // named prints a sentence with all names, or else with those that fit into one line. It prints nothing without names.

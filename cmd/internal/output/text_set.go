@@ -200,7 +200,7 @@ func (p *printer) failedRun(r Set, i int, g labs.Group) {
 		details = r.Details
 	}
 	f := failureOfLine(l, r.Set.Guarantees)
-	f.stack = details.stack
+	f.stack, f.diagnostics = details.stack, details.diagnostics
 	p.failure(f, r.verbose)
 	if g.Runs > 1 {
 		shared := "a similar failure"
