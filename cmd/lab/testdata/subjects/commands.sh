@@ -177,7 +177,7 @@ try_grade() {
 		time: 2s
 		tasks: [{name: calm, nemesis: none, points: {E1: 5}}]
 	END
-	lab grade echo.yaml --submission submission --public --trust | grep 'another payload'
+	lab grade echo.yaml --submission submission --public --trust | tr -s ' \n' ' ' | grep 'another payload'
 }
 
 try_test() {
