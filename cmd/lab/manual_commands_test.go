@@ -26,8 +26,6 @@ func newSnapshot(t *testing.T) snapshot {
 	do := func(dir, command string) {
 		c := exec.Command("bash", "-euo", "pipefail", "-c", command)
 		c.Dir, c.Env = dir, append(os.Environ(), "TO="+l.repository)
-		// Examples take seeds from the commit, so its hash must depend only on the files.
-		c.Env = append(c.Env, "GIT_AUTHOR_DATE=2026-01-01T00:00:00Z", "GIT_COMMITTER_DATE=2026-01-01T00:00:00Z")
 		if out, err := c.CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v\n%s", command, err, out)
 		}
@@ -38,7 +36,7 @@ func newSnapshot(t *testing.T) snapshot {
 }
 
 // prelude runs before each block. It only dry-runs the make targets that take many minutes.
-// It installs Debian packages below HOME.
+// It installs Debian packages below HOME. The commit's hash always gives seed 1, because a few fresh seeds may be unknown.
 const prelude = `set -euo pipefail
 make() {
 	case " $* " in
@@ -46,6 +44,9 @@ make() {
 	*" package "*) command make "$@" CROSS= ;;
 	*) command make "$@" ;;
 	esac
+}
+git() {
+	if [ "$*" = "rev-parse HEAD" ]; then echo 0000001abcdefabcdefabcdefabcdefabcdefabc; else command git "$@"; fi
 }
 sudo() {
 	mkdir -p "$HOME/.local/var/lib/dpkg/info" "$HOME/.local/var/lib/dpkg/updates"

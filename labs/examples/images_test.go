@@ -83,17 +83,18 @@ func simulatedRun(args string) []string {
 }
 
 // failInSimulator returns the output of a failed run with these arguments. It first tries the seed that is stored for the bug.
-func (p *project) failInSimulator(bug, args string) (output string) {
+func (p *project) failInSimulator(bug, args string) string {
 	p.Helper()
+	var lab *process
 	repeat := func(seed string) (ok bool) {
-		output, ok = p.failWithSeed(seed, simulatedRun(args))
+		lab, ok = p.failWithSeed(seed, simulatedRun(args))
 		return ok
 	}
 	convict(p, bug, repeat, func() (seed string, found bool) {
-		seed, output = p.firstFailure(simulatedRun(args))
+		seed, lab = p.firstFailure(simulatedRun(args))
 		return seed, true
 	})
-	return output
+	return lab.words()
 }
 
 func TestComposeImagesReachTheSameVerdictsInTheSimulator(t *testing.T) {

@@ -37,35 +37,32 @@ func convict(t testing.TB, bug string, repeat func(run string) bool, search func
 	return conviction.Find(t, "testdata/convictions.txt", bug, repeat, search)
 }
 
-// failWithSeed runs lab with a seed. It returns the output, and reports whether lab failed.
-func (p *project) failWithSeed(seed string, args []string) (output string, ok bool) {
+// failWithSeed runs lab with a seed. It returns the ended process, and reports whether lab failed.
+func (p *project) failWithSeed(seed string, args []string) (lab *process, ok bool) {
 	p.Helper()
-	lab := p.start(append(slices.Clip(args), "--seed", seed)...)
-	if lab.expectOneOf(failed, passed, unknown) != failed {
-		return "", false
-	}
-	return lab.words(), true
+	lab = p.start(append(slices.Clip(args), "--seed", seed)...)
+	return lab, lab.expectOneOf(failed, passed, unknown) == failed
 }
 
-// firstFailure runs lab with the seeds from 1 until it fails, and returns that seed and the output. The arguments must
+// firstFailure runs lab with the seeds from 1 until it fails, and returns that seed and its process. The arguments must
 // aim at a bug, because there are only [conviction.Attempts] seeds.
-func (p *project) firstFailure(args []string) (seed, output string) {
+func (p *project) firstFailure(args []string) (seed string, lab *process) {
 	p.Helper()
 	for i := range conviction.Attempts() {
 		seed = strconv.Itoa(i + 1)
-		if output, ok := p.failWithSeed(seed, args); ok {
-			return seed, output
+		if lab, ok := p.failWithSeed(seed, args); ok {
+			return seed, lab
 		}
 	}
 	p.Fatalf("lab %q failed with none of the seeds from 1 to %s", args, seed)
-	return "", ""
+	return "", nil
 }
 
 // failOnContainers returns the output of the first run with these arguments that fails.
 func (p *project) failOnContainers(args ...string) string {
 	p.Helper()
-	_, output := p.firstFailure(args)
-	return output
+	_, lab := p.firstFailure(args)
+	return lab.words()
 }
 
 // containerTurns returns the tests that need Docker, without the prefix TestCompose. A rotation runs one row, and any

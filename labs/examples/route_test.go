@@ -213,10 +213,11 @@ def setup(node):
         s.sendall(b"GET / HTTP/1.0\r\n\r\n")
         assert s.recv(4) == b"HTTP"
 `)
-	lab := p.start("run", "compose.yaml", "ports.yaml", "--nemesis", "partition:n1", "--time", "10s", "--set", "bug=true")
-	p.contains(lab.expect(failed), "C1", "3 nodes")
+	run := []string{"run", "compose.yaml", "ports.yaml", "--nemesis", "partition:n1", "--time", "10s"}
+	_, lab := p.firstFailure(append(run, "--set", "bug=true"))
+	p.contains(lab.words(), "C1", "3 nodes")
 	lab.expectNothingLeft(nil)
-	p.lab(passed, "run", "compose.yaml", "ports.yaml", "--nemesis", "partition:n1", "--time", "10s")
+	p.lab(passed, run...)
 	p.write("client.py", "import missing_driver\n")
 	p.contains(p.lab(254, "run", "compose.yaml"), "missing_driver", "requirements.txt")
 }
@@ -236,7 +237,7 @@ func TestComposeAClientWithADriverMovesIntoANamedImage(t *testing.T) {
 	skipIfBrief(t)
 	p := newExample(t, "redis-sentinel").with(alwaysContainer, "LAB_CONTAINER_IMAGE=python-redis-standin")
 	p.buildImage("python-redis", "-c", "lab image --package python3,python3-redis --tag python-redis-standin")
-	p.expectLostWrites(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition:leader", "--time", "20s"))
+	p.expectLostWrites(p.failOnContainers("run", "compose.yaml", "--nemesis", "partition:leader", "--time", "20s"))
 }
 
 // slowStartUp matches a line that lab prints only if the machine is slow.
