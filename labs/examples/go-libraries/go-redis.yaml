@@ -9,6 +9,7 @@ services:
 
 x-lab:
   workload: lin-kv
+  consistency: linearizable
   client: ./current/client
   nodes: [app]
   timeout: 15s # go-redis makes four attempts

@@ -1,6 +1,7 @@
 # An override of compose.yaml, with operations and a model of your own: lab run compose.yaml stock.yaml
 x-lab:
   workload: stock.star
+  consistency: linearizable
   client: stock.py
   nodes: [primary]
   rate: 200
