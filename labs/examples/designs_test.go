@@ -74,11 +74,11 @@ func TestServersDesignsLoseWritesIfTheHostOmitsFsync(t *testing.T) {
 			p := newFolder(t)
 			p.useDesign(design.name)
 			path, text := p.source("nodes/host/disk.go")
-			fsync := regexp.MustCompile(`= (\S+)\.Sync\(\)`)
+			fsync := regexp.MustCompile(`([\w.]*file)\.Sync\(\)`)
 			if !fsync.MatchString(text) {
 				t.Fatalf("%s does not match %s", path, fsync)
 			}
-			p.write("disk.go", fsync.ReplaceAllString(text, "= func(*os.File) error { return nil }($1)"))
+			p.write("disk.go", fsync.ReplaceAllString(text, "func(*os.File) error { return nil }($1)"))
 			overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{path: filepath.Join(p.dir, "disk.go")}})
 			p.must(err)
 			p.write("overlay.json", string(overlay))
