@@ -15,7 +15,7 @@ tasks:
     nemesis: none
     seeds: {public: [1, 2]}
     time: 5s
-    points: {F1: 25, L17: 5}
+    points: {F1: {{if .Go}}20{{else}}25{{end}}, L17: 5}
   - name: cut
     plan: cut.yaml
     time: 11s
@@ -25,7 +25,8 @@ tasks:
   # The search seldom gets to what follows. A violation in it costs the points of the search.
   - {name: unreliable links, plan: unreliable.yaml, seeds: {public: [1]{{if .Go}}, secret: 1{{end}}}, points: {L13: 0}}
 {{- if .Go}}
-  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
+  # L17 notices if payments keep expiring after the cuts. They are too few of the requests to violate R1.
+  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {public: [1], secret: 1}, needs: F1, points: {R1: 0, L17: 5}}
 {{- end}}
 search:
   points: 35

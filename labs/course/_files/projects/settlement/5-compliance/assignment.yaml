@@ -15,7 +15,7 @@ tasks:
     nemesis: none
     seeds: {public: [1, 2]}
     time: 8s
-    points: {F1: 25, L17: 5}
+    points: {F1: {{if .Go}}20{{else}}25{{end}}, L17: 5}
   - name: cut
     plan: cut.yaml
     time: 21s
@@ -23,7 +23,8 @@ tasks:
     points: {F1: 20, A1: 15}
 {{- if .Go}}
   # The search seldom gets to this situation. A violation in it costs the points of the search.
-  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
+  # L17 notices if payments keep expiring after the cuts. They are too few of the requests to violate R1.
+  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {public: [1], secret: 1}, needs: F1, points: {R1: 0, L17: 5}}
 {{- end}}
 search:
   points: 35
