@@ -441,7 +441,13 @@ func (s *feedState) checkRevisions() {
 		}
 		ops := []*feedOp{highest.by, c.by}
 		if i := slices.IndexFunc(s.known, func(k sighting) bool { return k.FeedEvent == c.FeedEvent }); i >= 0 {
-			ops = append(ops, s.known[i].by)
+			seen := s.known[i]
+			ops = append(ops, seen.by)
+			if seen.by.Change == nil { // the change itself returned another revision, or none
+				s.report(FeedRevision, ops, "the revision decreased: %s, but before %s started, %s",
+					seen.proof(), c.by, highest.proof())
+				return
+			}
 		}
 		s.report(FeedRevision, ops, "the revision decreased: %s got revision %d, but before it started, %s",
 			c.by, c.Revision, highest.proof())

@@ -105,6 +105,8 @@ func TestFeedChecksKeysStartsAndProgress(t *testing.T) {
 		lines  []string
 	}{
 		{history.Fail, "revision decreased", []string{"2 invoke write [:c 3]", "1 watch 4 -> [[5 :c 3] [7 :a nil]]"}},
+		{history.Fail, "returned write(c, 3) at revision 5, but before write(c, 3) #",
+			[]string{"2 write [:c 3] -> {:revision 8}", "1 watch 4 -> [[5 :c 3]]"}},
 		{history.Fail, "two events at revision 7", []string{"0 write [:a 5] -> {:revision 7}", wholeFeed}},
 		{history.Pass, "", []string{"1 watch [:a 0] -> [:a [[2 :a 1] [7 :a nil]]]"}},
 		{history.Pass, "", []string{"1 watch [:a 0] -> [[2 :a 1] [7 :a nil]]"}},
