@@ -96,7 +96,8 @@ func (rep *report) headline() string {
 		return noRecord
 	}
 	total := rep.total()
-	return fmt.Sprintf("With %g CPU-seconds for each bug, it finds %d of %d.\n", total.Budget, total.Found, total.Bugs)
+	return fmt.Sprintf("With random faults and %g seconds of CPU time per bug, lab finds %d of %d known bugs in these systems.\n",
+		total.Budget, total.Found, total.Bugs)
 }
 
 // describe returns the commit, the budget and the counts of each group of a record.

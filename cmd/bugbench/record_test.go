@@ -72,7 +72,7 @@ func TestRecordWritesTheFiguresOfBothPages(t *testing.T) {
 		t.Fatalf("exit status %d", status)
 	}
 	for path, parts := range map[string][]string{
-		readmePage: {"it finds 1 of 1.", recordedRow},
+		readmePage: {"lab finds 1 of 1 known bugs", recordedRow},
 		trackRecordPage: {
 			"commit 0123456789ab", "- 1 of 1 old bugs", "Of its 6 runs, 0 failed", "bug.yaml) | 2/6 |",
 			"real.yaml) | not measured | | |",
