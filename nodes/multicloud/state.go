@@ -159,7 +159,8 @@ func (s *state) do(env nodes.Env, request any) any {
 			s.Seconds++
 		}
 	case Refuse:
-		if x := s.made(b.Key); x != nil && !x.Leaving {
+		// A deposed leader can deliver the refusal of its call after the next leader's call has succeeded.
+		if x := s.made(b.Key); x != nil && !x.Leaving && !x.Ready {
 			s.cloud(x.Cloud).FullTo = s.Seconds + fullFor
 			if s.bug == tokenForAnother {
 				x.Size = x.Size%2 + 1
