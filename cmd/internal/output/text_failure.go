@@ -102,7 +102,9 @@ func (p *printer) failure(f failure, verbose bool) {
 // withoutTraceback returns a reason without its last clause, if that clause quotes one of the exceptions in d. d may be nil.
 func withoutTraceback(reason string, d *labs.Diagnostics) string {
 	text, quoted := excerpt.Split(reason)
-	isQuoted := func(e labs.Exception) bool { return len(e.Lines) > 0 && strings.Contains(quoted, e.Lines[len(e.Lines)-1]) }
+	isQuoted := func(e labs.Exception) bool {
+		return len(e.Lines) > 0 && strings.Contains(quoted, e.Lines[len(e.Lines)-1])
+	}
 	if end := strings.LastIndex(text, "; "); d != nil && end > 0 && slices.ContainsFunc(d.Exceptions, isQuoted) {
 		return text[:end]
 	}
