@@ -147,7 +147,7 @@ test-go-modules:
 test-slow:
 	LAB_SLOW=100 $(LONG) -run NoSlowNode ./labs/maelstrom
 	LAB_SLOW=1 $(LONG) -p 1 ./labs/course ./labs/grade \
-		-run 'PointsDoNotDepend|MutantsLosePoints|HuntPlans|DiskModelDecides|StartersEarn|NoGuaranteeWithAWarning'
+		-run 'PointsDoNotDepend|MutantsLosePoints|MistakesOfRaft|HuntPlans|DiskModelDecides|StartersEarn|NoGuaranteeWithAWarning'
 
 # These packages run designs, images and databases in containers. make test-docker-brief runs their tests named TestSmoke...
 CONTAINERS = ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
@@ -198,7 +198,7 @@ test-toolchains:
 
 test-sweeps:
 	$(LONG) ./labs -run 'ABranchRepeats|TracingChanges|OtherLoads' -every-design
-	$(LONG) ./labs/explain -run 'NoAlarming|DamagedTrace' -every-design -damaged-traces 100
+	$(LONG) ./labs/explain -run 'CanBeFollowed|DamagedTrace' -every-design -damaged-traces 100
 	LAB_SEEDS=1 $(LONG) ./labs/designs -run AProtocolDeclares
 	$(LONG) ./checker/linear -run 'Agree|SessionOrder|Opaque' -histories 2500 -longest 12
 	$(LONG) ./checker/txn -run 'BruteForce|Adyas|BriefAndFull' -seeds 1000
