@@ -40,6 +40,15 @@ type Frame struct {
 	Source   string `json:"source,omitempty"` // FOLDER/FILE:LINE
 }
 
+// name returns the function as Go's tracebacks print it, with "..." in place of its type arguments.
+func (f Frame) name() string {
+	start, end := strings.Index(f.Function, "["), strings.LastIndex(f.Function, "]")
+	if start < 0 || end < start {
+		return f.Function
+	}
+	return f.Function[:start] + "[...]" + f.Function[end+1:]
+}
+
 // Key returns a text that is equal for the same site in all runs of one build.
 func (s *Site) Key() string {
 	words := []string{s.Call + ":" + s.Target}
@@ -185,10 +194,10 @@ func (s *Site) source() string {
 func (s Site) String() string {
 	text := strings.TrimSpace(s.source() + " " + s.Call + ":" + s.Target)
 	if len(s.Stack) > 0 {
-		text += " in " + s.Stack[0].Function
+		text += " in " + s.Stack[0].name()
 	}
 	if len(s.Stack) > 1 {
-		text += " from " + s.Stack[len(s.Stack)-1].Function
+		text += " from " + s.Stack[len(s.Stack)-1].name()
 	}
 	return text
 }

@@ -30,6 +30,13 @@ func TestPatternNamesTheFunctionThatSetsASiteApart(t *testing.T) {
 	}
 }
 
+func TestSiteOmitsTypeArguments(t *testing.T) {
+	site := siteIn(Sync, "log", "wal.(*Log[go.shape.struct?{?Data?[]byte?}]).Append", "main.main")
+	if got, want := site.String(), "sync:log in wal.(*Log[...]).Append from main.main"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestParsePatternRejectsMalformedText(t *testing.T) {
 	for _, text := range []string{"", "before", "during sync", "after fsync", "after sync:[", "after sync in", "after sync at f"} {
 		if _, err := ParsePattern(text); err == nil {
