@@ -156,12 +156,12 @@ func TestManualsCommandsBehaveAsDocumented(t *testing.T) {
 					}
 					out := sameSecond.ReplaceAllString(runBlock(t, dir, home, command), "$1")
 					switch {
-					case *rewrite:
+					case *rewrite && strings.Count(excerpt, more) <= 1: // an author chose the lines between two gaps
 						if now := newExcerpt(excerpt, out); timestamp.ReplaceAllString(now, "") != timestamp.ReplaceAllString(excerpt, "") {
 							shown[b.at] = line + "\n" + now
 						}
 					case !matchesExcerpt(excerpt, out):
-						t.Errorf("%s does not print what the page shows (make docs updates the page):\n%s", command, out)
+						t.Errorf("%s does not print what the page shows (make docs updates blocks with at most one gap):\n%s", command, out)
 					}
 				}
 			}
@@ -224,7 +224,7 @@ func matchesExcerpt(excerpt, out string) bool {
 	return strings.HasSuffix(excerpt, more) || out == ""
 }
 
-// newExcerpt returns as many of the first and last lines of out as the old excerpt has.
+// newExcerpt returns as many of the first and last lines of out as the old excerpt has. The excerpt has at most one gap.
 func newExcerpt(excerpt, out string) string {
 	head, foot, cut := strings.Cut(excerpt, more)
 	if !cut {
