@@ -99,14 +99,23 @@ func (p *printer) failure(f failure, verbose bool) {
 	p.named("Also violated: ", f.others, verbose)
 }
 
-// withoutTraceback returns a reason without its last clause, if that clause quotes one of the exceptions in d. d may be nil.
+// withoutTraceback returns a reason without its quotation, if that ends with one of the exceptions in d. It keeps the
+// clauses after the quotation, such as a doubt about the crash. d may be nil.
 func withoutTraceback(reason string, d *labs.Diagnostics) string {
 	text, quoted := excerpt.Split(reason)
-	isQuoted := func(e labs.Exception) bool {
-		return len(e.Lines) > 0 && strings.Contains(quoted, e.Lines[len(e.Lines)-1])
+	start := strings.LastIndex(text, "; ")
+	if d == nil || quoted == "" || start < 0 {
+		return reason
 	}
-	if end := strings.LastIndex(text, "; "); d != nil && end > 0 && slices.ContainsFunc(d.Exceptions, isQuoted) {
-		return text[:end]
+	lastLine := quoted[strings.LastIndex(quoted, "\n")+1:]
+	for _, e := range d.Exceptions {
+		if len(e.Lines) == 0 {
+			continue
+		}
+		rest, found := strings.CutPrefix(lastLine, e.Lines[len(e.Lines)-1])
+		if found && (rest == "" || rest[0] == ';' || rest[0] == ',') {
+			return text[:start] + rest
+		}
 	}
 	return reason
 }

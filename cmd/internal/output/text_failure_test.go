@@ -3,11 +3,40 @@ package output
 import (
 	"strings"
 	"testing"
+	"time"
 
+	"faultlab/checker/history"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/internal/excerpt"
 	"faultlab/labs"
 )
+
+func TestViolationNamesTheActiveFaultAndNoManualAction(t *testing.T) {
+	idle := history.Window{Kind: "manual", Form: "idle", End: time.Minute, Took: true}
+	partition := history.Window{Kind: "partition", Form: "halves", End: time.Minute, Took: true}
+	for want, windows := range map[string][]history.Window{"": {idle}, " during partition:halves": {idle, partition}} {
+		run := &labs.Run{History: &history.History{Ops: []history.Op{{Return: time.Second}}, Windows: windows}}
+		violation := labs.Judged{Guarantee: labs.Guarantee{ID: "Q1"}, Result: history.Result{Ops: []int{0}}}
+		if got := duringFault(run, violation); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestCommandsOfASetSelectTheNewViolationBesideAKnownOne(t *testing.T) {
+	line := labs.Line{Verdict: history.Fail, First: "Q2", Signatures: []string{"Q1", "Q2"}, Folder: "run"}
+	for want, known := range map[string]labs.Known{"run\n": nil, "run --check Q2\n": {{Signature: "Q1"}}} {
+		var out strings.Builder
+		newPrinter(&out, terminal.Screen{Width: 80}).failedRun(Set{
+			Set: &labs.Set{Runs: []labs.Line{line}}, Options: labs.Options{Known: known}, Details: &SetDetails{},
+			Command: func(uint64) string { return "" },
+			Next:    func(folder string) FollowUp { return FollowUp{Explain: "explain " + folder, Next: "shrink " + folder} },
+		}, 0, labs.Group{})
+		if text := out.String(); !strings.Contains(text, "explain "+want) || !strings.Contains(text, "shrink "+want) {
+			t.Errorf("the commands do not end with %q:\n%s", want, text)
+		}
+	}
+}
 
 func TestFailureQuotesATracebackOnlyIfTheDiagnosticsLackIt(t *testing.T) {
 	reason := "node n1 broke; " + excerpt.Stderr([]string{`File "node.py", line 5`, "KeyError: 'echo'"})
@@ -19,6 +48,22 @@ func TestFailureQuotesATracebackOnlyIfTheDiagnosticsLackIt(t *testing.T) {
 		newPrinter(&out, terminal.Screen{Width: 200}).failure(failure{subject: "The run", whole: reason, diagnostics: d}, false)
 		if got := out.String(); !strings.Contains(got, "node n1 broke") || strings.Contains(got, "KeyError") != quotes {
 			t.Errorf("with the diagnostics %v:\n%s", d, got)
+		}
+	}
+}
+
+func TestOmittingATracebackKeepsTheRestOfTheReason(t *testing.T) {
+	const broke, early, doubt = "node n1 broke", ", so the run ended early", "; this failure is doubted, because n1 called mlock"
+	traceback := "; " + excerpt.Stderr([]string{`File "node.py", line 5`, "KeyError: 1"})
+	d := &labs.Diagnostics{Exceptions: []labs.Exception{{Lines: []string{"KeyError: 1"}}}}
+	for reason, want := range map[string]string{
+		broke + traceback + early:        broke + early,
+		broke + traceback + doubt:        broke + doubt,
+		broke + traceback + "2":          broke + traceback + "2",
+		broke + traceback + " | aborted": broke + traceback + " | aborted",
+	} {
+		if got := withoutTraceback(reason, d); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }
