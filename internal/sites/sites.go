@@ -40,13 +40,14 @@ type Frame struct {
 	Source   string `json:"source,omitempty"` // FOLDER/FILE:LINE
 }
 
-// name returns the function as Go's tracebacks print it, with "..." in place of its type arguments.
+// name returns the function for display. The name of a generic function can end in a long remainder of its type arguments,
+// because the program reports only the first 256 bytes. Function keeps that remainder, because saved plans may contain it.
 func (f Frame) name() string {
-	start, end := strings.Index(f.Function, "["), strings.LastIndex(f.Function, "]")
-	if start < 0 || end < start {
-		return f.Function
+	const longest = 60
+	if len(f.Function) > longest {
+		return f.Function[:longest] + "..."
 	}
-	return f.Function[:start] + "[...]" + f.Function[end+1:]
+	return f.Function
 }
 
 // Key returns a text that is equal for the same site in all runs of one build.

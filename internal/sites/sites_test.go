@@ -3,6 +3,7 @@ package sites
 import (
 	"fmt"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 )
@@ -30,9 +31,10 @@ func TestPatternNamesTheFunctionThatSetsASiteApart(t *testing.T) {
 	}
 }
 
-func TestSiteOmitsTypeArguments(t *testing.T) {
-	site := siteIn(Sync, "log", "wal.(*Log[go.shape.struct?{?Data?[]byte?}]).Append", "main.main")
-	if got, want := site.String(), "sync:log in wal.(*Log[...]).Append from main.main"; got != want {
+func TestSiteShortensTheNameOfAGenericFunction(t *testing.T) {
+	function := ("wal.Log[go.shape.struct?{?" + strings.Repeat("Field?int;?", 30))[:250]
+	site := siteIn(Sync, "log", function, "main.main")
+	if got, want := site.String(), "sync:log in "+function[:60]+"... from main.main"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
