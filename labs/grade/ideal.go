@@ -40,7 +40,7 @@ func lenient(c checker.Checker) (_ checker.Checker, timed bool) {
 		return c, true
 	case standard.Outage:
 		c.Requests = standard.Requests{Name: c.Requests.Name, Deadline: c.Requests.Deadline, AtLeast: c.Requests.AtLeast}
-		c.Covers, c.Per, c.Refuse = nil, nil, false // a refusal needs the same faults as a success
+		c.Covers, c.Except, c.Per, c.Refuse = nil, nil, nil, false // a refusal needs the same faults as a success
 		return c, true
 	case checker.Latency:
 		c.Of, c.Took = every, nil

@@ -48,6 +48,7 @@ func TestPointsThatCannotBeEarnedGetAWarning(t *testing.T) {
 		{"the wrong fault", "multi-master", wasmBuild, "nemesis: slow, seeds: {secret: 2}, points: {A1: 1}", "A1", "takes down one node"},
 		{"a fault that is too short", "multi-master", wasmBuild, "nemesis: 'kill:one', time: 3s, points: {A1: 1}", "A1", "never the only"},
 		{"a fault that is long enough", "multi-master", wasmBuild, "nemesis: 'kill:one:for=12s', points: {A1: 1}", "", ""},
+		{"a guarantee that exempts some requests", "queue", wasmBuild, "nemesis: 'partition:region:for=12s', points: {A4: 1}", "", ""},
 		{"a run that is too short", "echo", wasmBuild, "nemesis: none, time: 2s, availability: 1, points: {D1: 1, D2: 1}", "D2", "the minimum is"},
 		{"power loss of processes", "lin-kv", pythonBuild, "nemesis: power-loss, points: {L1: 1}", "L1", "into processes"},
 		{"power loss in the simulator", "lin-kv", wasmBuild, "nemesis: power-loss, points: {L1: 1}", "", ""},
