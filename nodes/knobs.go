@@ -25,6 +25,11 @@ type Knob struct {
 	// is short so that a run reaches their end. Such a knob can be set above Max, to at most ten years.
 	Operated time.Duration
 
+	// Fixed means that the value must be equal on all nodes, and must stay the same for the life of the cluster. Any other
+	// knob may change at a restart, also on one node at a time. If such a knob affects replicated state, the log must
+	// carry its value.
+	Fixed bool
+
 	choices string // the values of a ChoiceKnob, each followed by a newline
 }
 
