@@ -79,7 +79,9 @@ func (s *shard) lookUp(producers *producerTable, name string) *producer {
 		return p
 	}
 	if at, found := s.archive.find(name); found {
-		return s.archive.entries[at].restore()
+		p := s.archive.entries[at].restore()
+		p.trim(s.window)
+		return p
 	}
 	return nil
 }

@@ -51,6 +51,7 @@ const (
 	expireKind                         // drop more records than one ageKind may
 	learntKind                         // a promotion takes effect in this group
 	repairKind                         // truncate mirrors to their correct prefix
+	settingsKind                       // the leader's values of the knobs that affect the state
 	kindLimit
 )
 
@@ -83,6 +84,7 @@ var kinds = [...]func() command{
 	revokeKind:      func() command { return new(revoke) },
 	adoptPartKind:   func() command { return new(adoptPart) },
 	expireKind:      func() command { return new(expire) },
+	settingsKind:    func() command { return new(settings) },
 
 	formerTakeoverKind: func() command { return &takeover{former: true} },
 	formerRepairKind:   func() command { return &repair{former: formerRepairKind} },

@@ -116,6 +116,10 @@ func commandDescription(c command) (d nodes.Description) {
 	case *age:
 		d = describe.Text("the retention clock by %d ms", c.Ms)
 		d.Routine = true
+	case *settings:
+		d = describe.Text("retention %d ms, producer-expiry %d ms, dedup-window %d", c.RetentionMs, c.ProducerExpiryMs,
+			c.DedupWindow)
+		d.Routine = true
 	case *trimSink:
 		d = describe.Text("all regions have the first %d names in the sink of keyspace %s", c.Copied, c.Home)
 		d.Routine = true

@@ -102,7 +102,8 @@ func (m *machine) checkShard(s *shard) {
 		}
 		p := s.lookUp(&s.producers, l.Producer)
 		forgotten := p == nil || p.Last < l.Number || s.generation() > 0 && !p.Since.has(l.Number)
-		if l.At > m.clock || forgotten && m.clock-l.At < m.tuning.ProducerExpiry.Milliseconds() {
+		mayExpire := m.clock-l.At >= m.settings.ProducerExpiryMs || l.At < m.expiredBefore
+		if l.At > m.clock || forgotten && !mayExpire {
 			panic(fmt.Sprintf("%s: shard %v has no valid deduplication state for record %s/%d, appended at %d ms; the "+
 				"clock is at %d ms", m.Name, s.Shard, l.Producer, l.Number, l.At, m.clock))
 		}

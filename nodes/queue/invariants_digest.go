@@ -14,7 +14,7 @@ func (m *machine) Sum() uint64 {
 	return sumOf([]uint64{
 		uint64(m.clock), shards, inTurn(m.handovers, (*handover).digest), ends(m.tails, (*tail).digest),
 		added(m.regimes, (*regime).digest), inAnyTurn(m.memberships, (*membership).digest), inAnyTurn(m.sinks, (*sink).digest),
-		m.directory.digest() + m.pinsDigest() + inTurn(m.arriving, (*adoptPart).digest),
+		m.directory.digest() + m.pinsDigest() + m.settingsDigest() + inTurn(m.arriving, (*adoptPart).digest),
 	})
 }
 

@@ -31,7 +31,7 @@ func (m *machine) checkRepeats(env nodes.Env, c command) {
 				again = append(again, old)
 			}
 		}
-	case startMergeKind, cancelMergeKind, takeoverKind, putBackKind, trimSinkKind, expireKind:
+	case startMergeKind, cancelMergeKind, takeoverKind, putBackKind, trimSinkKind, expireKind, settingsKind:
 		again = append(again, c)
 	case putKind, commitKind, deliverKind, enlistKind, claimKind, openKind:
 		if m.index%repeatEvery != 0 {

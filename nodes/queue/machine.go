@@ -36,14 +36,19 @@ type machine struct {
 	index       uint64                 // of the last entry
 	changed     bool                   // a shard has started or ended since the last full check
 
+	settings      settings // until configured is set, those with which the entries of earlier releases are applied
+	configured    bool     // the log has set the settings; rules that earlier releases lack apply from then on
+	expiredBefore int64    // producers that last sent before this clock may have expired under earlier settings
+
 	layout *Layout
-	tuning *Tuning
+	tuning *Tuning          // of this node, so it must not affect the state
 	lead   *leader          // nil on a follower
 	frozen map[string]int64 // by keyspace: the clock at the last freeze, so that the next leader honours it
 }
 
 func newMachine(bug string, l *Layout, g *Group) *machine {
 	m := &machine{Group: g, bug: bug, layout: l, tuning: &l.tuning, frozen: map[string]int64{}}
+	m.settings = settingsOf(l.tuning)
 	m.clear()
 	return m
 }
@@ -73,7 +78,7 @@ func (m *machine) clear() {
 
 func (m *machine) newShard(name Shard) *shard {
 	at, _ := spanOf(name.Range)
-	return &shard{Shard: name, span: at, First: 1, window: m.tuning.DedupWindow}
+	return &shard{Shard: name, span: at, First: 1, window: int(m.settings.DedupWindow)}
 }
 
 // add adds a shard to the machine.
@@ -236,7 +241,7 @@ func (c *age) apply(env nodes.Env, m *machine) any {
 	m.clock += c.Ms
 	m.noteCopied(c.Copied)
 	for _, s := range m.list {
-		if s.forget(m.clock - m.tuning.ProducerExpiry.Milliseconds()) {
+		if s.forget(m.clock - m.settings.ProducerExpiryMs) {
 			env.Reached("queue: a producer expired")
 		}
 		if m.regime(s.home).Region == m.Region { // a mirror drops records when its origin does

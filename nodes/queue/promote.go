@@ -2,6 +2,7 @@ package queue
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
@@ -215,7 +216,8 @@ func (c *freeze) apply(_ nodes.Env, m *machine) any {
 
 // still returns the keyspaces that were frozen so recently, by the group's clock, that a promotion may rely on the freeze.
 func (m *machine) still() (homes []string) {
-	lately := m.tuning.ClockStep + max(m.tuning.ClockStep, m.tuning.Freeze)
+	step := time.Duration(clockStep.Max) // an earlier leader may have had any clock-step
+	lately := step + max(step, freezeTicks*tick)
 	for _, r := range m.regimes {
 		if at, frozen := m.frozen[r.Home]; frozen && m.clock-at <= lately.Milliseconds() {
 			homes = append(homes, r.Home)

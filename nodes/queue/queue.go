@@ -11,6 +11,7 @@
 //   - leader.go: the leader of a group
 //   - machine.go, shard.go, lines.go and producers.go: the replicated state
 //   - retention.go and quota.go: the limits of its size
+//   - settings.go: the knobs that affect it
 //   - recognize.go: deduplication state that is derived from records
 //   - fingerprint.go: sends that reuse a number
 //   - read.go, cursor.go and generation.go: reads, and the cursors of consumer groups
@@ -62,7 +63,9 @@ func System() nodes.System {
 		},
 		New: func(bug string, g replicated.Group) replicated.State {
 			l := g.About.(*Layout)
-			return newMachine(bug, l, l.Group(g.Name))
+			m := newMachine(bug, l, l.Group(g.Name))
+			m.use(settingsOf(TuningOf(g.Node.FirstTopology())))
+			return m
 		},
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return &node{bug: bug, groups: n} },
 		Validate:    validate,

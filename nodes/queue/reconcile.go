@@ -260,7 +260,7 @@ func (c *flip) pack(p *pack.Pack) {
 func (c *flip) apply(env nodes.Env, m *machine) any {
 	s := m.shards[c.Shard]
 	if s == nil || !s.Sealed || m.regime(s.home).Region == m.Region || c.Seq < s.First || c.Seq > s.end() ||
-		m.clock-s.line(c.Seq).At > m.tuning.Retention.Milliseconds()/2 {
+		m.clock-s.line(c.Seq).At > m.settings.RetentionMs/2 {
 		return NotYet{Why: "there is no such record in a copy that is whole, or it is to be dropped soon"}
 	}
 	rest := s.Lines.slice(s.index(c.Seq), s.Lines.len)

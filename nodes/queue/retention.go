@@ -105,9 +105,10 @@ func (m *machine) noteCopied(copied []Cursor) {
 
 func (s *shard) oversized() bool { return s.Lines.len >= maxLines+maxLines/16 }
 
-// shorten drops the oldest mirrored records of a shard that has too many.
+// shorten drops the oldest mirrored records of a shard that has too many, and no consumer group. The entries of earlier
+// releases ignore the groups.
 func (m *machine) shorten(s *shard) {
-	if s.oversized() {
+	if s.oversized() && (len(s.groups) == 0 || !m.configured) {
 		s.drop(min(s.end()-maxLines, m.copiedTo(s)) + 1)
 		s.touched = m.index
 	}
@@ -140,7 +141,7 @@ func (m *machine) expiredTo(s *shard, clock int64) uint64 {
 		last = min(last, c.Seq)
 	}
 	expired := sort.Search(s.Lines.len, func(i int) bool {
-		return clock-s.Lines.at(i).At < m.tuning.Retention.Milliseconds()
+		return clock-s.Lines.at(i).At < m.settings.RetentionMs
 	})
 	return min(last, s.First+uint64(expired)-1)
 }

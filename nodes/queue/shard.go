@@ -257,7 +257,9 @@ func (p *producer) trim(window int) {
 // inherit adds a parent's state of a producer. It counts as a fresh send for expiry, because the parent had a different clock.
 func (s *shard) inherit(from *producer, at int64) {
 	if s.lookUp(&s.producers, from.Name) == nil { // the common case
-		s.producers.add(from.clone()).At = at
+		p := s.producers.add(from.clone())
+		p.At = at
+		p.trim(s.window) // the parent's group may have a larger window
 		return
 	}
 	p := s.activate(&s.producers, from.Name)

@@ -37,6 +37,7 @@ func (m *machine) Freeze([]replicated.Session) func(io.Writer) {
 func (m *machine) clone() *machine {
 	c := &machine{
 		Group: m.Group, layout: m.layout, tuning: m.tuning, clock: m.clock, index: m.index,
+		settings: m.settings, configured: m.configured, expiredBefore: m.expiredBefore,
 		list: copies(m.list), handovers: copies(m.handovers), regimes: copies(m.regimes),
 		arriving: slices.Clone(m.arriving), tails: slices.Clone(m.tails), sinks: map[string]*sink{},
 		memberships: maps.Clone(m.memberships), revoked: maps.Clone(m.revoked), frozen: maps.Clone(m.frozen),
@@ -67,6 +68,7 @@ func copies[V any](of []*V) []*V {
 // Load replaces the state with a snapshot.
 func (m *machine) Load(_ nodes.Env, snapshot []byte) []replicated.Session {
 	pack.Copy(snapshot, m.pack)
+	m.use(m.settings)
 	for _, s := range m.list {
 		s.touched = m.index
 	}
@@ -98,7 +100,7 @@ func (m *machine) pack(p *pack.Pack) {
 	if p.Reading() {
 		m.shards = map[Shard]*shard{}
 		for _, s := range m.list {
-			m.shards[s.Shard], s.window = s, m.tuning.DedupWindow
+			m.shards[s.Shard] = s
 		}
 	}
 	if !p.Reading() || p.Left() {
@@ -106,8 +108,11 @@ func (m *machine) pack(p *pack.Pack) {
 	} else {
 		m.restoreFingerprints()
 	}
-	if p.Reading() && p.Left() || !p.Reading() && len(m.arriving)+len(m.tails) > 0 {
+	if p.Reading() && p.Left() || !p.Reading() && (m.configured || len(m.arriving)+len(m.tails) > 0) {
 		m.packTransfers(p)
+	}
+	if p.Reading() && p.Left() || !p.Reading() && m.configured {
+		m.packSettings(p)
 	}
 }
 
