@@ -29,6 +29,7 @@ type question struct {
 	silent int // pairs that were
 	asked  int // how many pairs there were when one was last asked
 	added  []Added
+	stage  []int `inspect:"-"` // silent and ticks at the last call of checkTimers
 }
 
 // Asked has what is shared added up before it writes an answer.
@@ -149,6 +150,7 @@ func (c *counter) Tick(env nodes.Env) {
 			c.write(env, q)
 		}
 	}
+	c.checkTimers()
 	c.check()
 }
 

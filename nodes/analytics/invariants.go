@@ -9,7 +9,6 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"faultlab/nodes/pack"
-	"faultlab/nodes/replicated"
 )
 
 // What always holds of a node. A breach is a mistake of ours and never of the world, so it panics, and says what should hold and
@@ -219,17 +218,23 @@ func (c *counter) check() {
 		return
 	}
 	for i, q := range c.open {
-		longest := 0
-		waited := c.l.Release(q.ID, func(w *replicated.Waiter) bool {
-			longest = max(longest, w.Ticks)
-			return false
-		})
+		waited := len(c.l.Waiters(q.ID)) > 0
 		if !waited || slices.ContainsFunc(c.open[:i], func(o *question) bool { return o.ID == q.ID }) {
 			breach("query %s is being aggregated twice, or no request is waiting for it", q.ID)
 		}
-		if longest >= otherPair<<pairsMost {
-			breach("a request has waited for query %s for %d ticks, which exceeds the timeout", q.ID, longest)
+	}
+}
+
+// checkTimers panics unless Tick has moved each open question to a later stage. The stages are finite, so every question
+// is answered.
+func (c *counter) checkTimers() {
+	for _, q := range c.open {
+		stage := []int{q.silent, q.ticks}
+		valid := q.silent < pairsMost && q.ticks <= otherPair<<q.silent
+		if c.s.bug == "" && (!valid || slices.Compare(stage, q.stage) <= 0) {
+			breach("the timer of query %s went from stage %v to %v, and so may never expire", q.ID, q.stage, stage)
 		}
+		q.stage = stage
 	}
 }
 

@@ -197,3 +197,31 @@ func TestRepeatedAttemptsOfAnEarlyCloseEndOneWindow(t *testing.T) {
 		t.Errorf("the retry got %+v, and window %d is open", reply, s.open().Number)
 	}
 }
+
+func TestTimerThatCannotExpireViolatesInvariant(t *testing.T) {
+	for _, test := range []struct {
+		name          string
+		silent, ticks int
+		violates      bool
+	}{
+		{"next tick", 1, 4, false},
+		{"next pair", 2, 0, false},
+		{"stopped", 1, 3, true},
+		{"restarted with the same pair", 1, 0, true},
+		{"past the timeout of a pair", 1, otherPair<<1 + 1, true},
+		{"past the last pair", pairsMost, 0, true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			q := &question{silent: 1, ticks: 3}
+			c := &counter{s: newRegion("", "A"), open: []*question{q}}
+			c.checkTimers()
+			q.silent, q.ticks = test.silent, test.ticks
+			defer func() {
+				if got := recover(); (got != nil) != test.violates {
+					t.Errorf("the panic is %v, want a panic: %t", got, test.violates)
+				}
+			}()
+			c.checkTimers()
+		})
+	}
+}

@@ -17,7 +17,6 @@ import (
 const (
 	checkEvery = 4 * digestEvery
 	wholeEvery = 1024 // entries between two checks of a small range's whole store
-	askedMax   = 400  // ticks; long before this, a partitioned leader has stepped down and any other has replied
 )
 
 // Holds periodically checks the transactions in progress and, less often, the whole store.
@@ -170,10 +169,11 @@ func (g *group) checkWaiter(name string, w *replicated.Waiter) {
 		if !m.blocked(what) {
 			panic(fmt.Sprintf("a read waits in range %s, but none of its keys is locked", m.name))
 		}
-	case ID:
-		if w.Ticks > askedMax && m.records[what] == nil && !slices.ContainsFunc(m.queue, func(w waiter) bool { return w.command.ID == what }) {
+	case submitted:
+		queued := slices.ContainsFunc(m.queue, func(w waiter) bool { return w.command.ID == what.ID })
+		if what.proposal <= g.applied && m.records[what.ID] == nil && !queued {
 			panic(fmt.Sprintf("a request still waits for transaction %v in range %s, although the transaction has "+
-				"ended", what, m.name))
+				"ended", what.ID, m.name))
 		}
 	}
 }
