@@ -107,7 +107,7 @@ type damageRefuser interface {
 }
 
 // Wipes is a cluster that can erase a node's disk, which also kills the node. Processes.Boot restarts it as a new member with
-// the old name. It boots as nodes.Replaced until it has synced a write.
+// the old name. It boots as nodes.Replaced or nodes.Empty until it has synced a write.
 type Wipes interface {
 	Wipe(ctx context.Context, id nodes.ID) error
 }

@@ -79,16 +79,17 @@ type Env interface {
 	Logf(format string, args ...any)
 }
 
-// Boot says why a node starts. A node may bootstrap a cluster only if the value is [New].
+// Boot says why a node starts. A node may bootstrap a cluster without asking its peers only if the value is [New].
 type Boot int
 
 const (
 	New      Boot = iota // first boot, empty disk
 	Restart              // the same member again, with its disk
 	Replaced             // a new member with an old name: the disk is lost, including the old member's votes and acknowledgements
+	Empty                // New or Replaced, and the runtime does not say which; see [System.DetectsLostDisk]
 )
 
-func (b Boot) String() string { return [...]string{"new", "restart", "replaced"}[b] }
+func (b Boot) String() string { return [...]string{"new", "restart", "replaced", "empty"}[b] }
 
 // A Disk holds named logs. One Sync covers all of them. A Disk may also have the method Unsynced(log string) bool,
 // which the function [Unsynced] calls.
@@ -147,6 +148,11 @@ type System struct {
 	Knobs  []Knob
 	Probes []string // the names that nodes may pass to Env.Reached; a multi-seed run reports those never reached
 	Server *Server  // the installed third-party server that runs as each node, or nil
+
+	// DetectsLostDisk means that a node with an empty disk finds out from its peers whether it replaces an earlier
+	// member. After a wipe, such a node boots as [Empty] and not as [Replaced]. A real node also has its first boot as
+	// Empty, because its operator starts it in the same way both times.
+	DetectsLostDisk bool
 
 	// Services are helper nodes that the runtime hosts next to the members, such as a store or a clock. Programs address them
 	// by name. They start before any member, never crash, and have no disk.

@@ -78,5 +78,7 @@ func System() nodes.System {
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return &cache{bug: bug, n: n} },
 
 		Describe: description,
+
+		DetectsLostDisk: true,
 	})
 }

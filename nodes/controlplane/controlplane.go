@@ -30,6 +30,8 @@ func System() nodes.System {
 
 		Validate: validate,
 		Describe: description,
+
+		DetectsLostDisk: true,
 	})
 }
 

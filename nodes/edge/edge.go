@@ -42,6 +42,8 @@ func System() nodes.System {
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return newPop(bug, n) },
 
 		Describe: description,
+
+		DetectsLostDisk: true,
 	})
 }
 

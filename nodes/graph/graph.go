@@ -77,6 +77,8 @@ func System() nodes.System {
 
 		Validate: validate,
 		Describe: description,
+
+		DetectsLostDisk: true,
 	})
 }
 

@@ -1,6 +1,7 @@
 package host
 
 import (
+	cryptorand "crypto/rand"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -78,13 +79,13 @@ func (h *Host) init(a arrival, b Init) {
 		h.answer(a, InitOK{})
 		return
 	}
-	boots, err := h.prepare(b)
-	if err != nil {
+	if err := h.prepare(b); err != nil {
 		h.answer(a, wire.Error{Code: wire.Crash, Text: err.Error()})
 		h.err = err
 		return
 	}
-	h.rand = rand.New(nodes.Generator(b.Seed, fmt.Sprintf("node %s boot %d", b.NodeID, boots)))
+	// Nodes derive identities from these numbers. Neither the seed nor a count on the disk differs after each wipe.
+	h.rand = rand.New(nodes.Generator(b.Seed, cryptorand.Text()))
 	h.answer(a, InitOK{})
 	h.call(func() {
 		h.node = h.cfg.System.New(b.Bug)
@@ -92,23 +93,26 @@ func (h *Host) init(a arrival, b Init) {
 	})
 }
 
-func (h *Host) prepare(b Init) (boots uint64, err error) {
+func (h *Host) prepare(b Init) (err error) {
 	h.topology = h.cfg.System.Operated(topologyOf(b))
 	h.members = map[nodes.ID]bool{}
 	for _, m := range h.topology.Members {
 		h.members[m.ID] = true
 	}
 	if !h.members[b.NodeID] {
-		return 0, fmt.Errorf("host: %q is not in the list of nodes", b.NodeID)
+		return fmt.Errorf("host: %q is not in the list of nodes", b.NodeID)
 	}
 	if _, known := h.cfg.System.Bug(b.Bug); b.Bug != "" && !known {
-		return 0, fmt.Errorf("host: system %s has no bug %q", h.cfg.System.Name, b.Bug)
+		return fmt.Errorf("host: system %s has no bug %q", h.cfg.System.Name, b.Bug)
 	}
-	if h.boot, boots, err = recordBoot(h.cfg.Dir, b.NodeID, b.Boot); err != nil {
-		return 0, err
+	if h.boot, err = recordBoot(h.cfg.Dir, b.NodeID, b.Boot); err != nil {
+		return err
+	}
+	if h.boot == nodes.New && b.Boot == "" && h.cfg.System.DetectsLostDisk {
+		h.boot = nodes.Empty
 	}
 	if h.disk, err = openDisk(h.cfg.Dir, h.faults); err != nil {
-		return 0, &DiskError{err}
+		return &DiskError{err}
 	}
 	h.disk.limit = h.limit
 	_, watched := h.cfg.System.New(b.Bug).(nodes.Watcher)
@@ -120,7 +124,7 @@ func (h *Host) prepare(b Init) (boots uint64, err error) {
 			return int64(h.topology.RoundTrip(self, m)) / 2
 		},
 	}
-	return boots, h.t.Join(h.group)
+	return h.t.Join(h.group)
 }
 
 // topologyOf returns the topology of an Init. If the sender gave none, it is built from the node ids.

@@ -139,7 +139,8 @@ func New(cfg Config) (*Host, error) {
 }
 
 // Run serves until ctx is done. It then syncs the disk and sends the messages that waited for the sync. If it stops earlier,
-// it returns the cause: a *Crash, a *DiskError, or the transport's error. Call it only once.
+// it returns the cause: a *Crash, a *DiskError, the node's refusal of its configuration, or the transport's error.
+// Call it only once.
 func (h *Host) Run(ctx context.Context, t Transport) error {
 	h.t = t
 	defer h.lock.Close()
@@ -333,7 +334,11 @@ func (h *Host) call(f func()) {
 	h.now, h.calling, h.acts, h.sent = time.Now(), true, 0, nil
 	defer func() {
 		h.calling = false
-		if what := recover(); what != nil {
+		switch what := recover().(type) {
+		case nil:
+		case crashtext.Refusal:
+			h.err = what
+		default:
 			h.err = crashed(what)
 		}
 	}()

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/internal/crashtext"
 )
 
 func TestNodeInitializesServesAndStops(t *testing.T) {
@@ -113,6 +116,48 @@ func TestARestartedNodeHasItsDiskAndNoTimers(t *testing.T) {
 	r.init(`,"boot":"replaced"`)
 	r.want("*replaced 2 [y z] <nil>")
 	r.end()
+}
+
+func TestEmptyFoldersGiveDifferentRandomNumbers(t *testing.T) {
+	drawn := map[string]bool{}
+	for range 2 {
+		r := pipe(t, system(plain), t.TempDir())
+		r.init(`,"seed":7`)
+		r.want("*new 1 [] <nil>")
+		r.tell("#")
+		_, number := r.next()
+		drawn[number] = true
+		r.end()
+	}
+	if len(drawn) != 2 {
+		t.Errorf("a node drew %v after both wipes", drawn)
+	}
+}
+
+func TestNodeThatDetectsALostDiskIsNotToldThatItIsNew(t *testing.T) {
+	s := system(plain)
+	s.DetectsLostDisk = true
+	for field, want := range map[string]string{"": "empty", `,"boot":"new"`: "new", `,"boot":"replaced"`: "replaced"} {
+		r := pipe(t, s, t.TempDir())
+		r.init(field)
+		r.want("*" + want + " 1 [] <nil>")
+		r.end()
+	}
+}
+
+// A refusingNode refuses its configuration.
+type refusingNode struct{ nodes.Node }
+
+func (refusingNode) Start(nodes.Env) { panic(crashtext.Refusal("width is 4")) }
+
+func TestRefusalIsNoCrash(t *testing.T) {
+	s := system(plain)
+	s.New = func(string) nodes.Node { return refusingNode{} }
+	r := pipe(t, s, t.TempDir())
+	r.init("")
+	if err := r.end(); err != crashtext.Refusal("width is 4") {
+		t.Errorf("the host ended with %#v", err)
+	}
 }
 
 func TestNodePanicOrFloodStopsHost(t *testing.T) {

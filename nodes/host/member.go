@@ -20,21 +20,21 @@ type member struct {
 	Boots  uint64   `json:"boots"`
 }
 
-// recordBoot records a boot of a node in its folder, and returns the kind of boot and the number of boots.
-func recordBoot(dir string, id nodes.ID, word string) (boot nodes.Boot, boots uint64, err error) {
+// recordBoot records a boot of a node in its folder, and returns the kind of boot.
+func recordBoot(dir string, id nodes.ID, word string) (boot nodes.Boot, err error) {
 	m := member{Format: 1, ID: id}
 	text, err := os.ReadFile(filepath.Join(dir, memberName))
 	used := err == nil
 	switch {
 	case used:
 		if err := json.Unmarshal(text, &m); err != nil || m.Format != 1 {
-			return 0, 0, fmt.Errorf("host: %s is corrupt or has an unknown format", filepath.Join(dir, memberName))
+			return 0, fmt.Errorf("host: %s is corrupt or has an unknown format", filepath.Join(dir, memberName))
 		}
 	case !errors.Is(err, fs.ErrNotExist):
-		return 0, 0, fmt.Errorf("host: %w", err)
+		return 0, fmt.Errorf("host: %w", err)
 	}
 	if m.ID != id {
-		return 0, 0, fmt.Errorf("host: the folder %s belongs to %s, not to %s", dir, m.ID, id)
+		return 0, fmt.Errorf("host: the folder %s belongs to %s, not to %s", dir, m.ID, id)
 	}
 	switch word {
 	case "":
@@ -43,14 +43,14 @@ func recordBoot(dir string, id nodes.ID, word string) (boot nodes.Boot, boots ui
 		}
 	case nodes.New.String():
 		if used {
-			return 0, 0, fmt.Errorf("host: cannot boot %s as a new node: the folder %s has been used before", id, dir)
+			return 0, fmt.Errorf("host: cannot boot %s as a new node: the folder %s has been used before", id, dir)
 		}
 	case nodes.Restart.String():
 		boot = nodes.Restart
 	case nodes.Replaced.String():
 		boot = nodes.Replaced
 	default:
-		return 0, 0, fmt.Errorf("host: invalid boot %q: use new, restart or replaced", word)
+		return 0, fmt.Errorf("host: invalid boot %q: use new, restart or replaced", word)
 	}
 	m.Boots++
 	text, err = json.Marshal(m)
@@ -61,7 +61,7 @@ func recordBoot(dir string, id nodes.ID, word string) (boot nodes.Boot, boots ui
 		err = syncDir(dir)
 	}
 	if err != nil {
-		return 0, 0, fmt.Errorf("host: %w", err)
+		return 0, fmt.Errorf("host: %w", err)
 	}
-	return boot, m.Boots, nil
+	return boot, nil
 }

@@ -93,5 +93,7 @@ func System() nodes.System {
 		DigestEvery: 32, // a state holds some thousand requests
 
 		Describe: description,
+
+		DetectsLostDisk: true,
 	})
 }

@@ -92,6 +92,8 @@ func System() nodes.System {
 
 		Validate: validate,
 		Describe: description,
+
+		DetectsLostDisk: true,
 	})
 }
 

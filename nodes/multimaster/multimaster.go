@@ -92,6 +92,8 @@ func System() nodes.System {
 			Digest{}, Locked{}, Unlocked{}, Owns{}, Sealed{}, Released{}, Crossed{},
 		},
 		Describe: description, Bugs: bugs, Probes: probes,
+
+		DetectsLostDisk: true,
 	})
 }
 

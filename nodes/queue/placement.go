@@ -1,10 +1,10 @@
 package queue
 
 import (
-	"fmt"
 	"slices"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/crashtext"
 )
 
 // A placement is the rule that assigns a region's groups to its nodes. Both rules agree if no region has more than three
@@ -16,8 +16,12 @@ const (
 	spread                  // one group per three nodes, and at least four, which overlap as little as possible
 )
 
-var placementKnob = nodes.ChoiceKnob("placement", []string{packed: "packed", spread: "spread"},
-	"assignment of Raft groups to nodes in regions of more than three nodes, fixed for the life of a cluster")
+var placementKnob = func() nodes.Knob {
+	k := nodes.ChoiceKnob("placement", []string{packed: "packed", spread: "spread"},
+		"assignment of Raft groups to nodes in regions of more than three nodes")
+	k.Fixed = true // nodes would otherwise abandon a group's records, and others would form an empty group of the same name
+	return k
+}()
 
 // groupVoters is the number of voters in a region's group.
 const groupVoters = 3
@@ -50,32 +54,15 @@ func (p placement) voters(members []nodes.ID, i int) (voters []nodes.ID) {
 	return voters
 }
 
-// placementLog names the log in which each node of a spread cluster records the voters of all groups.
-const placementLog = "placement"
-
-// checkPlacement stops a node whose groups differ from those of its first boot. Otherwise nodes would abandon a group's
-// records, and others would form an empty group of the same name. A used disk without a record is of a packed cluster.
-func (n *node) checkPlacement(env nodes.Env) {
-	t := env.Topology()
-	if !slices.ContainsFunc(n.layout.Regions, func(region string) bool { return len(t.In(region)) > groupVoters }) {
+// checkOldPlacement stops a node with the wrong placement on a disk of release 1.3. That release recorded only a spread
+// placement, in a log of its own.
+func checkOldPlacement(env nodes.Env) {
+	if env.Boot() != nodes.Restart || placementOf(env.Topology()) == spread {
 		return
 	}
-	var want []byte
-	if placementOf(t) == spread {
-		for _, g := range n.layout.Groups {
-			want = fmt.Appendln(want, g.Name, g.Voters)
-		}
-	}
-	log := env.Disk().Log(placementLog)
-	switch stored, _, _, damage := log.Read(); {
-	case slices.Equal(stored, want):
-	case len(stored) > 0:
-		panic(fmt.Sprintf("queue: this disk needs placement=spread and the nodes that give these groups: %q", stored))
-	case damage == nil && env.Boot() == nodes.Restart:
-		panic("queue: this disk needs placement=packed; if the node crashed during its first start, empty the disk")
-	default:
-		log.Snapshot(0, want)
-		env.Disk().Sync()
+	if stored, _, _, _ := env.Disk().Log("placement").Read(); len(stored) > 0 {
+		panic(crashtext.Refusal("placement is fixed for the life of a cluster: " +
+			"this node's disk has spread, but the node was started with packed"))
 	}
 }
 

@@ -88,19 +88,44 @@ func TestEveryNodeRefusesChangedGroups(t *testing.T) {
 	for _, c := range []struct {
 		was    placement
 		change func(nodes.Topology)
+		want   string
 	}{
-		{packed, func(t nodes.Topology) { t.Knobs[placementKnob.Name] = int64(spread) }},
-		{spread, func(t nodes.Topology) { clear(t.Knobs) }},
-		{spread, func(t nodes.Topology) { t.Members[11].Region = "B" }},
+		{packed, func(t nodes.Topology) { t.Knobs[placementKnob.Name] = int64(spread) }, "disk has packed, but the node was started with spread"},
+		{spread, func(t nodes.Topology) { clear(t.Knobs) }, "disk has spread, but the node was started with packed"},
+		{spread, func(t nodes.Topology) { t.Members[11].Region = "B" }, "the groups are fixed"},
 	} {
 		for _, id := range []nodes.ID{"a1", "a5", "a9", "c1"} { // under packed, a9 is in no group
 			w := placedWorld(t, placed(c.was, 12))
 			must(t, w.c.Kill(t.Context(), id))
 			c.change(w.top)
 			got := fmt.Sprint(w.c.Boot(t.Context(), id), w.c.Run(w.c.Now()+time.Second))
-			if want := "needs placement=" + placementKnob.Format(int64(c.was)); !strings.Contains(got, want) {
-				t.Errorf("%s: got %s, want %q", id, got, want)
+			if !strings.Contains(got, c.want) {
+				t.Errorf("%s: got %s, want %q", id, got, c.want)
 			}
+		}
+	}
+}
+
+// A spreadDisk is a node that boots on a disk on which release 1.3 has recorded a spread placement.
+type spreadDisk struct{ nodes.Node }
+
+func (n spreadDisk) Start(env nodes.Env) {
+	env.Disk().Log("placement").Snapshot(0, []byte("A1 [a1 a2 a3]\n"))
+	n.Node.Start(restarted{env})
+}
+
+type restarted struct{ nodes.Env }
+
+func (restarted) Boot() nodes.Boot { return nodes.Restart }
+
+func TestSpreadDiskOfAnEarlierReleaseRefusesPacked(t *testing.T) {
+	s := System()
+	s.New = func(bug string) nodes.Node { return spreadDisk{System().New(bug)} }
+	for p, refused := range map[placement]bool{packed: true, spread: false} {
+		c, err := sim.Start(nodes.Spec{System: s, Topology: placed(p, 6), Seed: 1})
+		must(t, err)
+		if err := c.Run(time.Second); strings.Contains(fmt.Sprint(err), "disk has spread") != refused {
+			t.Errorf("%s: got %v", placementKnob.Format(int64(p)), err)
 		}
 	}
 }

@@ -57,6 +57,7 @@ type Group struct {
 
 	refused bool // an append was rejected since the timer last fired; see pretend
 
+	standby  *standby  `inspect:"-"` // not nil while the member waits; see Config.Waits
 	draft    *draft    `inspect:"-"`
 	download *download `inspect:"-"`
 
@@ -126,6 +127,10 @@ func (g *Group) open() {
 // step handles a message from another member. Raft keeps the slice of entries and may append to it, but does not change its
 // elements. With no spare capacity, the slice can safely be shared with the sender and with duplicates of the message.
 func (g *Group) step(env nodes.Env, from nodes.ID, r Raft) {
+	if g.standby != nil {
+		g.standby.keep(from, r)
+		return
+	}
 	shared := r.Message
 	if shared.To != g.id {
 		g.mistaken(env, from, shared)

@@ -72,6 +72,9 @@ type Config struct {
 	// then apply entries up to a tick later, and an entry needs half as many messages.
 	LazyCommit bool
 
+	// Waits makes a member with an empty log wait for [Group.Found] or [Group.Rejoin], unless the boot is New or Replaced.
+	Waits bool
+
 	// NoJitter enables a bug: candidates wait exactly the election timeout instead of a random time, so they split the
 	// vote repeatedly. The masters of YugabyteDB 1.1.9 had this bug.
 	NoJitter bool

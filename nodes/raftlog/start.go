@@ -8,25 +8,54 @@ import (
 	"faultlab/nodes"
 )
 
+// foundingTerm is the term of the initial members. They leave it only after a majority has granted a pre-vote.
+const foundingTerm = 1
+
 // start recovers the group from its log, or creates a new log. It reports whether a sync is needed.
 func (g *Group) start(env nodes.Env) (sync bool) {
 	g.disk = disk{log: env.Disk().Log(g.cfg.Name)}
 	b, entries, machine, err := g.disk.recover()
-	switch {
+	switch boot := env.Boot(); {
 	case err == nil:
 		if b.index > 0 {
 			g.machine.Restore(b.index, machine)
 		}
-	case err == errFresh && (env.Boot() != nodes.Replaced || g.cfg.Reformats):
+		g.load(env, b, entries, machine)
+		return false
+	case err != errFresh, boot == nodes.Replaced && !g.cfg.Reformats:
+		g.rejoin(env)
+	case g.cfg.Waits && boot != nodes.New && !g.cfg.Reformats:
+		g.standby = new(standby)
+		g.load(env, base{id: g.logs.peers.first(env.ID())}, nil, nil)
+		return false
+	default:
 		// A member that never voted or acknowledged an entry may start with a new log, even if this is not its first
 		// boot.
-		b, machine = g.founding(env.ID())
-		g.disk.create(b, machine)
-	default:
-		b, entries, machine = base{id: g.logs.peers.fresh(env.ID(), env.Rand().Uint32())}, nil, nil
-		g.disk.create(b, nil)
-		env.Reached("raft: rejoining without a disk")
+		g.found(env, boot == nodes.New)
 	}
+	return true
+}
+
+// found creates the log of an initial member. If campaign is true, the first voter campaigns immediately.
+func (g *Group) found(env nodes.Env, campaign bool) {
+	b, machine := g.founding(env.ID())
+	g.disk.create(b, machine)
+	g.load(env, b, nil, machine)
+	if campaign && g.cfg.Voters[0] == env.ID() {
+		_ = g.rn.Campaign()
+	}
+}
+
+// rejoin creates the log of a member that takes a new Raft id. See [peers].
+func (g *Group) rejoin(env nodes.Env) {
+	b := base{id: g.logs.peers.fresh(env.ID(), env.Rand().Uint32())}
+	g.disk.create(b, nil)
+	env.Reached("raft: rejoining without a disk")
+	g.load(env, b, nil, nil)
+}
+
+// load starts the member as a follower with the given log.
+func (g *Group) load(env nodes.Env, b base, entries []raftpb.Entry, machine []byte) {
 	g.id = b.id
 	g.storage = &storage{hard: b.hard}
 	g.storage.hard.Commit = max(b.hard.Commit, b.index) // raft panics otherwise; a commit index is never synced by itself
@@ -39,10 +68,6 @@ func (g *Group) start(env nodes.Env) (sync bool) {
 	}
 	g.open()
 	g.follow(env)
-	if err == errFresh && env.Boot() == nodes.New && g.cfg.Voters[0] == env.ID() {
-		_ = g.rn.Campaign()
-	}
-	return err != nil
 }
 
 // founding returns the initial content of a log. On a voter, that is a snapshot of the machine before any entry, which is the
@@ -52,7 +77,7 @@ func (g *Group) founding(self nodes.ID) (b base, machine []byte) {
 	if !slices.Contains(g.cfg.Voters, self) {
 		return b, nil
 	}
-	b.hard = raftpb.HardState{Term: 1, Commit: 1}
+	b.hard = raftpb.HardState{Term: foundingTerm, Commit: 1}
 	b.index, b.term, b.tail, b.tailTerm = 1, 1, 1, 1
 	for _, v := range g.cfg.Voters {
 		b.conf.Voters = append(b.conf.Voters, g.logs.peers.first(v))

@@ -60,6 +60,8 @@ func System() nodes.System {
 
 		Validate: validate,
 		Describe: description,
+
+		DetectsLostDisk: true,
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/describe"
+	"faultlab/nodes/internal/nodelog"
 	"faultlab/nodes/raftlog"
 )
 
@@ -36,7 +37,11 @@ func (x describer) describe(v any) (d nodes.Description, ok bool) {
 
 // decode describes v. It may panic if v contains invalid encoded data.
 func (x describer) decode(v any) (d nodes.Description, ok bool) {
-	if r, isRecord := v.(nodes.LogRecord); isRecord && x.d.Describe != nil {
+	r, isRecord := v.(nodes.LogRecord)
+	if isRecord && r.Log == nodelog.Name {
+		return nodes.Description{Type: "node.record", Text: "the fixed knobs, and the groups that have started", Routine: true}, true
+	}
+	if isRecord && x.d.Describe != nil {
 		if d = x.d.Describe(r); d.Type != "" {
 			return d, d.Text != ""
 		}
@@ -76,6 +81,10 @@ func (x describer) body(v any) (d nodes.Description) {
 		}
 		d.Text, d.Group = fmt.Sprintf("state after entry %d: %s", v.Index, holds), v.Group
 		d.Body = map[string]any{"group": v.Group, "index": v.Index, "state": holds}
+	case rollCall:
+		d.Text = "asks which groups have started"
+	case rollAnswer:
+		d.Text = fmt.Sprintf("%s had started before that boot", describe.Count(len(v.Before), "group"))
 	case HandOver:
 		d.Text, d.Group = fmt.Sprintf("leadership to %s", v.Node), v.Group
 	case Reseat:

@@ -17,6 +17,8 @@ type member struct {
 	lead     *Lead
 	firstLed uint64 // the first term that this member led since a restart; 0 in the first boot
 
+	foundingRounds int `inspect:"-"` // rounds of the roll call in which enough voters had answered to found the group
+
 	digests  requestDigests          `inspect:"-"`
 	compared [comparisons]comparison `inspect:"-"`
 	stopped  *stopped                // set while this replica is stopped because its state diverged

@@ -8,6 +8,7 @@
 //   - gateway.go: forwarding to a leader, and retries
 //   - route.go: requests whose group is not fixed
 //   - member.go: a member of a group
+//   - rollcall.go, record.go: detecting a lost disk, and refusing another value of a fixed knob
 //   - lead.go: the state that only the leader has
 //   - sessions.go, duplicates.go: at-most-once execution
 //   - snapshot.go: snapshots
@@ -51,6 +52,9 @@ type Design struct {
 	// to this package, and sends requests to groups through n. If it has the method Boot(env nodes.Env), it can examine the
 	// disk before any log is read. Beside may be nil.
 	Beside func(bug string, n *Node) nodes.Node
+	// DetectsLostDisk makes a node with an empty disk ask its peers whether it must rejoin its groups as a learner. Beside
+	// must then handle the boot [nodes.Empty]. It is implied if Beside is nil, or if a knob is fixed.
+	DetectsLostDisk bool
 	// Leader returns the group whose [Leader] should get a message between nodes. If it returns "" or is nil, the
 	// message goes to the unreplicated part of the node (see the Beside field).
 	Leader func(message any) (group string)
@@ -126,6 +130,8 @@ func System(d Design) nodes.System {
 	if d.DigestEvery <= 0 {
 		d.DigestEvery = 16
 	}
+	hasFixedKnob := slices.ContainsFunc(d.Knobs, func(k nodes.Knob) bool { return k.Fixed })
+	d.DetectsLostDisk = d.DetectsLostDisk || d.Beside == nil || hasFixedKnob
 	asked := append([]any{HandOver{}, Reseat{}}, d.Requests...)
 	bodies := slices.Concat(asked, []any{
 		Refused{}, NotNow{}, Snapshot{}, Done{}, NotYet{}, Relay{Body: parcel{words: newVocabulary(asked)}}, Relayed{},
@@ -135,11 +141,12 @@ func System(d Design) nodes.System {
 	return nodes.System{
 		Name:   d.Name,
 		New:    func(bug string) nodes.Node { return newNode(&d, v, bug) },
-		Bodies: append(bodies, raftlog.Bodies()...),
+		Bodies: slices.Concat(bodies, raftlog.Bodies(), []any{rollCall{}, rollAnswer{}}),
 		Bugs:   d.Bugs,
 		Knobs:  d.knobs(),
 		Probes: append(append(raftlog.Probes(), probes...), d.Probes...),
 
-		Describe: describer{&d, v}.describe,
+		Describe:        describer{&d, v}.describe,
+		DetectsLostDisk: d.DetectsLostDisk,
 	}
 }

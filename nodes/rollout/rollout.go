@@ -63,6 +63,8 @@ func System() nodes.System {
 
 		Validate: validate,
 		Describe: description,
+
+		DetectsLostDisk: true,
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/nodelog"
 	"faultlab/nodes/replicated"
 )
 
@@ -26,9 +27,12 @@ type node struct {
 	fullScrubs []*fullScrub // oldest first
 }
 
-// Boot reports damaged consensus logs, before they are read and rewritten.
+// Boot reports damage to the consensus logs and to the node's record of the cluster, before they are rewritten.
 func (n *node) Boot(env nodes.Env) {
 	n.layout = NewLayout(env.Topology())
+	if _, _, _, err := env.Disk().Log(nodelog.Name).Read(); err != nil {
+		env.Emit(Damaged{Log: nodelog.Name, How: "unreadable"})
+	}
 	for _, s := range n.layout.Shards {
 		if r := n.replica(s.Name); r != nil {
 			r.lookAtConsensus(env)

@@ -108,6 +108,8 @@ func System() nodes.System {
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return &beside{bug: bug, n: n} },
 
 		Describe: description,
+
+		DetectsLostDisk: true,
 	})
 }
 

@@ -47,11 +47,12 @@ Any error but 504 means that this attempt had no effect. A transaction without a
 never taken for a retry, so repeating it applies it again.
 
 On SIGTERM the node finishes the work in progress and exits. If it is killed, it recovers all
-acknowledged data when it restarts.
+acknowledged data when it restarts. If it starts with an empty folder in a cluster that has run,
+it rejoins as a learner and copies the data from its peers.
 
 Exit status: 0 normal shutdown; 2 the node panicked or sent a flood of messages; 3 its disk failed;
-253 it cannot start on this machine (for example, the address is in use or the folder is not
-writable); 254 bad arguments.`,
+253 it cannot start (for example, the address is in use, the folder is not writable, or a fixed
+knob differs from its disk or its peers); 254 bad arguments.`,
 		Example: `  lab node LAB --listen 127.0.0.1:7000 --data a1
   lab node LAB --stdio`,
 		Args: func(c *cobra.Command, args []string) error {

@@ -132,6 +132,9 @@ func listKnobs(p *terminal.Printer, lab labs.Lab) {
 	var rows []terminal.Entry
 	for _, k := range lab.System.Knobs {
 		about := k.About + " (" + knobRange(k) + ")"
+		if k.Fixed {
+			about += "; fixed for the life of a cluster"
+		}
 		if k.Operated != 0 {
 			about += "; may be set higher, and is " + k.Operated.String() + " on real nodes outside a run"
 		}

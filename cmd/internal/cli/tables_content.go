@@ -110,10 +110,14 @@ func defaultGuarantees(l labs.Lab) ([]labs.Guarantee, error) {
 }
 
 func knobTable(a *app, name string) (mdtable.Table, error) {
-	t := mdtable.Table{Head: []string{"knob", "meaning", "default", "range"}}
+	t := mdtable.Table{Head: []string{"knob", "meaning", "default", "range", "may change"}}
 	l, err := a.lab(name)
 	for _, k := range l.System.Knobs {
-		t.Add(k.Name, k.About, k.Format(k.Default), k.Format(k.Min)+" to "+k.Format(k.Max))
+		change := "at a restart"
+		if k.Fixed {
+			change = "never"
+		}
+		t.Add(k.Name, k.About, k.Format(k.Default), knobRange(k), change)
 	}
 	return t, err
 }

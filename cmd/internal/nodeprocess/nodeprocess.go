@@ -44,7 +44,7 @@ func (o *Options) Bind(f *pflag.FlagSet) {
 		"start as this `node` without an init message; each peer must have its id as its host name, "+
 			"and the same port (default: $LAB_NODE_ID)")
 	f.StringVar(&o.bug, "bug", "", "with --id: switch on the known bug with this `name`")
-	f.StringToStringVar(&o.knobs, "set", nil, "with --id: a knob as `NAME=VALUE`, which must be equal on all nodes")
+	f.StringToStringVar(&o.knobs, "set", nil, "with --id: a knob as `NAME=VALUE`, which may change at a restart unless it is fixed")
 	f.Lookup("set").DefValue = ""
 }
 

@@ -74,6 +74,9 @@ func (m *member) connect(ctx context.Context, boot nodes.Boot, ctl host.Ctl) (*l
 		return m.greetWithin(ctx, greetTimeout, init)
 	}
 	init.Bug = c.spec.Bug
+	if c.spec.System.DetectsLostDisk {
+		init.Boot = ""
+	}
 	l, err := m.greetWithin(ctx, bootTimeout+time.Duration(len(c.members))*bootEach, ctl, init)
 	if err != nil {
 		return nil, fmt.Errorf("node %s %v", m.id, err) // not wrapped: lab is to blame for a built-in node

@@ -40,9 +40,9 @@ func (o *own) goDown(m *member) {
 func (o *own) wiped() { o.gone = true }
 
 // word returns the Boot field of the "init" message. It is "" unless the node's disk was wiped, because a node can tell
-// a first boot from a restart by its data folder.
-func (o *own) word() string {
-	if o.gone {
+// a first boot from a restart by its data folder. It is always "" for a node that detects a lost disk itself.
+func (o *own) word(s nodes.System) string {
+	if o.gone && !s.DetectsLostDisk {
 		return nodes.Replaced.String()
 	}
 	return ""

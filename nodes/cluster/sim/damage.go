@@ -59,7 +59,7 @@ func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 // noHeal is the heal function for damage that cannot be undone.
 func noHeal(context.Context) error { return nil }
 
-// Wipe kills a node and erases its disk. The node boots as nodes.Replaced until it has synced something.
+// Wipe kills a node and erases its disk. The node boots as nodes.Replaced or nodes.Empty until it has synced something.
 func (c *Cluster) Wipe(_ context.Context, id nodes.ID) error {
 	m, err := c.member("wipe", id)
 	if err != nil {

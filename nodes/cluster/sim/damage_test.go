@@ -201,6 +201,16 @@ func TestInapplicableDiskDamageIsAnError(t *testing.T) {
 	}
 }
 
+func TestWipeIsNotReportedToANodeThatDetectsIt(t *testing.T) {
+	c := open(t, 1)
+	c.spec.System.DetectsLostDisk = true
+	c.ask(enter{10})
+	c.must(c.Wipe(t.Context(), "n1"))
+	if got := c.again(); got != (shown{Boot: "empty", First: 1}) {
+		t.Fatalf("%+v", got)
+	}
+}
+
 // A node without its disk is a new member at every boot, until it has made a promise of its own.
 func TestWipedNodeBootsAsReplacementUntilFirstSync(t *testing.T) {
 	c := open(t, 1)

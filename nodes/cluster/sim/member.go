@@ -66,7 +66,11 @@ func (m *member) start(life uint32) {
 		m.boot = nodes.Replaced
 	}
 	m.booted = true
-	m.c.trace(nodes.Action{Kind: nodes.ActionBoot, Node: m.id, Detail: m.boot.String()})
+	detail := m.boot.String()
+	if m.wiped && m.c.spec.System.DetectsLostDisk {
+		m.boot = nodes.Empty
+	}
+	m.c.trace(nodes.Action{Kind: nodes.ActionBoot, Node: m.id, Detail: detail})
 	m.c.handled++
 	m.c.cur, m.acts = m, 0
 	m.node = m.c.spec.System.New(m.c.spec.Bug)
@@ -75,7 +79,7 @@ func (m *member) start(life uint32) {
 		m.join()
 	}
 	if m.c.onStep != nil {
-		m.inspected(nodes.Action{Kind: nodes.ActionBoot, Detail: m.boot.String()}, boot)
+		m.inspected(nodes.Action{Kind: nodes.ActionBoot, Detail: detail}, boot)
 		return
 	}
 	boot()

@@ -7,3 +7,9 @@ const (
 	Panic = "panic: "
 	Flood = "flooded: " // the node exceeded a limit of its host
 )
+
+// A Refusal is the panic value of a node that refuses to run with its configuration. A host reports it as an error, and
+// not as a crash.
+type Refusal string
+
+func (r Refusal) Error() string { return string(r) }

@@ -1,0 +1,124 @@
+package replicated
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"faultlab/nodes"
+	"faultlab/nodes/internal/crashtext"
+	"faultlab/nodes/internal/nodelog"
+)
+
+// This file stores what a node knows about the cluster as a whole, and refuses a start that contradicts it.
+
+// A nodeRecord is the content of the log [nodelog.Name], as JSON. Knobs and Voters are stored only if the design has a
+// fixed knob, and never change afterwards.
+type nodeRecord struct {
+	Knobs   map[string]int64      `json:"knobs,omitempty"`   // the values of all knobs
+	Voters  map[string][]nodes.ID `json:"voters,omitempty"`  // the initial voters of each group
+	Started []string              `json:"started,omitempty"` // the groups that are known to have started, sorted
+}
+
+// A recorder holds the node's record.
+type recorder struct {
+	nodeRecord
+	fixed  []nodes.Knob
+	stored bool // the disk has the record, so the node is bound to its values
+	dirty  bool // the record differs from the disk's
+}
+
+// readRecord loads the record. It stops the node if a fixed knob, or the voters of a group, differ from the record. A
+// disk without a record gets the given values.
+func (n *Node) readRecord(env nodes.Env, groups []Group) {
+	t, r := env.Topology(), &n.record
+	given := nodeRecord{Knobs: map[string]int64{}, Voters: map[string][]nodes.ID{}}
+	for _, k := range n.d.knobs() {
+		given.Knobs[k.Name] = int64(k.Duration(t))
+		if k.Fixed {
+			r.fixed = append(r.fixed, k)
+		}
+	}
+	for _, g := range groups {
+		given.Voters[g.Name] = g.Voters
+	}
+	if env.Boot() != nodes.New {
+		// A damaged log may still return an earlier record, whose facts remain true.
+		data, _, _, damage := env.Disk().Log(nodelog.Name).Read()
+		r.stored, r.dirty = json.Unmarshal(data, &r.nodeRecord) == nil, damage != nil
+	}
+	if r.fixed == nil {
+		return
+	}
+	if r.Knobs == nil {
+		r.Knobs, r.Voters = given.Knobs, given.Voters
+		r.dirty = true
+	}
+	if k, differs := r.differingKnob(given.Knobs); differs {
+		refuse("%s is fixed for the life of a cluster: this node's disk has %s, but the node was started with %s",
+			k.Name, k.Format(r.Knobs[k.Name]), k.Format(given.Knobs[k.Name]))
+	}
+	for _, name := range slices.Concat(sortedKeys(r.Voters), sortedKeys(given.Voters)) {
+		if !slices.Equal(r.Voters[name], given.Voters[name]) {
+			refuse("the groups are fixed for the life of a cluster: this node's disk gives %s the voters %v, but the topology gives it %v",
+				name, r.Voters[name], given.Voters[name])
+		}
+	}
+}
+
+// differingKnob returns the first fixed knob that has another value in values than in the record.
+func (r *recorder) differingKnob(values map[string]int64) (_ nodes.Knob, differs bool) {
+	for _, k := range r.fixed {
+		own, recorded := r.Knobs[k.Name]
+		if other, given := values[k.Name]; recorded && given && own != other {
+			return k, true
+		}
+	}
+	return nodes.Knob{}, false
+}
+
+// refuse stops the node because of its configuration.
+func refuse(format string, args ...any) { panic(crashtext.Refusal(fmt.Sprintf(format, args...))) }
+
+// noteStarted adds groups to those that are known to have started. It never modifies the previous list, which messages
+// may share.
+func (r *recorder) noteStarted(groups ...string) {
+	for _, name := range groups {
+		if i, known := slices.BinarySearch(r.Started, name); !known {
+			r.Started = slices.Insert(slices.Clip(r.Started), i, name)
+			r.dirty = true
+		}
+	}
+}
+
+// saveRecord writes the record if it has changed. A node with an empty disk writes nothing until it has a place in the
+// cluster, so that it can start again with other values after its peers have refused it.
+func (n *Node) saveRecord(env nodes.Env) {
+	r := &n.record
+	entered := slices.ContainsFunc(n.members, func(m *member) bool { return !m.log.Waiting() })
+	inCluster := r.stored || entered || len(r.Started) > 0 || env.Boot() == nodes.New
+	if !r.dirty || !inCluster {
+		return
+	}
+	data, err := json.Marshal(r.nodeRecord)
+	if err != nil {
+		panic(fmt.Sprintf("replicated: encode the node's record: %v", err))
+	}
+	log := env.Disk().Log(nodelog.Name)
+	log.Snapshot(log.Append([]byte{0}), data) // only a snapshot after all records replaces a damaged log
+	env.Disk().Sync()
+	r.stored, r.dirty = true, false
+}
+
+// FirstTopology returns the topology with the knob values that this node's disk recorded first. A design replays with
+// them the entries that an earlier release wrote without a value. The disk records values only if the design has a
+// fixed knob; otherwise the values are the current ones. FirstTopology is valid from the call of Design.New on.
+func (n *Node) FirstTopology() nodes.Topology {
+	t := n.env.Topology()
+	values := map[string]int64{}
+	maps.Copy(values, t.Knobs)
+	maps.Copy(values, n.record.Knobs)
+	t.Knobs = values
+	return t
+}
