@@ -88,7 +88,8 @@ func (j *judge) safety() []labs.Guarantee {
 		}, {
 			ID: "Q8", Name: "cursor-fencing",
 			Statement: "Between region failovers, a consumer group's committed offset never decreases. A shard " +
-				"accepts polls and commits from only one consumer per group, and rejects generations it knows are outdated.",
+				"rejects polls and commits of generations it knows are outdated. It does not check the consumer's name. " +
+				"If consumers use only their assigned shards, a shard serves one consumer per generation.",
 			Checker: checker.All{checker.Func(j.fencing), checker.Monotonic{View: j.forward, AtLeast: 50}},
 		}, {
 			ID: "Q9", Name: "split-safety",

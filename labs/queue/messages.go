@@ -41,12 +41,14 @@ func protocol() []labs.Endpoint {
 		}, {
 			About: "Reads a shard for a consumer group.\n\n" +
 				"A poll is refused if the group has a newer generation. The reply is `gone` if retention has dropped the first requested\n" +
-				"record. A group may read a shard only after it has committed all records of the shard's parents.",
+				"record. A group may read a shard only after it has committed all records of the shard's parents.\n\n" +
+				"A shard does not check `member`. It trusts each consumer to poll and commit only its assigned shards.",
 			Request: q.Poll{Home: "A", Group: "plain", Member: "c4", Generation: 2, Shard: shard, After: 17, Max: 50, WaitMs: 200},
 			Replies: []any{q.Records{Shard: shard, Records: records, End: 18}, gone, refused, notNow},
 		}, {
 			About: "Advances a group's committed offset (its cursor) in a shard.\n\n" +
-				"A committed offset never decreases. A commit is refused if the group has a newer generation.",
+				"A committed offset never decreases. A commit is refused if the group has a newer generation.\n" +
+				"As in a poll, `member` is not checked.",
 			Request: q.Commit{Home: "A", Group: "plain", Member: "c4", Generation: 2, Shard: shard, Seq: 18},
 			Replies: []any{q.Committed{Seq: 18}, refused, notNow},
 		}, {
