@@ -117,7 +117,7 @@ var (
 	}
 	commitsKept = history.Assumption{
 		Name: "commits-kept", Unit: "shard observation",
-		Text: "No failover may have lost a consumer group's commit of the record.",
+		Text: "No failover may have lost a consumer group's commit of the record, or its leave.",
 	}
 	steadyLeader = history.Assumption{
 		Name: "steady-leader", Unit: "shard observation",

@@ -79,7 +79,7 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 	calm := w.phase == history.Recovery && !w.foreign
 	switch {
 	case k.visits != "":
-		return q.Leave{Home: c.Region, Group: k.visits, Member: string(c.ID)}
+		return k.endVisit(c)
 	case calm && c.Rand.IntN(50) == 0:
 		k.own++
 		k.visits = fmt.Sprintf("%s %s %d", ownGroup, c.ID, k.own)
@@ -122,6 +122,11 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 	return m.next(c, 0)
 }
 
+// endVisit returns the request with which the consumer leaves its single-member group.
+func (k *consumer) endVisit(c *labs.Client) q.Leave {
+	return q.Leave{Home: c.Region, Group: k.visits, Member: string(c.ID)}
+}
+
 // stalled reports whether a region's sink group is deliberately not reading now. Its unread records must be kept, however old.
 func (w *workload) stalled(region string) bool {
 	return region == w.stalls && w.phase == history.Safety && w.now < w.Retention+4*w.ClockStep
@@ -162,7 +167,7 @@ func (k *consumer) done(w *workload, c *labs.Client, op *history.Op) {
 	case q.Join:
 		k.member(in.Group, in.Member).assigned(op)
 	case q.Leave: // the member was marked as not joined when it sent the request
-		if op.Outcome == history.OK && in.Group == k.visits {
+		if (op.Outcome == history.OK || op.Phase == history.Final) && in.Group == k.visits {
 			k.visits = ""
 		}
 	case q.Poll:

@@ -84,6 +84,8 @@ func TestChecksAllowOnlyWhatAnOutageExplains(t *testing.T) {
 		}},
 		{"Q19", "a promotion lost the commit of an old record", retainedAfterPromotion},
 		{"Q29", "a promotion lost the commit of an old record", retainedAfterPromotion},
+		{"Q19", "a promotion lost the leave of a group", retainedForVisitor},
+		{"Q29", "a promotion lost the leave of a group", retainedForVisitor},
 	} {
 		t.Run(c.id+" "+c.condition, func(t *testing.T) {
 			for _, holds := range []bool{false, true} {
@@ -108,6 +110,18 @@ func retainedAfterPromotion(s *story, lostCommit bool) {
 	}
 	shards := []q.State{{Shard: first, First: 1, End: 9, AgeMs: 120_000, Cursors: cursors}}
 	at(s.op("B", q.Describe{Home: "A"}, q.Described{Region: "B", Served: "B", Shards: shards}), 2*time.Minute, history.Final)
+}
+
+// retainedForVisitor describes a shard that keeps records for a group that has left, just before or after a promotion.
+func retainedForVisitor(s *story, lostLeave bool) {
+	const group = ownGroup + " c1 1"
+	leave := s.op("A", q.Leave{Home: "A", Group: group}, q.Assigned{})
+	if !lostLeave {
+		at(leave, 10*time.Second, history.Recovery)
+	}
+	retainedAfterPromotion(s, false)
+	shard := &s.h.Ops[len(s.h.Ops)-1].Out.(q.Described).Shards[0]
+	shard.Cursors = append(shard.Cursors, q.Reading{Group: group})
 }
 
 func TestAPatientClientDoesNotPostponeRecovery(t *testing.T) {

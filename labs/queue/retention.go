@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -139,15 +140,26 @@ func (j *judge) kept(h *history.History) (result history.Result) {
 }
 
 // recommits reports whether a promotion may have moved a cursor back, so that a described shard still needs its first
-// record, or needed it until recently. A promotion loses all commits that its region had not mirrored.
+// record, or needed it until recently. A promotion loses all commits and leaves that its region had not mirrored.
 func (f *facts) recommits(s q.State, describe *history.Op) bool {
 	home := homeOf(s.Shard)
+	if slices.ContainsFunc(s.Cursors, func(c q.Reading) bool { return f.leaveLost(home, c.Group, describe) }) {
+		return true
+	}
 	if generationOf(s.Shard) == f.generation(home, describe.Call) {
 		return false
 	}
 	recent := func(a ack) bool { return describe.Call-f.droppedAfter() <= a.at }
 	return slices.ContainsFunc([]string{plainGroup, sinkGroup}, func(group string) bool {
 		return cursorOf(s, group) < s.First || slices.ContainsFunc(f.dealt()[progress{home + " " + group, s.Shard}], recent)
+	})
+}
+
+// leaveLost reports whether a promotion may have lost the leave of a single-member group, which never commits.
+func (f *facts) leaveLost(home, group string, describe *history.Op) bool {
+	return strings.HasPrefix(group, ownGroup+" ") && slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
+		in, is := op.In.(q.Leave)
+		return is && in.Group == group && f.changed(home, op.Call, min(op.Return+f.mirroredBy(), describe.Return))
 	})
 }
 

@@ -52,6 +52,8 @@ const (
 	learntKind                         // a promotion takes effect in this group
 	repairKind                         // truncate mirrors to their correct prefix
 	settingsKind                       // the leader's values of the knobs that affect the state
+	reserveKind                        // a consumer group has joined, so shards keep their records
+	releaseKind                        // that group has left without reading
 	kindLimit
 )
 
@@ -85,6 +87,8 @@ var kinds = [...]func() command{
 	adoptPartKind:   func() command { return new(adoptPart) },
 	expireKind:      func() command { return new(expire) },
 	settingsKind:    func() command { return new(settings) },
+	reserveKind:     func() command { return new(reserve) },
+	releaseKind:     func() command { return new(release) },
 
 	formerTakeoverKind: func() command { return &takeover{former: true} },
 	formerRepairKind:   func() command { return &repair{former: formerRepairKind} },

@@ -16,7 +16,7 @@ import (
 // progress of the shards are only in its memory.
 
 // settleTicks is the time after a group's first join from which a further join shows that the group is there to stay. It is
-// longer than a client retries one join, and much shorter than the shortest retention.
+// longer than a client retries one join.
 const settleTicks = 30
 
 // A membership is the replicated state of a consumer group. Members and Shards are sorted, and the assignment of shards follows
@@ -90,14 +90,15 @@ func readable(all []Standing) []Cursor {
 }
 
 // Progress asks a consensus group for a consumer group's progress in the shards that it holds. Settled means that the consumer
-// group has existed for a while. The reply is not confirmed by a quorum, so a deposed leader may send a stale one, and
-// consumers may be assigned records that they have read. Each shard's own group still ensures that no consumer reads a child
-// too early.
+// group has existed for a while, and Left that its last member has left. The reply is not confirmed by a quorum, so a deposed
+// leader may send a stale one, and consumers may be assigned records that they have read. Each shard's own group still
+// ensures that no consumer reads a child too early.
 type Progress struct {
 	Home       string `json:"home"`
 	Generation uint64 `json:"generation"`
 	Consumers  string `json:"consumers"`
 	Settled    bool   `json:"settled,omitempty"`
+	Left       bool   `json:"left,omitempty"`
 }
 
 // Progressed is the reply to Progress.
@@ -123,23 +124,11 @@ func (m *machine) progress(q Progress) any {
 	return a
 }
 
-// welcome registers a settled consumer group with each shard of the keyspace. Retention then keeps the records that the group
-// has not read, however late it reaches a shard.
-func (l *leader) welcome(env nodes.Env, q Progress) {
-	if !q.Settled || !l.m.serves(q.Home, q.Generation) {
-		return
-	}
-	for _, s := range l.m.list {
-		if s.home == q.Home && s.groups.of(q.Consumers) == nil {
-			l.offer(env, &claim{Shard: s.Shard, Group: q.Consumers})
-		}
-	}
-}
-
 // introduce has all groups of the region welcome a consumer group that has started to poll. Its coordinator does that too,
 // but only after a further join.
 func (l *leader) introduce(env nodes.Env, home, group string) {
-	l.n.askAll(env, l.Region, Progress{home, l.m.regime(home).Generation, group, true}, func(nodes.Env, []any) {})
+	q := Progress{Home: home, Generation: l.m.regime(home).Generation, Consumers: group, Settled: true}
+	l.n.askAll(env, l.Region, q, func(nodes.Env, []any) {})
 }
 
 // A coordination is a coordinator's in-memory state of a consumer group.
@@ -152,6 +141,7 @@ type coordination struct {
 	quiet       int                // ticks since the last Progress request
 	looking     bool
 	settled     bool // see settleTicks
+	left        bool // the last member has left, and not all consensus groups have heard of that
 }
 
 // coordinated returns the key under which a consumer group is stored.
@@ -185,6 +175,7 @@ func (l *leader) join(env nodes.Env, a replicated.Asker, b Join) {
 	c := l.coordination(b.Home, b.Group)
 	c.heard[b.Member] = l.ticks
 	c.settled = l.ticks-c.since > settleTicks
+	c.left = false
 	m := l.m.memberships[coordinated(b.Home, b.Group)]
 	if m != nil && slices.Contains(m.Members, b.Member) && len(c.progress) == l.m.layout.perRegion {
 		l.group.Answer(env, a, l.assigned(c, m, b.Member))
@@ -204,6 +195,11 @@ func (l *leader) leave(env nodes.Env, a replicated.Asker, b Leave) {
 	c := l.coordination(b.Home, b.Group)
 	delete(c.heard, b.Member)
 	l.spread(env, c)
+	if len(c.heard) == 0 {
+		c.left = true
+		clear(c.progress) // the next join must wait until the shards keep their records again
+		l.lookAhead(env, c)
+	}
 	var m membership
 	if is := l.m.memberships[coordinated(b.Home, b.Group)]; is != nil {
 		m = *is
@@ -249,16 +245,23 @@ func (l *leader) spread(env nodes.Env, c *coordination) {
 	l.offer(env, e)
 }
 
-// lookAhead asks all groups of the region for the consumer group's progress.
+// lookAhead asks all groups of the region for the consumer group's progress. Requests do not overlap, so a reserve and a
+// release keep their order.
 func (l *leader) lookAhead(env nodes.Env, c *coordination) {
-	if c.looking || len(c.heard) == 0 {
+	if c.looking || len(c.heard) == 0 && !c.left {
 		return
 	}
 	c.looking, c.quiet = true, 0
-	q := Progress{c.home, l.m.regime(c.home).Generation, c.group, c.settled}
+	q := Progress{c.home, l.m.regime(c.home).Generation, c.group, c.settled, c.left}
 	l.n.askAll(env, l.Region, q, func(env nodes.Env, answers []any) {
 		c.looking = false
 		if l.m.lead != l || !l.m.serves(q.Home, q.Generation) {
+			return
+		}
+		if q.Left || c.left {
+			unheard := func(answer any) bool { _, ok := answer.(Progressed); return !ok }
+			c.left = c.left && (!q.Left || slices.ContainsFunc(answers, unheard))
+			c.quiet = inTicks(l.m.tuning.AssignInterval)
 			return
 		}
 		for i, answer := range answers {
@@ -293,7 +296,7 @@ func (l *leader) consumersTick(env nodes.Env) {
 		if len(c.heard) == 0 {
 			clear(c.progress) // progress is not refreshed until a consumer joins
 		}
-		if l.m.memberships[c.name] == nil && len(c.heard) == 0 {
+		if l.m.memberships[c.name] == nil && len(c.heard) == 0 && !c.left && !c.looking {
 			l.dissolve(env, c, "it has left")
 		}
 	}

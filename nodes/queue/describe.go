@@ -116,6 +116,10 @@ func commandDescription(c command) (d nodes.Description) {
 	case *age:
 		d = describe.Text("the retention clock by %d ms", c.Ms)
 		d.Routine = true
+	case *reserve:
+		d = describe.Text("the records of keyspace %s for consumer group %s", c.Home, c.Group)
+	case *release:
+		d = describe.Text("the records of keyspace %s that were reserved for consumer group %s", c.Home, c.Group)
 	case *settings:
 		d = describe.Text("retention %d ms, producer-expiry %d ms, dedup-window %d", c.RetentionMs, c.ProducerExpiryMs,
 			c.DedupWindow)

@@ -91,7 +91,7 @@ func (p *producer) digest() uint64 {
 }
 
 func (c *cursor) digest() uint64 {
-	return pack.Hash(c.Group) ^ sumOf([]uint64{c.Generation, c.Seq, flag(c.Open)})
+	return pack.Hash(c.Group) ^ sumOf([]uint64{c.Generation, c.Seq, uint64(c.flags())})
 }
 
 func (r *regime) digest() uint64 { return pack.Hash(r.Home) ^ r.Keyspace.digest() ^ pack.Mix(r.known) }

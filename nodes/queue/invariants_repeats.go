@@ -33,7 +33,7 @@ func (m *machine) checkRepeats(env nodes.Env, c command) {
 		}
 	case startMergeKind, cancelMergeKind, takeoverKind, putBackKind, trimSinkKind, expireKind, settingsKind:
 		again = append(again, c)
-	case putKind, commitKind, deliverKind, enlistKind, claimKind, openKind:
+	case putKind, commitKind, deliverKind, enlistKind, claimKind, openKind, reserveKind, releaseKind:
 		if m.index%repeatEvery != 0 {
 			return
 		}

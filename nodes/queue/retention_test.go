@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"fmt"
 	"testing"
 	"time"
 )
@@ -36,5 +37,67 @@ func TestOnlyEntriesOfEarlierReleasesShortenAShardWithAGroup(t *testing.T) {
 		if first := loaded.list[0].First; (first == 1) != configured {
 			t.Errorf("configured: %v; the first offset is %d", configured, first)
 		}
+	}
+}
+
+func TestGroupThatJoinedOnceReceivesEveryRecord(t *testing.T) {
+	for name, between := range map[string]func(*world){
+		"at once":         func(*world) {},
+		"after a timeout": func(w *world) { w.run(10 * time.Second) },
+		"after a return": func(w *world) {
+			expect[Assigned](w, "A", Leave{"A", "g", "m"})
+			expect[Assigned](w, "A", Join{"A", "g", "m"})
+		},
+		"after a handover and a merge": func(w *world) {
+			w.run(10 * time.Second)
+			until[Done](w, "A", 3*time.Second, Split{"A/0000-3fff"})
+			until[Done](w, "A", 3*time.Second, Merge{"A/0000-1fff", "A/2000-3fff"})
+		},
+		"after a promotion": func(w *world) {
+			w.run(time.Second)
+			until[Done](w, "B", 10*time.Second, Promote{"A", "B"})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := tunedWorld(t, map[string]int64{})
+			expect[SendOK](w, "A", anonymous("cat", 1, "v"))
+			w.run(6 * time.Second)
+			expect[Assigned](w, "A", Join{"A", "g", "m"})
+			between(w)
+			w.overflow("A", "p")
+			w.run(12 * time.Second)
+			w.overflow("A", "q")
+			for _, s := range w.alike("A") {
+				expect[Records](w, "C", Read{Shard: s.Shard, Max: 1})
+			}
+		})
+	}
+}
+
+func TestGroupHoldsBackExpiryUntilItLeavesWithoutReading(t *testing.T) {
+	w := tunedWorld(t, map[string]int64{"retention": int64(10 * time.Second)})
+	expect[Assigned](w, "A", Join{"A", "visitor", "m"})
+	shard := expect[SendOK](w, "A", anonymous("cat", 1, "v")).Shard
+	expect[Committed](w, "A", Commit{Group: "g", Shard: shard, Seq: 1})
+	w.run(20 * time.Second)
+	expect[Records](w, "A", Read{Shard: shard})
+	expect[Assigned](w, "A", Leave{"A", "visitor", "m"})
+	until[Gone](w, "A", 10*time.Second, Read{Shard: shard})
+}
+
+func TestChildKnowsAGroupThatJoinedDuringItsHandover(t *testing.T) {
+	from := groupOf()
+	to := newMachine("", from.layout, from.layout.Group("A2"))
+	to.Do(silent{}, new(to.settings))
+	parent := from.list[0]
+	child := Location{Shard{parent.Range, parent.Epoch + 1}, to.Number}
+	from.Do(silent{}, &reserve{"A", "left"})
+	from.Do(silent{}, &seal{parent.Shard, []birth{{child, []Location{{parent.Shard, from.Number}}}}})
+	sent := encode(from.adoption(parent.Births[0], parent))
+	to.Do(silent{}, &reserve{"A", "joined"})
+	to.Do(silent{}, &claim{Shard: to.list[0].Shard, Group: "polled"})
+	to.Do(silent{}, decode(sent))
+	if got := fmt.Sprint(to.describe("A").Shards[1].Cursors); got != "[{joined 0} {polled 0}]" {
+		t.Errorf("the child has the cursors %s", got)
 	}
 }

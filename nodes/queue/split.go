@@ -188,6 +188,7 @@ func (m *machine) adopt(env nodes.Env, c *adopt) bool {
 			m.inherit(s, m.adoption(c.birth, left))
 		}
 	}
+	m.inheritGroups(s, c)
 	s.base = s.producers.clone()
 	m.arriving = slices.DeleteFunc(m.arriving, func(part *adoptPart) bool { return part.Birth.Child == c.Child })
 	s.touched = m.index
@@ -213,6 +214,9 @@ func (m *machine) inherit(s *shard, c *adopt) {
 		s.inheritProducers(c.Producers, c.Archive, m.clock)
 	}
 	for _, from := range c.Cursors {
+		if from.Tentative {
+			continue // see inheritGroups
+		}
 		at := s.cursor(from.Group)
 		at.Generation = max(at.Generation, from.Generation)
 	}

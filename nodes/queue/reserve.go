@@ -1,0 +1,126 @@
+package queue
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/pack"
+)
+
+// This file makes a consumer group known to the shards of its keyspace, so that they keep the records that it has not read.
+//
+// A group gets a tentative cursor in each shard before its first join is answered. The cursor becomes permanent when the group
+// polls or settles. If the group's last member leaves before that, the cursor is removed: a client that only tries a join
+// must not make the shards grow for ever. No timeout removes a cursor.
+
+// welcome proposes the cursors that a consumer group lacks, or the removal of its tentative ones.
+func (l *leader) welcome(env nodes.Env, q Progress) {
+	if !l.m.serves(q.Home, q.Generation) {
+		return
+	}
+	for _, s := range l.m.list {
+		if s.home != q.Home || s.groups.of(q.Consumers) != nil {
+			continue
+		}
+		switch _, reserved := s.groups.find(q.Consumers); {
+		case q.Settled:
+			l.offer(env, &claim{Shard: s.Shard, Group: q.Consumers})
+		case q.Left:
+			l.offer(env, &release{q.Home, q.Consumers})
+			return
+		case !reserved:
+			l.offer(env, &reserve{q.Home, q.Consumers})
+			return
+		}
+	}
+}
+
+// A reserve gives a consumer group a tentative cursor in each shard of a keyspace in which it has no cursor. The cursor starts
+// after the records that other groups have committed and that are about to expire, so a brief visit delays no expiry.
+type reserve struct{ Home, Group string }
+
+func (*reserve) kind() kind { return reserveKind }
+
+func (c *reserve) pack(p *pack.Pack) {
+	p.Text(&c.Home)
+	p.Text(&c.Group)
+}
+
+func (c *reserve) apply(_ nodes.Env, m *machine) any {
+	for _, s := range m.served(c.Home) {
+		if _, has := s.groups.find(c.Group); has {
+			continue
+		}
+		at := &cursor{Group: strings.Clone(c.Group), Tentative: true}
+		if len(s.groups) > 0 {
+			at.Seq = m.expiredTo(s, m.clock+visit.Milliseconds())
+		}
+		s.groups.put(at)
+		s.touched = m.index
+	}
+	return nil
+}
+
+// visit is the time for which a tentative cursor does not delay the expiry of records that all other groups have committed.
+const visit = 5 * time.Second
+
+// A release removes the tentative cursors of a consumer group.
+type release reserve
+
+func (*release) kind() kind { return releaseKind }
+
+func (c *release) pack(p *pack.Pack) { (*reserve)(c).pack(p) }
+
+func (c *release) apply(_ nodes.Env, m *machine) any {
+	for _, s := range m.served(c.Home) {
+		if at, has := s.groups.find(c.Group); has && s.groups[at].Tentative {
+			s.groups = slices.Delete(s.groups, at, at+1)
+			s.touched = m.index
+		}
+	}
+	return nil
+}
+
+// served returns the group's shards of a keyspace, or nil if another region serves the keyspace.
+func (m *machine) served(home string) []*shard {
+	if m.regime(home).Region != m.Region {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(m.list), func(s *shard) bool { return s.home != home })
+}
+
+// inheritGroups gives a new shard a cursor for each consumer group that the other shards of its keyspace have here. A consumer
+// group may have joined or left since the parent's group sent c. The entries of earlier releases use only the cursors in c.
+func (m *machine) inheritGroups(s *shard, c *adopt) {
+	if !m.configured {
+		return
+	}
+	known := [][]*cursor{c.Cursors}
+	for _, other := range m.list {
+		if other.home == s.home {
+			known = append(known, other.groups)
+		}
+	}
+	if len(known) > 1 {
+		known = known[1:]
+	}
+	for _, groups := range known {
+		for _, from := range groups {
+			if from.Tentative {
+				s.groups.put(&cursor{Group: strings.Clone(from.Group), Tentative: true})
+			} else {
+				s.cursor(from.Group)
+			}
+		}
+	}
+}
+
+// committed returns the offset that the cursor's group has committed.
+func (c *cursor) committed() uint64 {
+	if c.Tentative {
+		return 0
+	}
+	return c.Seq
+}
