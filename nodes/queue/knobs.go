@@ -7,7 +7,8 @@ import (
 	"faultlab/nodes/internal/limits"
 )
 
-// The queue's knobs. Every combination of values in range is valid.
+// The queue's knobs. Every combination of values in range is valid, also with other values on each node. A knob that affects
+// the replicated state belongs in settings.
 var (
 	sessionTimeout = nodes.DurationKnob("session-timeout", 3*time.Second, 1500*time.Millisecond, 6*time.Second,
 		"time without a join after which a consumer loses its shards")

@@ -106,7 +106,8 @@ func (m *machine) addsConsumerState(request any) bool {
 }
 
 func (m *machine) isNewGroup(home, group string) bool {
-	if slices.ContainsFunc(m.list, func(s *shard) bool { return s.home == home && s.groups.of(group) != nil }) {
+	knows := func(s *shard) bool { _, has := s.groups.find(group); return has && s.home == home }
+	if slices.ContainsFunc(m.list, knows) {
 		return false
 	}
 	r := m.regime(home)

@@ -59,7 +59,7 @@ func (n *node) refuse(env nodes.Env, client nodes.ID, r tentativeRefusal) {
 // confirm returns a mirror's reply to c. A promotion in progress may declare less than the mirror has by now.
 func (l *leader) confirm(c confirmPassed) any {
 	home := c.Shard.Home()
-	if l.m.regime(home).Generation != c.Generation || l.surveyed[home] > l.ticks {
+	if r := l.m.regime(home); r.Generation != c.Generation || r.pin.Last > 0 || l.surveyed[home] > l.ticks {
 		return NotYet{Why: "the keyspace is being promoted"}
 	}
 	if s := l.m.shards[c.Shard]; s != nil {

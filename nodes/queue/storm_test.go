@@ -22,6 +22,12 @@ type world struct {
 	promoted map[string]Promoted // by home and generation
 	learnt   map[string]uint64   // by node and home
 	sums     map[Cursor]uint64   // checksums that any region reported, by offset
+	digests  map[logIndex]uint64 // checksums that any replica reported
+}
+
+type logIndex struct {
+	group string
+	index uint64
 }
 
 func (w *world) Event(_ time.Duration, node nodes.ID, event any) {
@@ -40,6 +46,15 @@ func (w *world) Event(_ time.Duration, node nodes.ID, event any) {
 			w.t.Errorf("%s at %s has not what another region had up to %v %d", node, e.Region, e.Shard, e.Seq)
 		}
 		w.sums[at] = e.Sum
+	case Digest:
+		at := logIndex{e.Group, e.Index}
+		if sum, known := w.digests[at]; known && sum != e.Sum {
+			w.t.Errorf("%s has another state of %s at entry %d than an earlier replica", node, e.Group, e.Index)
+		}
+		if w.digests == nil {
+			w.digests = map[logIndex]uint64{}
+		}
+		w.digests[at] = e.Sum
 	}
 }
 func (w *world) Reached(_ nodes.ID, probe string)          { w.reached[probe]++ }
@@ -370,16 +385,15 @@ func (g *readings) commit(t *testing.T, s Shard, seq uint64) {
 // cut and promoted, shards split and merged, nodes die, and messages are lost, doubled and late.
 func TestAcknowledgedRecordsAreKeptOrReportedUnderRandomFaults(t *testing.T) {
 	for _, seed := range stormSeeds {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { storm(t, "", seed, 30*time.Second) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { newWorld(t, "", seed).storm(seed, 30*time.Second) })
 	}
 }
 
 var stormSeeds = []uint64{1, 2, 4}
 
-func storm(t *testing.T, bug string, seed uint64, long time.Duration) {
-	ctx := context.Background()
+func (w *world) storm(seed uint64, long time.Duration) {
+	t, ctx := w.t, context.Background()
 	chance := rand.New(rand.NewPCG(seed, 7))
-	w := newWorld(t, bug, seed)
 	regions := w.top.Regions()
 	homes := []string{"A", "B"}
 	end := w.c.Now() + long
