@@ -22,6 +22,8 @@ type world struct {
 	number  uint64
 	top     nodes.Topology
 	strays  []nodes.ID // the replicas that were found to have diverged
+
+	sums map[string]uint64 // by group and index; checksums are compared unless it is nil
 }
 
 func (w *world) Event(_ time.Duration, node nodes.ID, event any) {
@@ -30,6 +32,14 @@ func (w *world) Event(_ time.Duration, node nodes.ID, event any) {
 		w.leaders[e.Group] = node
 	case Diverged:
 		w.strays = append(w.strays, node)
+	case Digest:
+		name := fmt.Sprint(e.Group, " ", e.Index)
+		if other, known := w.sums[name]; known && other != e.Sum {
+			w.t.Errorf("%s has the checksum %x at %s, but another replica had %x", node, e.Sum, name, other)
+		}
+		if w.sums != nil {
+			w.sums[name] = e.Sum
+		}
 	case Locked:
 		w.held[fmt.Sprint(e.Range, e.ID, e.Attempt, node)] = 1
 	case Unlocked:

@@ -45,9 +45,46 @@ func storm(t *testing.T, knobs map[string]int64, seed uint64, long time.Duration
 	ctx := context.Background()
 	chance := rand.New(rand.NewPCG(seed, 7))
 	w := tunedWorld(t, System(), "", seed, knobs)
+	end := w.c.Now() + long
+	finish := w.startClients(chance, end, moving)
+	for w.c.Now() < end {
+		var links []nodes.Link
+		for _, a := range w.top.Members {
+			for _, b := range w.top.Members {
+				if a.ID != b.ID && chance.IntN(3) == 0 {
+					links = append(links, nodes.Link{From: a.ID, To: b.ID})
+				}
+			}
+		}
+		q := nodes.Quality{
+			LossPerMille: chance.IntN(300), DuplicatePerMille: chance.IntN(400), ReorderPerMille: chance.IntN(500),
+			Delay: time.Duration(chance.IntN(60)) * time.Millisecond, Jitter: time.Duration(1+chance.IntN(300)) * time.Millisecond,
+		}
+		if chance.IntN(4) == 0 {
+			q = nodes.Quality{Cut: true}
+		}
+		heal, err := w.c.Degrade(ctx, links, q)
+		must(t, err)
+		victim := w.top.Members[chance.IntN(len(w.top.Members))].ID
+		if chance.IntN(2) == 0 {
+			must(t, w.c.PowerLoss(ctx, []nodes.ID{victim}))
+		} else if chance.IntN(2) == 0 {
+			must(t, w.c.Pause(ctx, victim))
+		}
+		w.run(time.Duration(500+chance.IntN(2500)) * time.Millisecond)
+		must(t, w.c.Resume(ctx, victim))
+		must(t, w.c.Boot(ctx, victim))
+		must(t, heal(ctx))
+		w.run(time.Duration(chance.IntN(1000)) * time.Millisecond)
+	}
+	finish()
+}
+
+// startClients starts clients, and an operator if moving is set, which run until end. The returned function judges the result.
+func (w *world) startClients(chance *rand.Rand, end time.Duration, moving bool) (finish func()) {
+	t := w.t
 	keys := []string{"A1/k", "A1/l", "A2/k", "B1/k", "B1/l", "C2/k", "C2/l"}
 	var deeds []*deed
-	end := w.c.Now() + long
 
 	var client func(session string, number uint64)
 	client = func(session string, number uint64) {
@@ -127,48 +164,20 @@ func storm(t *testing.T, knobs map[string]int64, seed uint64, long time.Duration
 	if moving {
 		orders()
 	}
-	for w.c.Now() < end {
-		var links []nodes.Link
-		for _, a := range w.top.Members {
-			for _, b := range w.top.Members {
-				if a.ID != b.ID && chance.IntN(3) == 0 {
-					links = append(links, nodes.Link{From: a.ID, To: b.ID})
-				}
-			}
+	return func() {
+		w.run(10 * time.Second)
+		if len(w.held) > 0 && !moving { // a member that lags behind reports locks of a range that has left
+			t.Errorf("still locked: %v", w.held)
 		}
-		q := nodes.Quality{
-			LossPerMille: chance.IntN(300), DuplicatePerMille: chance.IntN(400), ReorderPerMille: chance.IntN(500),
-			Delay: time.Duration(chance.IntN(60)) * time.Millisecond, Jitter: time.Duration(1+chance.IntN(300)) * time.Millisecond,
+		if moved := w.reached["multi-master: a range was moved"]; moving && (moved < 3 || w.reached["multi-master: a range was split"] == 0) {
+			t.Errorf("%d members took over a range: nothing was tested", moved)
 		}
-		if chance.IntN(4) == 0 {
-			q = nodes.Quality{Cut: true}
+		final := map[string][]int64{}
+		for _, key := range keys {
+			final[key] = w.read(key)[0].List
 		}
-		heal, err := w.c.Degrade(ctx, links, q)
-		must(t, err)
-		victim := w.top.Members[chance.IntN(len(w.top.Members))].ID
-		if chance.IntN(2) == 0 {
-			must(t, w.c.PowerLoss(ctx, []nodes.ID{victim}))
-		} else if chance.IntN(2) == 0 {
-			must(t, w.c.Pause(ctx, victim))
-		}
-		w.run(time.Duration(500+chance.IntN(2500)) * time.Millisecond)
-		must(t, w.c.Resume(ctx, victim))
-		must(t, w.c.Boot(ctx, victim))
-		must(t, heal(ctx))
-		w.run(time.Duration(chance.IntN(1000)) * time.Millisecond)
+		judge(t, deeds, final)
 	}
-	w.run(10 * time.Second)
-	if len(w.held) > 0 && !moving { // a member that lags behind reports locks of a range that has left
-		t.Errorf("still locked: %v", w.held)
-	}
-	if moved := w.reached["multi-master: a range was moved"]; moving && (moved < 3 || w.reached["multi-master: a range was split"] == 0) {
-		t.Errorf("%d members took over a range: nothing was tested", moved)
-	}
-	final := map[string][]int64{}
-	for _, key := range keys {
-		final[key] = w.read(key)[0].List
-	}
-	judge(t, deeds, final)
 }
 
 func judge(t *testing.T, deeds []*deed, final map[string][]int64) {

@@ -28,7 +28,7 @@ func (m *machine) account(name string) *account {
 		a = &account{}
 		m.accounts[strings.Clone(name)] = a
 		m.accountsSum += a.sum(name)
-		m.dataBytes += (1 + m.keptMarks()) * nameBytes(name)
+		m.dataBytes += accountCopies * nameBytes(name)
 	}
 	return a
 }
@@ -50,13 +50,15 @@ func (m *machine) adjust(name string, posted, pending int64) *account {
 }
 
 // keptMarks returns how many marks a machine keeps. The retained segments lie between the oldest and the newest.
-func (m *machine) keptMarks() int { return int(m.tuning.KeptSegments) + 1 }
+func (m *machine) keptMarks() int { return m.keptSegments + 1 }
 
 // addMark marks the end of the log.
 func (m *machine) addMark() {
 	m.marks = append(m.marks, mark{m.tree.size, map[string]int64{}})
-	m.marks = m.marks[max(0, len(m.marks)-m.keptMarks()):]
+	m.trimMarks()
 }
+
+func (m *machine) trimMarks() { m.marks = m.marks[max(0, len(m.marks)-m.keptMarks()):] }
 
 // sortedAccounts returns a copy of all accounts, sorted by name.
 func (m *machine) sortedAccounts() []savedAccount {

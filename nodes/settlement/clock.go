@@ -53,10 +53,10 @@ func (l *leader) ledgerTime(env nodes.Env) int64 {
 	return max(l.now, l.origin+elapsed(env))
 }
 
-// stamp sets the times of a command.
+// stamp sets the times and the settings of a command.
 func (l *leader) stamp(env nodes.Env, c *command) {
 	c.Now = l.ledgerTime(env)
-	c.KeyPeriod = int64(l.tuning.keyPeriod())
+	c.KeyPeriod = l.tuning.logged()
 	if l.bug != wallClockPeriods {
 		c.Offsets = &offsets{Downtime: l.downtime, Skew: c.Now - env.Now().UnixNano()}
 	}

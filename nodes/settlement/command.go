@@ -44,7 +44,7 @@ type command struct {
 
 	Unconfirmed []string
 
-	KeyPeriod int64 // nanoseconds for which payments that end in this command are kept; 0 means idempotency-window
+	KeyPeriod int64 // the leader's settings, as Tuning.logged encodes them; it may be 0 in the logs of earlier versions
 }
 
 type deed uint8

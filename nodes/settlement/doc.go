@@ -144,7 +144,7 @@
 //   - query.go: proofs and statements
 //   - fx.go, compliance.go and service.go: the two services, and how they reply
 //   - flip.go: disk corruption on request
-//   - knobs.go: tuning parameters
+//   - knobs.go and settings.go: tuning parameters, and those that commands carry
 //
 // The invariants*.go files check the invariants of the state.
 package settlement
@@ -199,7 +199,11 @@ func design() replicated.Design {
 			}
 			return all
 		},
-		New:      func(bug string, g replicated.Group) replicated.State { return newMachine(bug, g.About.(*Shard)) },
+		New: func(bug string, g replicated.Group) replicated.State {
+			m := newMachine(bug, g.About.(*Shard))
+			m.first = TuningOf(g.Node.FirstTopology()).unlogged()
+			return m
+		},
 		Beside:   func(bug string, n *replicated.Node) nodes.Node { return &node{bug: bug, groups: n} },
 		Validate: validate,
 		Leader:   addressee,

@@ -30,9 +30,11 @@ var (
 		"time after which a leader answers an unfinished payment with the state accepted")
 	scrubInterval = durationKnob("scrub-interval", ScrubEvery, 200*time.Millisecond, time.Second,
 		"interval at which a node verifies one segment on disk and retries its repairs")
-	blockEntries = intKnob("block-entries", BlockSize, 8, 256,
-		"ledger entries in one signed block")
-	keptSegments = intKnob("kept-segments", 2, 1, 4,
+	blockEntries = nodes.Knob{
+		Name: "block-entries", Default: BlockSize, Min: 8, Max: 256, Fixed: true, // it defines the chain of hashes
+		About: "ledger entries in one signed block",
+	}
+	keptSegments = nodes.IntKnob("kept-segments", 2, 1, 4, // it must stay below periodUnit
 		"full segments of entries that compaction retains")
 	retentionPeriod = nodes.Knob{
 		Name: "retention-period", IsDuration: true, Operated: 24 * time.Hour,
@@ -46,13 +48,9 @@ var (
 	}
 )
 
-// durationKnob and intKnob return a knob whose range includes its default.
+// durationKnob returns a knob whose range includes its default.
 func durationKnob(name string, value, least, most time.Duration, about string) nodes.Knob {
 	return nodes.DurationKnob(name, value, min(least, value), max(most, value), about)
-}
-
-func intKnob(name string, value, least, most int, about string) nodes.Knob {
-	return nodes.IntKnob(name, value, min(least, value), max(most, value), about)
 }
 
 // A Tuning holds the timeouts and sizes that the nodes use in one run. Workloads and checkers derive their bounds from it.
@@ -105,16 +103,6 @@ func TuningOf(t nodes.Topology) Tuning {
 
 		transferBytes: limits.Transfer.Int(t),
 	}
-}
-
-// keyPeriod returns the retention period if it extends the default idempotency window, and otherwise 0. A receipt is
-// found by its key, so the key must last as long as the entry. Commands carry the period, so that a change of the knob
-// does not change how a log replays.
-func (t *Tuning) keyPeriod() time.Duration {
-	if t.KeyWindow == Retention && t.RetentionPeriod > t.KeyWindow {
-		return t.RetentionPeriod
-	}
-	return 0
 }
 
 // ticks returns the number of whole ticks in d, and at least 1.

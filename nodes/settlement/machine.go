@@ -16,7 +16,7 @@ import (
 type machine struct {
 	*Shard
 	bug    string
-	tuning *Tuning
+	tuning *Tuning // this node's own; only a leader may act on it
 	ledger
 
 	now       int64             // ledger time
@@ -62,7 +62,8 @@ type machine struct {
 	strict bool   // that command is Strict
 	lead   *leader
 
-	keyPeriod time.Duration // of the command that is being applied
+	settings `inspect:"-"` // of the command that is being applied
+	first    settings      `inspect:"-"` // for commands that carry none: those that this node's disk recorded first
 
 	writing Entry // the argument of write, which would otherwise be allocated for each entry
 }
@@ -125,7 +126,7 @@ type settled struct {
 func newMachine(bug string, s *Shard) *machine {
 	tuning := &s.layout.tuning
 	return &machine{
-		Shard: s, bug: bug, tuning: tuning,
+		Shard: s, bug: bug, tuning: tuning, first: tuning.unlogged(),
 		ledger:   ledger{shard: s.Name, bug: bug, blockSize: tuning.BlockEntries, partBytes: tuning.transferBytes},
 		accounts: map[string]*account{}, payments: map[string]*payment{}, keys: map[string]*payment{},
 		open: map[string]*payment{}, parts: map[string]*part{}, ended: map[string]bool{}, used: map[string]bool{},
@@ -148,7 +149,7 @@ func (m *machine) Do(env nodes.Env, request any) (answer any) {
 		return Refused{Why: why}
 	}
 	m.strict = c.Strict
-	m.keyPeriod = time.Duration(c.KeyPeriod)
+	m.useSettings(c)
 	m.now = max(m.now, c.Now)
 	if c.Offsets != nil {
 		m.offsets = *c.Offsets
@@ -268,7 +269,7 @@ func (m *machine) overdue(uptime int64) bool {
 
 // retireKey schedules a key, and its payment, to be forgotten when the idempotency window has passed.
 func (m *machine) retireKey(name string) {
-	window := max(m.tuning.KeyWindow, m.keyPeriod)
+	window := m.keyPeriod
 	if m.bug == idemExpiresEarly {
 		window -= window / 10
 	}

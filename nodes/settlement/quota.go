@@ -15,6 +15,10 @@ const (
 	retiringBytes = 40
 )
 
+// accountCopies is how often a snapshot holds an account at the default of kept-segments. The size of the state decides
+// what its checksum covers, so that size must not depend on a knob.
+const accountCopies = 4
+
 // nameBytes returns the approximate size of a name with a number.
 func nameBytes(name string) int { return len(name) + numberBytes }
 
