@@ -95,6 +95,9 @@ func (m *machine) correct(env nodes.Env, c *command) {
 	if !c.Strict && !m.planted[c.Item] {
 		return // an earlier version took a payment for a break, and stopped before it wrote the correction
 	}
+	if b, _ := m.item(c.Item); b.Matched && !m.planted[c.Item] {
+		return // the reconciler was suspended until the other shard had forgotten the payment's item
+	}
 	if m.dropItem(c.Item) {
 		m.checkCorrected(c.Item)
 		if m.bug != reconcileRewrites {

@@ -64,3 +64,22 @@ func TestItemIsKeptUntilBothShardsHaveMatchedIt(t *testing.T) {
 		t.Errorf("the item %+v is still kept", item)
 	}
 }
+
+// A reconciler's monotonic clock stops while its machine is suspended. It may then find that the other shard has
+// forgotten a payment's item, and take the payment for a break.
+func TestLateCorrectionOfMatchedPaymentIsIgnored(t *testing.T) {
+	m, disk := ledgerOf(), newDesk()
+	order := Order{Payment: "US1-0", From: "US1/@issue/EUR", To: "EU1/a/EUR", Out: 9, In: 9}
+	for _, c := range []command{
+		{Do: prepare, Order: order},
+		{Do: resolve, Payment: order.Payment, Commit: true},
+		{Do: match, IDs: []string{order.Payment}},
+		{Do: correct, Item: order.Payment, From: "EU1/@due.US1/EUR", Amount: -9},
+	} {
+		c.Strict = true
+		m.commit(disk, &c)
+	}
+	if _, kept := m.item(order.Payment); !kept || m.balance("EU1/@due.US1/EUR").Posted != -9 {
+		t.Errorf("the item is kept: %t, and its account is %+v", kept, m.balance("EU1/@due.US1/EUR"))
+	}
+}
