@@ -9,6 +9,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/knobtest"
+	"faultlab/nodes/replicated"
 )
 
 // Clients reuse keys and an operator compacts the logs, while each boot of a node has other knobs. The world compares
@@ -118,6 +119,39 @@ func TestLogReplaysToSameStateUnderOtherKnobs(t *testing.T) {
 			same := tunedLedger(4*time.Second, 1)
 			if !bytes.Equal(replay(other), replay(same)) || other.Bytes() != same.Bytes() {
 				t.Error("the replicas differ")
+			}
+		})
+	}
+}
+
+// earlierCommands writes commands without settings, as earlier versions did.
+type earlierCommands struct{ commands }
+
+func (e earlierCommands) Encode(requests []any) []byte {
+	if c, ok := requests[0].(*command); ok {
+		c.KeyPeriod = 0
+	}
+	return e.commands.Encode(requests)
+}
+
+func TestLongerWindowKeepsPaymentThatReusedExpiredKey(t *testing.T) {
+	for name, codec := range map[string]replicated.Codec{"new log": commands{}, "log of an earlier version": earlierCommands{}} {
+		t.Run(name, func(t *testing.T) {
+			d, top := design(), clouds()
+			d.Entries = codec
+			top.Knobs = map[string]int64{keyWindow.Name: keyWindow.Min}
+			w := worldOf(t, replicated.System(d), top, "", 1)
+			defer w.c.Close()
+			const account = "EU1/ann/EUR"
+			w.ask("l1", issue("rent", account))
+			w.run(5 * time.Second)
+			w.ask("l1", issue("other", account))
+			w.ask("l1", issue("rent", account))
+			clear(top.Knobs) // nodes read this map when they boot
+			w.restartLedger(0)
+			want := 3 * issue("rent", account).Amount
+			if b, _ := w.ask("l1", GetBalance{account}).(Balance); b.Posted != want {
+				t.Errorf("the balance is %d after the restart, want %d", b.Posted, want)
 			}
 		})
 	}
