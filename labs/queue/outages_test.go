@@ -112,13 +112,15 @@ func retainedAfterPromotion(s *story, lostCommit bool) {
 	at(s.op("B", q.Describe{Home: "A"}, q.Described{Region: "B", Served: "B", Shards: shards}), 2*time.Minute, history.Final)
 }
 
-// retainedForVisitor describes a shard that keeps records for a group that has left, just before or after a promotion.
+// retainedForVisitor describes a shard that keeps records for a group that has left, in the region that a promotion
+// deposed or in its successor.
 func retainedForVisitor(s *story, lostLeave bool) {
 	const group = ownGroup + " c1 1"
-	leave := s.op("A", q.Leave{Home: "A", Group: group}, q.Assigned{})
-	if !lostLeave {
-		at(leave, 10*time.Second, history.Recovery)
+	left := q.Assigned{Generation: 1_000_000}
+	if lostLeave {
+		left.Generation = 1
 	}
+	at(s.op("A", q.Leave{Home: "A", Group: group}, left), time.Second, history.Recovery)
 	retainedAfterPromotion(s, false)
 	shard := &s.h.Ops[len(s.h.Ops)-1].Out.(q.Described).Shards[0]
 	shard.Cursors = append(shard.Cursors, q.Reading{Group: group})

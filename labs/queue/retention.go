@@ -156,10 +156,13 @@ func (f *facts) recommits(s q.State, describe *history.Op) bool {
 }
 
 // leaveLost reports whether a promotion may have lost the leave of a single-member group, which never commits.
+// The region that answered the leave may not have known that it was deposed.
 func (f *facts) leaveLost(home, group string, describe *history.Op) bool {
 	return strings.HasPrefix(group, ownGroup+" ") && slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
 		in, is := op.In.(q.Leave)
-		return is && in.Group == group && f.changed(home, op.Call, min(op.Return+f.mirroredBy(), describe.Return))
+		out, answered := op.Out.(q.Assigned)
+		mirrored := min(op.Return+f.mirroredBy(), describe.Return)
+		return is && answered && in.Group == group && regime(out.Generation) < f.generation(home, mirrored)
 	})
 }
 
