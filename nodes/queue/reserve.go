@@ -7,6 +7,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
+	"faultlab/nodes/replicated"
 )
 
 // This file makes a consumer group known to the shards of its keyspace, so that they keep the records that it has not read.
@@ -15,41 +16,48 @@ import (
 // polls or settles. If the group's last member leaves before that, the cursor is removed: a client that only tries a join
 // must not make the shards grow for ever. No timeout removes a cursor.
 
-// welcome proposes the cursors that a consumer group lacks, or the removal of its tentative ones.
-func (l *leader) welcome(env nodes.Env, q Progress) {
-	if !l.m.serves(q.Home, q.Generation) {
-		return
-	}
-	for _, s := range l.m.list {
-		if s.home != q.Home || s.groups.of(q.Consumers) != nil {
+// welcome proposes the cursors that a consumer group lacks, or the removal of its tentative ones, and replies to q. The
+// reply waits for a reserve or a release, because the coordinator relies on it and a change of leader may lose a proposal.
+func (l *leader) welcome(env nodes.Env, a replicated.Asker, q Progress) {
+	var c command
+	for _, s := range l.m.served(q.Home, q.Generation) {
+		if s.groups.of(q.Consumers) != nil {
 			continue
 		}
-		switch _, reserved := s.groups.find(q.Consumers); {
-		case q.Settled:
+		if q.Settled {
 			l.offer(env, &claim{Shard: s.Shard, Group: q.Consumers})
-		case q.Left:
-			l.offer(env, &release{q.Home, q.Consumers})
-			return
-		case !reserved:
-			l.offer(env, &reserve{q.Home, q.Consumers})
-			return
+		}
+		if _, reserved := s.groups.find(q.Consumers); q.Left {
+			c = &release{q.Home, q.Generation, q.Consumers}
+		} else if !reserved {
+			c = &reserve{q.Home, q.Generation, q.Consumers}
 		}
 	}
+	if c == nil {
+		l.group.Answer(env, a, l.m.progress(q))
+		return
+	}
+	l.group.Propose(env, a, c)
 }
 
 // A reserve gives a consumer group a tentative cursor in each shard of a keyspace in which it has no cursor. The cursor starts
 // after the records that other groups have committed and that are about to expire, so a brief visit delays no expiry.
-type reserve struct{ Home, Group string }
+type reserve struct {
+	Home       string
+	Generation uint64 // of the keyspace
+	Group      string
+}
 
 func (*reserve) kind() kind { return reserveKind }
 
 func (c *reserve) pack(p *pack.Pack) {
 	p.Text(&c.Home)
+	p.Number(&c.Generation)
 	p.Text(&c.Group)
 }
 
 func (c *reserve) apply(_ nodes.Env, m *machine) any {
-	for _, s := range m.served(c.Home) {
+	for _, s := range m.served(c.Home, c.Generation) {
 		if _, has := s.groups.find(c.Group); has {
 			continue
 		}
@@ -60,7 +68,7 @@ func (c *reserve) apply(_ nodes.Env, m *machine) any {
 		s.groups.put(at)
 		s.touched = m.index
 	}
-	return nil
+	return m.progress(Progress{Home: c.Home, Generation: c.Generation, Consumers: c.Group})
 }
 
 // visit is the time for which a tentative cursor does not delay the expiry of records that all other groups have committed.
@@ -74,18 +82,18 @@ func (*release) kind() kind { return releaseKind }
 func (c *release) pack(p *pack.Pack) { (*reserve)(c).pack(p) }
 
 func (c *release) apply(_ nodes.Env, m *machine) any {
-	for _, s := range m.served(c.Home) {
+	for _, s := range m.served(c.Home, c.Generation) {
 		if at, has := s.groups.find(c.Group); has && s.groups[at].Tentative {
 			s.groups = slices.Delete(s.groups, at, at+1)
 			s.touched = m.index
 		}
 	}
-	return nil
+	return m.progress(Progress{Home: c.Home, Generation: c.Generation, Consumers: c.Group})
 }
 
-// served returns the group's shards of a keyspace, or nil if another region serves the keyspace.
-func (m *machine) served(home string) []*shard {
-	if m.regime(home).Region != m.Region {
+// served returns the group's shards of a keyspace, or nil unless its region serves the keyspace in that generation.
+func (m *machine) served(home string, generation uint64) []*shard {
+	if !m.serves(home, generation) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(m.list), func(s *shard) bool { return s.home != home })

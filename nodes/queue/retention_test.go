@@ -85,16 +85,36 @@ func TestGroupHoldsBackExpiryUntilItLeavesWithoutReading(t *testing.T) {
 	until[Gone](w, "A", 10*time.Second, Read{Shard: shard})
 }
 
+func TestJoinAndLeaveTakeEffectAlthoughALeaderLosesItsProposal(t *testing.T) {
+	w := newWorld(t, "", 1)
+	shard := First("A")[1]
+	for _, c := range []struct {
+		request any
+		cursors int
+	}{{Join{"A", "g", "m"}, 1}, {Leave{"A", "g", "m"}, 0}} {
+		until[Done](w, "A", 3*time.Second, Lead{"A2", "a2"})
+		w.run(time.Second)
+		w.c.Call(client("A"), "a2", Lead{"A2", "a3"}, time.Second, func(any, bool) {})
+		expect[Assigned](w, "A", c.request)
+		w.run(100 * time.Millisecond)
+		for _, s := range until[Described](w, "A", 3*time.Second, Describe{"A"}).Shards {
+			if s.Shard == shard && len(s.Cursors) != c.cursors {
+				t.Errorf("after %T, the shard has the cursors %v", c.request, s.Cursors)
+			}
+		}
+	}
+}
+
 func TestChildKnowsAGroupThatJoinedDuringItsHandover(t *testing.T) {
 	from := groupOf()
 	to := newMachine("", from.layout, from.layout.Group("A2"))
 	to.Do(silent{}, new(to.settings))
 	parent := from.list[0]
 	child := Location{Shard{parent.Range, parent.Epoch + 1}, to.Number}
-	from.Do(silent{}, &reserve{"A", "left"})
+	from.Do(silent{}, &reserve{"A", 0, "left"})
 	from.Do(silent{}, &seal{parent.Shard, []birth{{child, []Location{{parent.Shard, from.Number}}}}})
 	sent := encode(from.adoption(parent.Births[0], parent))
-	to.Do(silent{}, &reserve{"A", "joined"})
+	to.Do(silent{}, &reserve{"A", 0, "joined"})
 	to.Do(silent{}, &claim{Shard: to.list[0].Shard, Group: "polled"})
 	to.Do(silent{}, decode(sent))
 	if got := fmt.Sprint(to.describe("A").Shards[1].Cursors); got != "[{joined 0} {polled 0}]" {
