@@ -20,6 +20,7 @@ import (
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
+	design "faultlab/nodes/settlement"
 )
 
 var trial = labstest.Trial{
@@ -146,9 +147,10 @@ func TestTheAuditFindsEveryChangedByte(t *testing.T) {
 	}
 	kinds := map[string]int{}
 	other := t.TempDir()
+	layout := design.NewLayout(run.Topology)
 	for i, l := range disks[0].Logs { // those of the other nodes are alike
-		shard, part, ours := strings.Cut(l.Name, ".")
-		if !ours {
+		shard, part, dotted := strings.Cut(l.Name, ".")
+		if !dotted || layout.Shard(shard) == nil { // a Raft log, or the node's record of the cluster
 			continue
 		}
 		if part != "blocks" && part != "base" {
