@@ -56,7 +56,7 @@ func (l *leader) ledgerTime(env nodes.Env) int64 {
 // stamp sets the times and the settings of a command.
 func (l *leader) stamp(env nodes.Env, c *command) {
 	c.Now = l.ledgerTime(env)
-	c.KeyPeriod = l.tuning.logged()
+	l.tuning.addSettings(c)
 	if l.bug != wallClockPeriods {
 		c.Offsets = &offsets{Downtime: l.downtime, Skew: c.Now - env.Now().UnixNano()}
 	}

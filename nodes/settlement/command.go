@@ -44,7 +44,9 @@ type command struct {
 
 	Unconfirmed []string
 
-	KeyPeriod int64 // the leader's settings, as Tuning.logged encodes them; it may be 0 in the logs of earlier versions
+	// The leader's [settings]. Either may be 0 in the logs of earlier versions.
+	KeyPeriod    int64 // nanoseconds for which payments that end in this command are kept
+	KeptSegments uint64
 }
 
 type deed uint8
@@ -78,6 +80,9 @@ const (
 	hasKeyPeriod = 0x20
 )
 
+// keptPrefix and the value of KeptSegments may precede a command's first octet, which has no flag left. No deed is 0.
+const keptPrefix = 0
+
 func (c *command) pack(p *pack.Pack) {
 	first := byte(c.Do)
 	if c.Offsets != nil {
@@ -89,7 +94,17 @@ func (c *command) pack(p *pack.Pack) {
 	if c.KeyPeriod != 0 {
 		first |= hasKeyPeriod
 	}
-	p.Octet(&first)
+	lead := first
+	if c.KeptSegments != 0 {
+		lead = keptPrefix
+	}
+	p.Octet(&lead)
+	if lead == keptPrefix {
+		p.Number(&c.KeptSegments)
+		p.Octet(&first)
+	} else {
+		first = lead
+	}
 	c.Do = deed(first &^ (hasOffsets | isStrict | hasKeyPeriod))
 	c.Strict = first&isStrict != 0
 	p.Signed(&c.Now)

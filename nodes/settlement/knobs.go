@@ -34,7 +34,7 @@ var (
 		Name: "block-entries", Default: BlockSize, Min: 8, Max: 256, Fixed: true, // it defines the chain of hashes
 		About: "ledger entries in one signed block",
 	}
-	keptSegments = nodes.IntKnob("kept-segments", 2, 1, 4, // it must stay below periodUnit
+	keptSegments = nodes.IntKnob("kept-segments", 2, 1, 4,
 		"full segments of entries that compaction retains")
 	retentionPeriod = nodes.Knob{
 		Name: "retention-period", IsDuration: true, Operated: 24 * time.Hour,

@@ -106,7 +106,7 @@ func TestLogReplaysToSameStateUnderOtherKnobs(t *testing.T) {
 				disk := newDesk()
 				for _, c := range log {
 					if stamped {
-						c.KeyPeriod = writer.tuning.logged()
+						writer.tuning.addSettings(c)
 					}
 					m.commit(disk, decodeCommand(c.encode()))
 				}
@@ -129,7 +129,7 @@ type earlierCommands struct{ commands }
 
 func (e earlierCommands) Encode(requests []any) []byte {
 	if c, ok := requests[0].(*command); ok {
-		c.KeyPeriod = 0
+		c.KeyPeriod, c.KeptSegments = 0, 0
 	}
 	return e.commands.Encode(requests)
 }

@@ -129,7 +129,7 @@ func TestOperatedLedgerKeepsKeysForADay(t *testing.T) {
 		}
 		do(0, command{Do: accept, Client: "EU1/c", Key: "k", From: "EU1/@issue/EUR", To: "EU1/a/EUR", Amount: 1, Within: 9})
 		do(0, command{Do: screen, Payment: "EU1-0", Region: "EU", Verdict: Allow})
-		for _, at := range []time.Duration{c.period, c.period + periodUnit} {
+		for _, at := range []time.Duration{c.period, c.period + 1} {
 			do(at, command{Do: forget})
 			if _, kept := m.receipt(env, GetReceipt{Client: "EU1/c", Key: "k"}).(Receipt); kept != (at == c.period) {
 				t.Errorf("%s: after %v, a receipt is served: %v", name, at, kept)

@@ -14,19 +14,15 @@ type settings struct {
 	keptSegments int
 }
 
-// periodUnit is the resolution of the period in command.KeyPeriod, in nanoseconds. The remainder of that field holds
-// kept-segments, and is 0 in the logs of earlier versions. Those versions cannot decode a command with a further field,
-// so this encoding lets a cluster be upgraded one node at a time.
-const periodUnit = 8
-
-// logged returns the command.KeyPeriod of a leader with this tuning. A retention period extends the default idempotency
-// window: a receipt is found by its key, so the key must last as long as the entry.
-func (t *Tuning) logged() int64 {
+// addSettings puts the values of a leader with this tuning into a command. A retention period extends the default
+// idempotency window: a receipt is found by its key, so the key must last as long as the entry.
+func (t *Tuning) addSettings(c *command) {
 	period := t.KeyWindow
 	if period == Retention {
 		period = max(period, t.RetentionPeriod)
 	}
-	return (int64(period)+periodUnit-1)/periodUnit*periodUnit + int64(t.KeptSegments)
+	c.KeyPeriod = int64(period)
+	c.KeptSegments = t.KeptSegments
 }
 
 // unlogged returns the settings for the commands of earlier versions, if a node with this tuning wrote them.
@@ -35,6 +31,6 @@ func (t Tuning) unlogged() settings { return settings{t.KeyWindow, int(t.KeptSeg
 // useSettings switches to the settings of a command.
 func (m *machine) useSettings(c *command) {
 	m.keyPeriod = cmp.Or(time.Duration(c.KeyPeriod), m.first.keyPeriod)
-	m.keptSegments = cmp.Or(int(c.KeyPeriod%periodUnit), m.first.keptSegments)
+	m.keptSegments = cmp.Or(int(c.KeptSegments), m.first.keptSegments)
 	m.trimMarks()
 }
