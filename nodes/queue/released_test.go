@@ -16,6 +16,9 @@ func TestQueueRecoversFromDisksOfFirstRelease(t *testing.T) {
 	for _, run := range nodestest.Released(t, "queue") {
 		w := worldOf(t, nodestest.Heirs(System(), run), "", 1)
 		w.inherits(run)
+		if w.reached["replicated: a snapshot was asked for"] == 0 {
+			t.Error("no snapshot replaced the entries that carry no settings")
+		}
 		for i := range uint64(20) {
 			until[SendOK](w, "A", 3*time.Second, Send{Home: "A", Key: "cat", Producer: "heir", Number: i + 1, Values: []string{"v"}})
 		}
