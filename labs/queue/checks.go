@@ -104,9 +104,9 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 			Checker: checker.Func(j.fenced),
 		}, {
 			ID: "Q26", Name: "planned-promotion", Since: 2, Inside: true,
-			Statement: "Without faults, a planned failover to another region loses no acknowledged record. If the new " +
-				"region has all records up to the previous failover, it continues the shards which that failover " +
-				"created.",
+			Statement: "A planned failover to another region loses no acknowledged record if one node of the old region " +
+				"stays reachable, however far the new region is behind. If the new region has all records up to the " +
+				"previous failover, it continues the shards which that failover created.",
 			Checker: checker.Func(j.planned),
 		}, {
 			ID: "Q35", Name: "sends-stay-whole", Since: 4,

@@ -334,6 +334,9 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 			promotion(s, 1, 8*time.Second, q.Cursor{Shard: first, Seq: 4})
 			s.h.Stalls = []history.Stall{{Start: 15 * time.Second, End: 16 * time.Second}}
 		}},
+		{"Q26", "a promotion keeps all records while one old node is down", history.Pass, func(s *story) { promotedWithout(s, 9, "a1") }},
+		{"Q26", "a promotion stops waiting while one old node answers", history.Fail, func(s *story) { promotedWithout(s, 8, "a1", "a2") }},
+		{"Q26", "a promotion stops waiting while no old node answers", history.NotJudged, func(s *story) { promotedWithout(s, 8, "a1", "a2", "a3") }},
 		{"Q26", "a promotion goes on from the one before the last", history.Fail, func(s *story) {
 			promotion(s, 1, time.Second, q.Cursor{Shard: first, Seq: 5})
 			promotion(s, 2, 2*time.Second, q.Cursor{Shard: first, Seq: 5})
@@ -557,4 +560,11 @@ func requestedForLong(s *story, completed time.Duration) {
 	at(s.op("B", q.Promote{Home: "A", To: "B"}, q.Done{}), 9*time.Second, history.Recovery)
 	s.promoted(0)
 	s.h.Events[0].At = completed
+}
+
+// promotedWithout adds a promotion that declares the offset end of 9 while some nodes are down.
+func promotedWithout(s *story, end uint64, down ...string) {
+	takeover(s, 3*time.Second, end)
+	s.h.Healed = 15 * time.Second
+	s.h.Windows = []history.Window{{Kind: "kill", Start: time.Second, End: s.h.Healed, Took: true, Nodes: down, Down: down}}
 }

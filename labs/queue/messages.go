@@ -83,8 +83,8 @@ func protocol() []labs.Endpoint {
 		standard.Operation("Merges the open shards that meet between two ranges, if there are two (`--nemesis ops:merge`, `ops:split`).",
 			q.Merge{Left: "A/0000-1fff", Right: "A/2000-3fff"}),
 		standard.Operation("Makes a region serve a keyspace (`--nemesis ops:promote`).\n\n"+
-			"If the serving region is reachable, it freezes its shards and all records are copied first. Otherwise the shards end where\n"+
-			"the new region's mirrors end.", q.Promote{Home: "A", To: "B"}),
+			"While a node of the serving region answers, the reply is `not_yet` until all records are copied. Sends stop only for the last\n"+
+			"of them. If the serving region is unreachable, the shards end where the new region's mirrors end.", q.Promote{Home: "A", To: "B"}),
 		standard.Operation("Makes all members of a group take a snapshot (`--nemesis ops:snapshot`).", q.SnapshotNow{Group: "A1"}),
 		standard.Operation("Makes the node rebuild its state of a group from a snapshot (`--nemesis ops:reload`).", q.Reload{Group: "A1"}),
 	}

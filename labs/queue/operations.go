@@ -36,7 +36,7 @@ var operations = []labs.Operation{
 		Ask: func(t nodes.Topology, a nemesis.Aim) []nodes.ID {
 			return append(t.In(labs.RegionOf(string(a.Nodes[0]))), t.In(a.Group)...)
 		},
-		Takes: 5 * time.Second, // it waits up to 3 s, by default, for the mirrors
+		Takes: 5 * time.Second, // it waits for the mirrors, or for the takeover-timeout
 	}, {
 		Kind: "ops", Name: "transfer", About: "the leadership of a Raft group is transferred to another replica",
 		Aims: members,

@@ -3,6 +3,7 @@ package queue
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -76,7 +77,7 @@ func (j *judge) needs(h *history.History, op *history.Op) []standard.Group {
 	if f.mustCatchUp(op) {
 		regions = append(regions, serving)
 	}
-	if !f.knows(op.Region, home, op.Call) || !f.knows(serving, home, op.Call) {
+	if !f.knows(op.Region, home, op.Call) || !f.knows(serving, home, op.Call) || isSend(op) && f.awaitsThaw(op) {
 		regions = append(regions, q.Directory)
 	}
 	var groups []standard.Group
@@ -107,6 +108,17 @@ func rangeOf(in any) string {
 
 // frozen reports whether a promotion that was requested and has not completed may have stopped a send.
 func (f *facts) frozen(send *history.Op) bool {
+	return f.requestedBefore(send, func(r request) time.Duration { return r.until + f.movesFor() + f.Freeze })
+}
+
+// awaitsThaw reports whether a send may find the freeze of an abandoned promotion, which only the directory can end.
+func (f *facts) awaitsThaw(send *history.Op) bool {
+	return f.requestedBefore(send, func(r request) time.Duration { return f.expiry(f.h, r.until+f.Freeze) })
+}
+
+// requestedBefore reports whether there is a request to move a send's keyspace whose effect, which lasts until the time that
+// ends returns, overlaps the send.
+func (f *facts) requestedBefore(send *history.Op, ends func(request) time.Duration) bool {
 	home := keyspaceOf(send.In)
 	serving, _ := f.served(home, send.Call)
 	return slices.ContainsFunc(f.promotionRequests(), func(r request) bool {
@@ -116,7 +128,7 @@ func (f *facts) frozen(send *history.Op) bool {
 			}
 			r.to = home
 		}
-		pending := r.from < send.Return && send.Call < r.until+f.movesFor()+f.Freeze
-		return pending && r.to != serving && r.to != nowhere && r.may(home, r.to)
+		moves := r.to != serving && r.to != nowhere && r.may(home, r.to)
+		return moves && r.from < send.Return && send.Call < ends(r)
 	})
 }

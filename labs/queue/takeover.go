@@ -17,9 +17,6 @@ import (
 // waitsLeast returns the time for which a promotion certainly waits for a silent region.
 func (b *bounds) waitsLeast() time.Duration { return b.TakeoverTimeout - 2*b.Tick }
 
-// heldLeast returns the time after the request for a promotion in which a frozen region certainly takes no sends.
-func (b *bounds) heldLeast() time.Duration { return b.Freeze - 600*time.Millisecond }
-
 // waitsMost returns the time in which a promotion completes while the serving region is cut off. The directory may have to
 // elect a leader meanwhile.
 func (b *bounds) waitsMost() time.Duration {
@@ -76,6 +73,26 @@ func (r *request) may(home, to string) bool {
 	return (r.home == "" || r.home == home) && (r.to == to || r.to == "" && to == home)
 }
 
+// firstRequest returns the time of the first request that may have caused a keyspace's promotion with index i, or -1.
+// forced reports whether one such request was a PromoteNow.
+func (j *judge) firstRequest(h *history.History, home string, i int) (asked time.Duration, forced bool) {
+	f := j.facts(h)
+	p, begin := f.promotions[home][i], time.Duration(0)
+	if i > 0 {
+		begin = f.promotions[home][i-1].at
+	}
+	asked = -1
+	for _, r := range f.promotionRequests() {
+		if r.may(home, p.Region) && r.from < p.at && r.until > begin && p.at < j.expiry(h, r.until) {
+			if at := max(r.from, begin); asked < 0 || at < asked {
+				asked = at
+			}
+			forced = forced || r.now
+		}
+	}
+	return asked, forced
+}
+
 // promotionWaits judges Q37.
 func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 	var tally exempt.Tally
@@ -85,19 +102,7 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 	waited := 0
 	for _, home := range j.regions {
 		for i, p := range f.promotions[home] {
-			begin := time.Duration(0)
-			if i > 0 {
-				begin = f.promotions[home][i-1].at
-			}
-			asked, now := time.Duration(-1), false
-			for _, r := range all {
-				if r.may(home, p.Region) && r.from < p.at && r.until > begin && p.at < j.expiry(h, r.until) {
-					if at := max(r.from, begin); asked < 0 || at < asked {
-						asked = at
-					}
-					now = now || r.now
-				}
-			}
+			asked, now := j.firstRequest(h, home, i)
 			_, gained := timerError(h, asked, p.at)
 			if asked < 0 || now || p.at+gained > asked+j.waitsLeast() {
 				continue
@@ -106,7 +111,7 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 			for k := range h.Ops[:f.since(p.at)] {
 				op := &h.Ops[k]
 				out, ok := op.Out.(q.SendOK)
-				if !ok || op.Return > min(p.at, asked+j.heldLeast()-gained) || homeOf(out.Shard) != home || generationOf(out.Shard)+1 != p.Generation {
+				if !ok || homeOf(out.Shard) != home || generationOf(out.Shard)+1 != p.Generation {
 					continue
 				}
 				if last := out.Seq + uint64(len(op.In.(q.Send).Values)) - 1; p.ends[out.Shard] < last {

@@ -68,7 +68,7 @@ func description(v any) (d nodes.Description) {
 	case Regimes:
 		d.Text = fmt.Sprintf("directory version %d: %s", v.Version, describe.Join(v.Keyspaces, ", ", Keyspace.text))
 		d.Routine = true
-	case Progress, Progressed, Locate, Located, Prefix:
+	case Progress, Progressed, Locate, Located, Prefix, gauge, gauged, promotionPing, promotionPong:
 		d.Routine = true
 	case Sealed:
 		d = onShard(v.Shard, "%s ends at offset %d, and continues in %v", v.Shard, v.Seq, v.Children)

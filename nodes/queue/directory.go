@@ -34,13 +34,16 @@ type Stretch struct {
 }
 
 // Takeover asks the directory to make a region serve a keyspace with the given lineage. It succeeds only if the keyspace is
-// still at Generation, and none of its surveys has been revoked.
+// still at Generation, and none of its surveys and freezes has been revoked.
 type Takeover struct {
 	Home       string    `json:"home"`
 	Generation uint64    `json:"generation"`
 	Region     string    `json:"region"`
 	Lineage    []Stretch `json:"lineage"`
-	Surveys    []uint64  `json:"surveys,omitempty"` // the Index of each group's Surveyed
+
+	// Surveys holds the Index of each group's Surveyed. If the serving groups are frozen at the declared offsets, the Index
+	// of each Frozen follows.
+	Surveys []uint64 `json:"surveys,omitempty"`
 }
 
 // newRegimes returns the directory in which every region serves its own keyspace.

@@ -3,7 +3,6 @@ package queue
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
@@ -50,10 +49,21 @@ func (l *leader) checkJoining(c *coordination) {
 	}
 }
 
-// checkWaiting panics if a request has waited for more than waitedMost ticks.
+// checkWaiting panics if a request waits although no work is in progress that would answer it.
 func (l *leader) checkWaiting(env nodes.Env) {
-	l.group.Late(env, waitedMost, func(name string, w *replicated.Waiter) any {
-		l.m.broken("a request has had no reply for %d ticks; it waits for %q", w.Ticks, name)
+	l.group.Late(env, 0, func(name string, w *replicated.Waiter) any {
+		attended := false
+		switch b := w.Request.(type) {
+		case *poll:
+			attended = name == forRecords // see checkPolls
+		case Join:
+			attended = l.coordinations[name] != nil
+		case Compare:
+			attended = l.comparing[b.Home]
+		}
+		if !attended {
+			l.m.broken("a %T request waits for %q, but nothing will answer it", w.Request, name)
+		}
 		return nil
 	})
 }
@@ -78,6 +88,3 @@ func checkCommand(requests []any, entry []byte) {
 		panic(fmt.Sprintf("a %T command changes when it is encoded and decoded", c))
 	}
 }
-
-// waitedMost is well beyond the longest poll, in ticks.
-const waitedMost = 3 * maxWaitMs / int(tick/time.Millisecond)

@@ -81,10 +81,10 @@ type Tuning struct {
 
 	Tick             time.Duration // the resolution of a leader's timers
 	LoadWindow       time.Duration // over which a leader measures the rate of a shard
-	Freeze           time.Duration // for which a group takes no sends after a promotion asked it to stop
+	Freeze           time.Duration // after which a group has a freeze revoked, unless the promotion renews it
 	MirrorRetry      time.Duration // after which a pull without a reply is repeated
 	MirrorLag        time.Duration // by which a mirror trails at most, beyond a round trip, while no fault is active
-	PromotionTimeout time.Duration // for which a promotion waits for its mirrors to catch up
+	PromotionTimeout time.Duration // for a promotion whose mirrors are close; one that is not requested for twice as long is abandoned
 
 	transferBytes int
 }

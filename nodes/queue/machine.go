@@ -43,7 +43,7 @@ type machine struct {
 	layout *Layout
 	tuning *Tuning          // of this node, so it must not affect the state
 	lead   *leader          // nil on a follower
-	frozen map[string]int64 // by keyspace: the clock at the last freeze, so that the next leader honours it
+	frozen map[string]int64 // by keyspace: the log index of the last freeze, until it is revoked
 }
 
 func newMachine(bug string, l *Layout, g *Group) *machine {

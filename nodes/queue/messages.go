@@ -204,8 +204,9 @@ type Merge struct {
 	Right string `json:"right" doc:"The range that starts where left ends."`
 }
 
-// Promote requests that a region serve a keyspace. If the serving region is reachable, it first stops accepting sends, and all
-// records are mirrored. Otherwise the lineage ends at the records that were mirrored, as Promoted declares.
+// Promote requests that a region serve a keyspace. While the serving region answers, the promotion waits until all records
+// are mirrored, and stops sends only for the last of them. Otherwise the lineage ends at the records that were mirrored, as
+// Promoted declares. The promotion is abandoned unless the request is repeated.
 type Promote struct {
 	Home string `json:"home" doc:"The keyspace."`
 	To   string `json:"to" doc:"The region that is to serve the keyspace."`

@@ -15,6 +15,7 @@ type node struct {
 	atlas  map[string]*atlas // by keyspace
 	known  Regimes           // this node's copy of the directory
 	moves  []*move
+	behind map[candidacy]uint64 // the last progress of each pending promotion; see move.behind
 	resent map[string]resending // by keyspace
 }
 
@@ -28,6 +29,7 @@ func (n *node) Boot(env nodes.Env) {
 		n.atlas[region] = newAtlas(region)
 	}
 	n.resent = map[string]resending{}
+	n.behind = map[candidacy]uint64{}
 	n.recall(env)
 }
 
@@ -48,6 +50,12 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 		n.promote(env, m.From, Promote(b), true)
 	case forwardedPromotion:
 		n.promoteForwarded(env, b)
+	case promotionPing:
+		n.answerPing(env, m.From, b)
+	case promotionPong:
+		if from, member := env.Topology().Member(m.From); member {
+			n.notePong(from, b)
+		}
 	case Report:
 		n.report(env, m.From, b)
 	case Resend:

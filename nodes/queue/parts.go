@@ -208,6 +208,7 @@ type assembly struct {
 	asked uint64         // identifies the reply
 	next  int            // the first part that has not been proposed
 	early map[int]Pulled // the later parts that have arrived
+	open  bool           // further parts are expected
 }
 
 // takePart proposes the parts of a reply in order. If a part is lost, the next pull fetches the rest again.
@@ -217,7 +218,7 @@ func (l *leader) takePart(env nodes.Env, p *pull, b Pulled) {
 		return
 	}
 	if b.Asked != a.asked || a.early == nil {
-		*a = assembly{asked: b.Asked, early: map[int]Pulled{}}
+		*a = assembly{asked: b.Asked, early: map[int]Pulled{}, open: true}
 	}
 	if b.Part < a.next {
 		return

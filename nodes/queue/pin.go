@@ -62,16 +62,20 @@ func (l *leader) revokeSurveys(env nodes.Env) {
 		if r.pin.Last == 0 || l.ticks < l.surveyed[r.Home]+inTicks(l.m.tuning.PromotionTimeout) {
 			continue
 		}
-		c := revoke{r.Home, r.Generation, l.Name, r.pin.Last}
-		l.n.groups.Ask(env, Directory, c, func(env nodes.Env, answer any) {
-			if _, done := answer.(Done); done && l.m.lead == l {
-				l.offer(env, &c)
-			}
-		})
+		l.revoke(env, revoke{r.Home, r.Generation, l.Name, r.pin.Last})
 	}
 }
 
-// A revoke cancels a group's surveys up to a log index. The directory logs it first, and then the group.
+// revoke sends a revocation to the directory, and proposes it in this group once the directory has logged it.
+func (l *leader) revoke(env nodes.Env, c revoke) {
+	l.n.groups.Ask(env, Directory, c, func(env nodes.Env, answer any) {
+		if _, done := answer.(Done); done && l.m.lead == l {
+			l.offer(env, &c)
+		}
+	})
+}
+
+// A revoke cancels a group's surveys and freezes up to a log index. The directory logs it first, and then the group.
 type revoke struct {
 	Home       string `json:"home"`
 	Generation uint64 `json:"generation"`
@@ -93,6 +97,7 @@ func (c *revoke) apply(_ nodes.Env, m *machine) any {
 		if r := m.regime(c.Home); r.pin.Last == c.Index {
 			r.pin = pin{}
 		}
+		m.thaw(c.Home, c.Index)
 		return nil
 	}
 	if m.directory.keyspace(c.Home).Generation != c.Generation {
@@ -106,10 +111,11 @@ func (c *revoke) apply(_ nodes.Env, m *machine) any {
 // surveysOf returns the key in machine.revoked for a group's surveys of a keyspace.
 func surveysOf(home, group string) string { return home + "/" + group }
 
-// isRevoked reports whether the directory has revoked one of a Takeover's surveys.
+// isRevoked reports whether the directory has revoked one of a Takeover's surveys or freezes.
 func (m *machine) isRevoked(t *Takeover) bool {
+	groups := append(m.layout.groupsOf(t.Region), m.layout.groupsOf(m.directory.keyspace(t.Home).Region)...)
 	for i, index := range t.Surveys {
-		if index <= m.revoked[surveysOf(t.Home, name(t.Region, i+1))] {
+		if index <= m.revoked[surveysOf(t.Home, groups[i])] {
 			return true
 		}
 	}

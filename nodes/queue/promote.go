@@ -1,37 +1,28 @@
 package queue
 
 import (
+	"fmt"
 	"slices"
-	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/pack"
-	"faultlab/nodes/replicated"
 )
 
-// A promotion is run by a node of the region that is to serve the keyspace. The node freezes the serving groups and surveys its
-// own region's groups. Once those have caught up, or the serving groups time out, it sends a Takeover to the directory. Any
-// step may be lost or repeated: only the first Takeover from this generation in the log of D counts.
+// A promotion is run by a node of the region that is to serve the keyspace. A planned promotion has three steps:
 //
-// A freeze expires unless it is renewed, so a failed promotion blocks no sends. Each round therefore starts with a freeze
-// until the outcome is known, so that the declared lineage is still complete if the directory is slow.
+//  1. The node measures where the serving region's shards end, and waits for its own region's mirrors to get there. If
+//     that takes too long, it measures again. Sends continue meanwhile.
+//  2. It freezes the serving groups, and waits in the same way for the offsets at which they stopped.
+//  3. It surveys its own region's groups, and sends a Takeover to the directory.
+//
+// A forced promotion, or one whose serving region is unreachable, takes only the last step. Any step may be lost or
+// repeated: only the first Takeover from this generation in the log of D counts. If no client repeats the request, the
+// node abandons the promotion, and the keyspace stays where it is.
 
 const (
-	freezeTicks = 30 // how long a group stays frozen after the last Freeze; longer than a round
-	roundTicks  = 3  // between two rounds
+	roundTicks = 3  // between two attempts of a step, and between two pings
+	closeTicks = 20 // a mirror is close if it gets to its origin's offsets in this time; less than freezeTicks
+	slackTicks = 60 // the most that move.slack adds to closeTicks
 )
-
-// Freeze asks a group to reject sends to a keyspace for a while, and to report where its shards end.
-type Freeze struct {
-	Home       string `json:"home"`
-	Generation uint64 `json:"generation"`
-}
-
-// Frozen is the reply to Freeze. No send was acknowledged beyond these offsets, and none will be while the group is frozen.
-type Frozen struct {
-	Generation uint64   `json:"generation"`
-	Shards     []Cursor `json:"shards,omitempty"`
-}
 
 // Survey asks a group for the shards that it holds of a keyspace.
 type Survey struct {
@@ -45,16 +36,54 @@ type Surveyed struct {
 	Index      uint64 `json:"index,omitempty"` // of the survey in the group's log
 }
 
-// A move is a promotion that this node is running.
+// A gauge asks a group where its shards of a keyspace end. Unlike a Survey or a Freeze, it is not logged.
+type gauge struct {
+	Home string `json:"home"`
+}
+
+// gauged is the reply to gauge.
+type gauged struct {
+	Generation uint64   `json:"generation"`
+	Ends       []Cursor `json:"ends,omitempty"`
+	QuietTicks int      `json:"quiet_ticks,omitempty"` // of a mirror: since its origin last counted as answering; see noteReply
+}
+
+// A move is a promotion that this node is running. Its times are values of ticks.
 type move struct {
 	home       string
 	generation uint64 // the generation that it ends
+	now        bool   // do not wait for the serving region
 	ticks      int
-	wait       int  // ticks to the next round
-	asking     bool // a round is in progress
-	heard      int  // the tick of the serving region's last reply, or of the last Takeover based on one
-	whole      bool // the last Takeover declared a lineage that loses no records
-	now        bool // do not wait for the serving region
+	requested  int // when a client last requested it
+
+	measuring step // of the serving region
+	surveying step // of this region and the directory
+
+	goal     *goal  // nil until the serving groups have replied
+	compared bool   // the mirrors have been compared with a goal
+	behind   uint64 // records that the mirrors lacked at the last comparison
+	torn     int    // when a survey first found a child without its complete parent; 0 if the last survey did not
+
+	missed uint64 // the value of behind when the last goal expired
+	slack  int    // ticks beyond closeTicks that the mirrors have for a goal
+
+	heard    int              // when the serving region last counted as reachable
+	answered map[nodes.ID]int // when each node last answered a ping
+}
+
+// A step is a series of requests, of which one at a time is in progress.
+type step struct {
+	asking bool
+	next   int // the tick from which the next request may be sent
+}
+
+func (s *step) due(now int) bool { return !s.asking && now >= s.next }
+
+// A goal holds the offsets that the mirrors must reach.
+type goal struct {
+	ends    []Cursor
+	freezes []uint64 // the Index of each serving group's Frozen; nil if the groups were only measured
+	at      int      // when the serving groups replied
 }
 
 // promote takes the next step towards a promotion. If now is set, the promotion does not wait for the serving region.
@@ -67,11 +96,20 @@ func (n *node) promote(env nodes.Env, from nodes.ID, p Promote, now bool) {
 	case n.region != p.To:
 		to := members[env.Rand().IntN(len(members))]
 		env.Send(to, forwardedPromotion{Home: p.Home, Generation: k.Generation, Now: now})
-		env.Send(from, NotYet{Why: "asked " + string(to)})
+		env.Send(from, n.pending(k, p.To, "asked "+string(to)))
 	default:
 		n.startPromotion(env, k, now)
-		env.Send(from, NotYet{Why: "it is on its way"})
+		env.Send(from, n.pending(k, p.To, "it is on its way"))
 	}
+}
+
+// pending returns the reply to a request for a promotion that is not complete, with the last progress that this node knows.
+func (n *node) pending(k *Keyspace, to, why string) NotYet {
+	behind := n.behind[candidacy{k.Home, k.Generation, to}]
+	if behind > 0 {
+		why += fmt.Sprintf("; records that region %s has yet to mirror: %d", to, behind)
+	}
+	return NotYet{Why: why}
 }
 
 // A forwardedPromotion passes a request for a promotion to the region that is to serve. It names the generation that it ends,
@@ -88,40 +126,43 @@ func (n *node) promoteForwarded(env nodes.Env, p forwardedPromotion) {
 	}
 }
 
-// startPromotion starts to promote this node's region for a keyspace, unless that is in progress.
+// startPromotion starts to promote this node's region for a keyspace, or keeps that promotion from being abandoned.
 func (n *node) startPromotion(env nodes.Env, k *Keyspace, now bool) {
-	i := slices.IndexFunc(n.moves, func(m *move) bool { return m.home == k.Home })
+	i := slices.IndexFunc(n.moves, func(m *move) bool { return m.home == k.Home && m.generation == k.Generation })
 	if i < 0 {
 		env.Reached("queue: a promotion began")
 		i = len(n.moves)
-		n.moves = append(n.moves, &move{home: k.Home, generation: k.Generation})
+		n.moves = append(n.moves, &move{home: k.Home, generation: k.Generation, answered: map[nodes.ID]int{}})
 		env.After(tick, moving)
 	}
 	n.moves[i].now = n.moves[i].now || now
-}
-
-// timeouts returns, in ticks, how long a promotion waits for a silent region and for mirrors that have not caught up.
-func (n *node) timeouts() (silentTicks, plannedTicks int) {
-	return inTicks(n.layout.tuning.TakeoverTimeout), inTicks(n.layout.tuning.PromotionTimeout)
+	if m := n.moves[i]; m.now == now { // a planned request does not prolong a forced promotion
+		m.requested = m.ticks
+	}
 }
 
 // moving is the timer of promotions.
 const moving = "promotions"
 
-// Wake advances the running promotions, and drops those that are finished or have timed out.
+// Wake advances the running promotions, and drops those that are finished or abandoned.
 func (n *node) Wake(env nodes.Env, _ string) {
-	silentTicks, plannedTicks := n.timeouts()
 	for _, m := range slices.Clone(n.moves) {
 		m.ticks++
-		m.wait--
-		switch k := n.known.keyspace(m.home); {
-		case k.Generation != m.generation || m.ticks > 2*plannedTicks:
+		k := n.known.keyspace(m.home)
+		if k.Generation != m.generation || m.ticks-m.requested > 2*inTicks(n.layout.tuning.PromotionTimeout) {
 			n.moves = slices.DeleteFunc(n.moves, func(o *move) bool { return o == m })
-		case m.asking || m.wait > 0:
-		case m.now || m.ticks > plannedTicks && !m.whole || m.ticks-m.heard > silentTicks:
+			continue
+		}
+		if !m.now {
+			n.ping(env, m)
+			n.renewGoal(env, m, k.Region)
+		}
+		switch {
+		case !m.surveying.due(m.ticks):
+		case m.now:
 			n.survey(env, m, nil)
 		default:
-			n.freeze(env, m, k.Region)
+			n.catchUp(env, m, k.Region)
 		}
 	}
 	if len(n.moves) > 0 {
@@ -129,30 +170,95 @@ func (n *node) Wake(env nodes.Env, _ string) {
 	}
 }
 
-// freeze sends Freeze to the serving groups, and surveys this region if all of them reply.
-func (n *node) freeze(env nodes.Env, m *move, region string) {
-	m.asking = true
-	n.askAll(env, region, Freeze{m.home, m.generation}, func(env nodes.Env, answers []any) {
-		m.asking, m.wait = false, roundTicks
-		ends := []Cursor{}
-		for _, a := range answers {
-			f, ok := a.(Frozen)
-			if !ok || f.Generation != m.generation {
+// renewGoal measures the serving region again once the mirrors have had their time for the goal, and renews a freeze until
+// then. Mirrors that have stopped gaining get more time, because slow disks or links may keep them from coming closer.
+func (n *node) renewGoal(env nodes.Env, m *move, serving string) {
+	switch g := m.goal; {
+	case !m.measuring.due(m.ticks):
+	case g == nil:
+		n.measure(env, m, serving, gauge{m.home})
+	case m.ticks > g.at+closeTicks+m.slack:
+		if m.behind < m.missed {
+			m.slack = max(m.slack-closeTicks/4, 0)
+		} else {
+			m.slack = min(m.slack+closeTicks/2, slackTicks)
+		}
+		m.missed = m.behind
+		n.measure(env, m, serving, gauge{m.home})
+	case g.freezes != nil && (m.ticks-g.at)%closeTicks == 0:
+		n.askAll(env, serving, Freeze{m.home, m.generation}, func(nodes.Env, []any) {})
+	}
+}
+
+// measure sends a gauge or a Freeze to the serving groups. If all of them reply, their offsets become the goal.
+func (n *node) measure(env nodes.Env, m *move, serving string, request any) {
+	m.measuring.asking, m.goal = true, nil
+	n.askAll(env, serving, request, func(_ nodes.Env, answers []any) {
+		m.measuring = step{next: m.ticks + roundTicks}
+		g := &goal{at: m.ticks}
+		for _, answer := range answers {
+			if a, ok := answer.(gauged); ok && a.Generation == m.generation {
+				g.ends = append(g.ends, a.Ends...)
+			} else if f, ok := answer.(Frozen); ok && f.Generation == m.generation {
+				g.ends, g.freezes = append(g.ends, f.Shards...), append(g.freezes, f.Index)
+			} else {
 				return
 			}
-			ends = append(ends, f.Shards...)
 		}
-		m.heard = m.ticks
-		n.survey(env, m, ends)
+		m.goal = g
 	})
 }
 
-// survey asks this region's groups for their shards, and sends a Takeover if they have reached ends. If ends is nil, because
-// the serving region's state is unknown, it declares whatever they have.
-func (n *node) survey(env nodes.Env, m *move, ends []Cursor) {
-	m.asking = true
+// catchUp compares this region's mirrors with the goal, and takes the next step if they have reached it.
+func (n *node) catchUp(env nodes.Env, m *move, serving string) {
+	m.surveying.asking = true
+	asked := m.ticks
+	n.askAll(env, n.region, gauge{m.home}, func(env nodes.Env, answers []any) {
+		m.surveying.asking = false
+		var mirrored []Cursor
+		for _, answer := range answers {
+			a, ok := answer.(gauged)
+			if !ok || a.Generation != m.generation {
+				return
+			}
+			mirrored = append(mirrored, a.Ends...)
+			m.heard = max(m.heard, asked-a.QuietTicks)
+		}
+		g := m.goal
+		if g != nil {
+			m.compared = true
+			m.behind = lacking(mirrored, g.ends)
+		}
+		switch {
+		case n.unreachable(m):
+			n.survey(env, m, nil)
+		case g == nil || m.behind > 0:
+		case g.freezes != nil:
+			n.survey(env, m, g)
+		case n.reachesDirectory(m): // only the directory can end a freeze
+			n.measure(env, m, serving, Freeze{m.home, m.generation})
+		}
+	})
+}
+
+// lacking returns the number of records up to ends that are not mirrored.
+func lacking(mirrored, ends []Cursor) (records uint64) {
+	has := make(map[Shard]uint64, len(mirrored))
+	for _, c := range mirrored {
+		has[c.Shard] = c.Seq
+	}
+	for _, c := range ends {
+		records += c.Seq - min(c.Seq, has[c.Shard])
+	}
+	return records
+}
+
+// survey asks this region's groups for their shards, and sends a Takeover if they have reached a frozen goal. Without a
+// goal, it declares whatever they have.
+func (n *node) survey(env nodes.Env, m *move, g *goal) {
+	m.surveying.asking = true
 	n.askAll(env, n.region, Survey{m.home}, func(env nodes.Env, answers []any) {
-		m.asking, m.wait = false, roundTicks
+		m.surveying = step{next: m.ticks + roundTicks}
 		var held []Held
 		var surveys []uint64
 		for _, a := range answers {
@@ -164,72 +270,56 @@ func (n *node) survey(env nodes.Env, m *move, ends []Cursor) {
 			surveys = append(surveys, s.Index)
 		}
 		all, ok := lineage(held)
-		missing := slices.ContainsFunc(ends, func(c Cursor) bool {
-			return !slices.ContainsFunc(all, func(s Stretch) bool { return s.At.Shard == c.Shard && s.End == c.Seq })
-		})
-		switch silentTicks, plannedTicks := n.timeouts(); {
-		case missing, !ok && m.ticks <= plannedTicks+silentTicks: // a mirror truncated for repair may never be complete
+		if ok {
+			m.torn = 0
+		} else if m.torn == 0 {
+			m.torn = m.ticks
+		}
+		switch {
+		case g != nil && ok && covers(all, g.ends):
+			env.Reached("queue: a promotion declares all there is")
+			surveys = append(surveys, g.freezes...)
+		case g != nil, !m.now && !n.unreachable(m):
 			return
-		case ends == nil:
+		case ok, m.ticks-m.torn > inTicks(n.layout.tuning.PromotionTimeout): // a mirror truncated for repair may stay so
 			env.Reached("queue: a promotion declares what was copied")
 		default:
-			env.Reached("queue: a promotion declares all there is")
+			return
 		}
-		m.asking, m.whole = true, ends != nil
-		// The reply only ends this round. The directory broadcasts the outcome.
-		n.groups.Ask(env, Directory, Takeover{m.home, m.generation, n.region, all, surveys}, func(env nodes.Env, _ any) {
-			m.asking, m.wait = false, roundTicks
-			if m.whole {
-				m.heard = m.ticks
-			}
+		m.surveying.asking = true
+		// The reply only ends this attempt. The directory broadcasts the outcome.
+		n.groups.Ask(env, Directory, Takeover{m.home, m.generation, n.region, all, surveys}, func(nodes.Env, any) {
+			m.surveying = step{next: m.ticks + roundTicks}
 		})
 	})
 }
 
-// A freeze is a Freeze in the log. It reports where the shards end after all earlier proposals have been applied.
-type freeze struct{ Freeze }
-
-func (*freeze) kind() kind { return freezeKind }
-
-func (c *freeze) pack(p *pack.Pack) {
-	packMark(p)
-	p.Text(&c.Home)
-	p.Number(&c.Generation)
+// covers reports whether a lineage has each of the given shards, with the given end.
+func covers(all []Stretch, ends []Cursor) bool {
+	return !slices.ContainsFunc(ends, func(c Cursor) bool {
+		return !slices.ContainsFunc(all, func(s Stretch) bool { return s.At.Shard == c.Shard && s.End == c.Seq })
+	})
 }
 
-func (c *freeze) apply(_ nodes.Env, m *machine) any {
-	if !m.serves(c.Home, c.Generation) {
-		return Frozen{Generation: m.regime(c.Home).Generation}
-	}
-	m.frozen[c.Home] = m.clock
-	if l := m.lead; l != nil {
-		l.frozen[c.Home] = l.ticks + freezeTicks
-	}
-	a := Frozen{Generation: c.Generation}
-	for _, s := range m.list {
-		if s.home == c.Home {
-			a.Shards = append(a.Shards, Cursor{Shard: s.Shard, Seq: s.end()})
+// gauge returns the reply to a gauge. A mirror also ends its pause, because a promotion waits for it.
+func (l *leader) gauge(q gauge) gauged {
+	r := l.m.regime(q.Home)
+	a := gauged{Generation: r.Generation, Ends: l.m.endsOf(q.Home)}
+	if p := l.pullFrom(r.Region); p != nil {
+		a.QuietTicks = l.ticks - p.answered
+		if p.asked == "" && !p.assembly.open {
+			p.wait = 0
 		}
 	}
 	return a
 }
 
-// still returns the keyspaces that were frozen so recently, by the group's clock, that a promotion may rely on the freeze.
-func (m *machine) still() (homes []string) {
-	step := time.Duration(clockStep.Max) // an earlier leader may have had any clock-step
-	lately := step + max(step, freezeTicks*tick)
-	for _, r := range m.regimes {
-		if at, frozen := m.frozen[r.Home]; frozen && m.clock-at <= lately.Milliseconds() {
-			homes = append(homes, r.Home)
+// endsOf returns the last offset of each shard of a keyspace.
+func (m *machine) endsOf(home string) (all []Cursor) {
+	for _, s := range m.list {
+		if s.home == home {
+			all = append(all, Cursor{Shard: s.Shard, Seq: s.end()})
 		}
 	}
-	return homes
-}
-
-// freeze makes the group reject sends to a keyspace for a while, and proposes the command that reports the ends of its shards.
-func (l *leader) freeze(env nodes.Env, a replicated.Asker, b Freeze) {
-	if l.m.serves(b.Home, b.Generation) {
-		l.frozen[b.Home] = l.ticks + freezeTicks
-	}
-	l.group.Propose(env, a, &freeze{b})
+	return all
 }

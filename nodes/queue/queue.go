@@ -22,6 +22,8 @@
 //
 //   - mirror.go and parts.go: mirrors
 //   - promote.go, lineage.go and directory.go: promotions
+//   - reachability.go: whether the serving region is unreachable
+//   - freeze.go: the pause of sends before a planned promotion
 //   - pin.go: retention while a promotion is pending
 //   - regime.go: the effect of a promotion on a group
 //   - refusal.go: the refusal of a send, which must hold after a promotion
@@ -81,13 +83,14 @@ func System() nodes.System {
 		Requests: []any{
 			Send{}, Poll{}, Commit{}, Read{}, Describe{}, Split{}, Merge{}, SnapshotNow{}, Locate{}, Finish{}, SealRight{}, Adopt{},
 			Join{}, Leave{}, Deliver{}, Effects{}, Takeover{}, Freeze{}, Survey{}, TailOf{}, Stand{}, PutBack{}, Compare{}, SumsAt{},
-			Progress{}, Flip{}, confirmPassed{}, revoke{}, confirmIssued{}, adoptPart{},
+			Progress{}, Flip{}, confirmPassed{}, revoke{}, confirmIssued{}, adoptPart{}, gauge{},
 		},
 		Bodies: []any{
 			SendOK{}, Assigned{}, Committed{}, Records{}, Gone{}, Described{}, Delivered{}, Effected{},
 			Lead{}, Promote{}, PromoteNow{}, Reload{}, Report{}, Reported{}, Resend{}, Reconcile{}, Reconciled{},
 			Taken{}, Elsewhere{}, Located{}, Frozen{}, Surveyed{}, TailHeld{}, Stands{}, Compared{}, Sums{}, Progressed{},
 			Pull{}, Pulled{}, Regimes{}, forwardedPromotion{}, tentativeRefusal{}, partsLogged{},
+			gauged{}, promotionPing{}, promotionPong{},
 			Prefix{}, Serves{}, Sealed{}, Promoted{}, Learnt{}, Digest{},
 		},
 		// These leaders expose their proposals, including a duplicate that the log then drops.

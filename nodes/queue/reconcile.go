@@ -115,7 +115,9 @@ func (l *leader) narrow(env nodes.Env, c *comparison) {
 	}
 	switch {
 	case len(q.Places) > 0:
+		l.comparing[c.Home] = true
 		l.n.groups.Ask(env, name(c.Region, l.Number), q, func(env nodes.Env, answer any) {
+			delete(l.comparing, c.Home)
 			if s, ok := answer.(Sums); l.m.lead != l {
 				return
 			} else if ok {
@@ -125,6 +127,7 @@ func (l *leader) narrow(env nodes.Env, c *comparison) {
 			l.compared(env, c.Home, NotYet{Why: "who serves the keyspace does not answer"})
 		})
 	case len(c.repaired) > 0:
+		l.comparing[c.Home] = true
 		l.offer(env, &repair{Home: c.Home, Generation: c.Generation, Compared: c.compared, Firsts: c.repaired})
 	default:
 		l.compared(env, c.Home, Compared{Compared: c.compared})
@@ -216,6 +219,9 @@ func (c *repair) pack(p *pack.Pack) {
 }
 
 func (c *repair) apply(env nodes.Env, m *machine) any {
+	if m.lead != nil {
+		delete(m.lead.comparing, c.Home)
+	}
 	r := m.regime(c.Home)
 	if r.Generation != c.Generation || r.Region == m.Region {
 		m.lead.compared(env, c.Home, NotYet{Why: "promoted meanwhile"})

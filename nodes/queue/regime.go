@@ -2,6 +2,7 @@ package queue
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"faultlab/nodes"
@@ -69,6 +70,7 @@ func (n *node) learn(env nodes.Env, r Regimes) {
 		if k.Generation > n.known.keyspace(k.Home).Generation {
 			env.Emit(Promoted{Home: k.Home, Generation: k.Generation, Region: k.Region, Declared: k.cursors()})
 			env.Emit(Learnt{k.Home, k.Generation})
+			maps.DeleteFunc(n.behind, func(c candidacy, _ uint64) bool { return c.Home == k.Home })
 		}
 	}
 	checkLearnt(env)

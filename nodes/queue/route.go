@@ -15,6 +15,10 @@ func patience(request any) (silence, whole time.Duration) {
 	if _, is := request.(confirmPassed); is {
 		return 0, confirmTicks * tick
 	}
+	switch request.(type) {
+	case gauge, Freeze: // a planned promotion must also complete over a slow link
+		return 0, slowTicks * tick
+	}
 	if _, is := request.(Commit); is { // to reject an unknown shard, a gateway may have to find four remote leaders
 		return 0, (giveUpTicks + farTicks) * tick
 	}
@@ -29,6 +33,7 @@ func patience(request any) (silence, whole time.Duration) {
 const (
 	farTicks    = 8  // a gateway retries after this many ticks without a reply, beyond a poll's wait
 	giveUpTicks = 18 // and gives up after this many, just before the client does
+	slowTicks   = 60 // a promotion waits this long for the reply of a group
 )
 
 // A route finds the group for a request. The group is in region or, if that is "", in the region that serves the keyspace. It

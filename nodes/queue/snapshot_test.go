@@ -24,6 +24,10 @@ func TestSnapshotPreservesFrozenKeyspaces(t *testing.T) {
 		t.Errorf("%v hold still, and A was asked to", got)
 	}
 	m.Do(nil, &age{Ms: 3 * m.tuning.ClockStep.Milliseconds()})
+	if got := loaded(); got == nil {
+		t.Error("time has ended the freeze")
+	}
+	m.Do(nil, &revoke{Home: "A"})
 	if got := loaded(); got != nil {
 		t.Errorf("%v hold still for ever", got)
 	}

@@ -283,7 +283,7 @@ func (m *machine) stand(q Stand) (a Stands) {
 
 // putBack proposes tail records, unless the group is frozen for a promotion.
 func (l *leader) putBack(env nodes.Env, a replicated.Asker, b PutBack) {
-	if l.frozen[b.Home] > l.ticks {
+	if l.isFrozen(b.Home) {
 		l.group.Answer(env, a, NotYet{Why: "the keyspace is about to be promoted"})
 		return
 	}

@@ -183,7 +183,7 @@
   plan: plans/freeze-never-expires.yaml
   flags: --time 40s
   edits:
-    - file: nodes/queue/promote.go
+    - file: nodes/queue/freeze.go
       old: "a := Frozen{Generation: c.Generation}"
       new: |-
         if mistake("freeze-never-expires") && m.lead != nil {

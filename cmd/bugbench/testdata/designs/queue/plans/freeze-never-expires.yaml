@@ -1,6 +1,5 @@
-# Region B hears nothing from A and freezes its keyspace, but the directory has no majority.
+# Region B freezes keyspace A, but its takeover never reaches the directory.
 format: 1
-actions: [promote]
 faults:
-  - {kind: kill, nodes: [a1, c1], at: 1s, for: 38s}
-  - {kind: partition, form: one-way, links: [a2>b1, a2>b2, a2>b3, a3>b1, a3>b2, a3>b3], at: 4s, for: 12s}
+  - {kind: loss, types: [relay.takeover], quality: {loss_per_mille: 1000}, at: 1s, for: 15s}
+  - {kind: ops, form: promote, group: A, nodes: [b1], at: 3s, for: 3s}
