@@ -24,6 +24,7 @@ func TestMain(m *testing.M) { sizetest.Main(m, func() int { return cmd.Main(queu
 func BenchmarkRealSize(b *testing.B) {
 	b.Run("small", func(b *testing.B) { newBacklog(b, 100, 100).run(math.Inf(1)) })
 	b.Run("large", func(b *testing.B) { newBacklog(b, 200_000, 1).run(4) })
+	b.Run("failover", func(b *testing.B) { newBacklog(b, 100, 100).failOver() })
 }
 
 const (
@@ -211,4 +212,94 @@ func (c *backlog) expire() {
 		}
 		return nil
 	})
+}
+
+// failOver lets a consumer join late, builds the backlog while region B is down, and promotes B as soon as it starts.
+func (c *backlog) failOver() {
+	c.Start()
+	c.joinLate()
+	c.Kill(c.mirror...)
+	c.fillTo(int(c.end())*c.valueBytes + sizetest.Size(backlogBytes))
+	c.Start(c.mirror...)
+	backlogged := c.end()
+	later := c.promoteUnderLoad()
+	began := time.Now()
+	c.consume(later)
+	c.b.ReportMetric(time.Since(began).Seconds(), "consume-s")
+	c.b.ReportMetric(float64(backlogged), "records")
+}
+
+// joinLate registers a consumer group once the shard has logged that the mirror has its first records.
+func (c *backlog) joinLate() {
+	c.fillTo(10_000 * c.valueBytes)
+	sizetest.Retry(c.b, func() error {
+		if s := c.state(c.origin[0]); s.AgeMs < 10_000 || c.state(c.mirror[0]).End < s.End {
+			return fmt.Errorf("the first records are %d ms old, or not mirrored", s.AgeMs)
+		}
+		return nil
+	})
+	a := sizetest.Must[q.Assigned](c.Cluster, c.origin[0], q.Join{Home: "A", Group: "g", Member: "m"})
+	sizetest.Must[q.Records](c.Cluster, c.origin[0],
+		q.Poll{Home: "A", Group: "g", Member: "m", Generation: a.Generation, Shard: c.shard, Max: 1})
+}
+
+// promoteUnderLoad requests the promotion of region B between sends, until B has acknowledged one. It returns the
+// acknowledgements of those sends.
+func (c *backlog) promoteUnderLoad() (acks []q.SendOK) {
+	began := time.Now()
+	var slowest time.Duration
+	for ; len(acks) == 0 || acks[len(acks)-1].Shard == c.shard; time.Sleep(20 * time.Millisecond) {
+		if len(acks)%10 == 0 {
+			ctx, cancel := context.WithTimeout(c.b.Context(), time.Second)
+			_, _ = sizetest.Once[q.Done](ctx, c.Cluster, c.origin[0], q.Promote{Home: "A", To: "B"}) // sends show the outcome
+			cancel()
+		}
+		sent := time.Now()
+		acks = append(acks, sizetest.Must[q.SendOK](c.Cluster, c.origin[0], c.send(0, len(c.offsets)+len(acks))))
+		slowest = max(slowest, time.Since(sent))
+		if time.Since(began) > 5*time.Minute {
+			c.b.Fatal("the promotion does not complete")
+		}
+	}
+	c.b.ReportMetric(time.Since(began).Seconds(), "promotion-s")
+	c.b.ReportMetric(float64(slowest.Milliseconds()), "slowest-send-ms")
+	return acks
+}
+
+// consume polls the key's records in region B as the group's only member. They must be those of the backlog and then those
+// of the later sends, in the order of their acknowledged offsets.
+func (c *backlog) consume(later []q.SendOK) {
+	sends := map[q.SendOK]int{}
+	for i, seq := range c.offsets {
+		sends[q.SendOK{Shard: c.shard, Seq: seq}] = i
+	}
+	for i, ok := range later {
+		sends[ok] = len(c.offsets) + i
+	}
+	gateway, received := c.mirror[0], 0
+	for _, shard := range []q.Shard{c.shard, later[len(later)-1].Shard} {
+		var want []string // the rest of the current send
+		for after, end := uint64(0), uint64(1); after < end; {
+			a := sizetest.Must[q.Assigned](c.Cluster, gateway, q.Join{Home: "A", Group: "g", Member: "m"})
+			got := sizetest.Must[q.Records](c.Cluster, gateway,
+				q.Poll{Home: "A", Group: "g", Member: "m", Generation: a.Generation, Shard: shard, After: after})
+			for _, r := range got.Records {
+				after++
+				if i, starts := sends[q.SendOK{Shard: shard, Seq: after}]; starts && len(want) == 0 {
+					want = c.send(0, i).Values
+				}
+				if len(want) == 0 || r.Seq != after || r.Value != want[0] {
+					c.b.Fatalf("offset %d of %v has the wrong record %+v", after, shard, r)
+				}
+				want = want[1:]
+			}
+			end = got.End
+			received += len(got.Records)
+			sizetest.Must[q.Committed](c.Cluster, gateway,
+				q.Commit{Home: "A", Group: "g", Member: "m", Generation: a.Generation, Shard: shard, Seq: after})
+		}
+	}
+	if sent := (len(c.offsets) + len(later)) * c.batch; received != sent {
+		c.b.Fatalf("the consumer received %d of %d records", received, sent)
+	}
 }
