@@ -112,3 +112,21 @@ func TestDiskWithoutARecordAdoptsTheGivenKnobs(t *testing.T) {
 	c.start("a1")
 	c.mustRefuse("this node's disk has 7, but the node was started with 4", "a1")
 }
+
+func TestDelayedCallDoesNotIsolateANodeWhoseKnobWasCorrected(t *testing.T) {
+	c := operate(t, 1, withKnobs(), topology(1, 3))
+	c.start("a1", "a2")
+	c.mustAdd("a1", "A/x")
+	slow := []nodes.Link{{From: "a3", To: "a1"}, {From: "a3", To: "a2"}}
+	heal, err := c.Degrade(t.Context(), slow, nodes.Quality{Delay: 10 * time.Second})
+	c.must(err)
+	c.set(widthKnob, 7, "a3")
+	c.start("a3")
+	c.mustRefuse("has 4, but this node has 7", "a3")
+	c.must(heal(t.Context()))
+	clear(c.knobs)
+	c.start("a3")
+	c.run(15 * time.Second)
+	c.stop("a2")
+	c.mustAdd("a3", "A/x")
+}

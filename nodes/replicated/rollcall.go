@@ -16,8 +16,8 @@ import (
 //   - If any node knew that the group had started before that node first heard of this boot, the member rejoins as a
 //     learner. So does a member that merely starts late, because a peer cannot rule out that a predecessor took part.
 //   - If all nodes have answered and none knew that, the member founds the group.
-//   - If only a majority of the voters has answered, the member founds the group after [foundingRounds]. A new cluster
-//     thus starts although some nodes are missing.
+//   - If only a majority of the voters has answered, the member founds the group after [foundingRounds], unless it has
+//     heard of a start by then. A new cluster thus starts although some nodes are missing.
 //
 // A group has started once a member has left the initial term, which takes a majority of founders. A member that rejoins
 // therefore never takes away a vote that the first election needs. Every node stores which groups have started, also
@@ -88,7 +88,8 @@ func (n *Node) waiting() bool {
 }
 
 // callRoll runs one round. It calls the nodes that have not answered, and the voters of the groups that are not known to
-// have started. The roll call ends when there are no such nodes.
+// have started. While a member waits, it calls all nodes, because they may have learned more. The roll call ends when no
+// node is left to call.
 func (n *Node) callRoll(env nodes.Env) {
 	n.roll.rounds++
 	for _, m := range n.members {
@@ -100,7 +101,7 @@ func (n *Node) callRoll(env nodes.Env) {
 	call, more := n.ownCall(env), false
 	for _, id := range env.Topology().IDs() {
 		unstarted := func(p *place) bool { return slices.Contains(p.Voters, id) && !slices.Contains(call.Started, p.Name) }
-		if id != env.ID() && (!n.roll.answered[id] || slices.ContainsFunc(n.places, unstarted)) {
+		if id != env.ID() && (!n.roll.answered[id] || n.waiting() || slices.ContainsFunc(n.places, unstarted)) {
 			env.Send(id, call)
 			more = true
 		}
@@ -192,6 +193,7 @@ func (n *Node) hearRoll(env nodes.Env, from nodes.ID, call rollCall) (agrees boo
 		k.Name, from, k.Format(call.Fixed[k.Name]), k.Format(n.record.Knobs[k.Name]))
 	if _, known := n.roll.differs[from]; !known {
 		env.Logf("%s", why)
+		env.After(roundInterval, rollTimer) // the call may be a delayed one, from a boot before the value was corrected
 	}
 	n.roll.differs[from] = call
 	delete(n.roll.answered, from)
@@ -241,6 +243,8 @@ func (n *Node) found(env nodes.Env) {
 		case complete:
 			m.log.Found(env)
 		case m.foundingRounds <= foundingRounds:
+		case slices.Contains(n.record.Started, m.Name): // the start may predate this boot, and a silent node may have seen it
+			n.rejoin(env, "another node", []string{m.Name})
 		case leader != "" && !n.roll.answered[leader]: // the group has started, and only the answer that says so is missing
 			n.rejoin(env, leader, []string{m.Name})
 		default:

@@ -156,3 +156,17 @@ func TestRandomStartsAndWipesLoseNothing(t *testing.T) {
 		})
 	}
 }
+
+func TestEmptyMajorityHeedsANodeThatLearnsOfTheGroupLater(t *testing.T) {
+	c := operate(t, 1, oneGroup(3), topology(2, 3))
+	c.start("a1", "a2", "b1")
+	c.mustAdd("a1", "A/x")
+	c.run(3 * time.Second)
+	c.stop("a1", "b1")
+	c.wipe("a2")
+	c.cut([]nodes.ID{"b1"}, c.topology.In("A"))
+	c.start("a2", "a3", "b2")
+	c.run(500 * time.Millisecond)
+	c.start("b1") // it tells b2, which has already answered a2 and a3
+	c.mustNotServe("a3", "A/x")
+}
