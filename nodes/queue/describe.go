@@ -81,7 +81,7 @@ func description(v any) (d nodes.Description) {
 	case nodes.LogRecord:
 		if v.Log == regimesLog {
 			var r Regimes
-			pack.Read(v.Data, r.pack)
+			pack.Read(v.Data, r.packStored)
 			d = nodes.Description{Type: "regimes", Text: description(r).Text, Body: r}
 		}
 	case replicated.SavedState:

@@ -15,6 +15,7 @@ const tellTicks = 20
 type Regimes struct {
 	Version   uint64     `json:"version"`
 	Keyspaces []Keyspace `json:"keyspaces"`
+	Lossless  []string   `json:"lossless,omitempty"` // the keyspaces whose last promotion declared frozen offsets; see publish
 }
 
 // A Keyspace records the serving region, the number of promotions, and the canonical lineage that the last promotion declared.
@@ -138,6 +139,9 @@ func (c *takeover) apply(env nodes.Env, m *machine) any {
 		checkLineage(c.Home, c.Lineage)
 	}
 	m.directory = &d
+	if len(c.Surveys) > m.layout.perRegion {
+		m.revoked[losslessOf(c.Home)] = c.Generation + 1
+	}
 	m.lead.publish(env)
 	return Done{}
 }
@@ -147,8 +151,26 @@ func (l *leader) publish(env nodes.Env) {
 	if l == nil {
 		return
 	}
+	d := *l.m.directory
+	for _, k := range d.Keyspaces {
+		if k.Generation > 0 && k.Generation == l.m.revoked[losslessOf(k.Home)] {
+			d.Lossless = append(d.Lossless, k.Home)
+		}
+	}
 	for _, id := range env.Topology().IDs() {
-		env.Send(id, *l.m.directory)
+		env.Send(id, d)
+	}
+}
+
+// losslessOf returns the key in machine.revoked for the last generation of a keyspace that started from frozen offsets.
+// The encoding of the directory itself has no room for it.
+func losslessOf(home string) string { return home + "/lossless" }
+
+// packStored encodes the directory as a node stores it. Earlier releases stored no Lossless.
+func (r *Regimes) packStored(p *pack.Pack) {
+	r.pack(p)
+	if p.Reading() && p.Left() || len(r.Lossless) > 0 {
+		pack.List(p, &r.Lossless, func(home *string, p *pack.Pack) { p.Text(home) })
 	}
 }
 

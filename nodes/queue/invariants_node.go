@@ -12,7 +12,7 @@ import (
 // checkWritten panics if data, the directory as a node writes it to disk, does not decode to r.
 func (r *Regimes) checkWritten(data []byte) {
 	var again Regimes
-	if pack.Read(data, again.pack); !pack.Same(*r, again) {
+	if pack.Read(data, again.packStored); !pack.Same(*r, again) {
 		panic(fmt.Sprintf("version %d of the directory changes when it is encoded and decoded", r.Version))
 	}
 }

@@ -32,7 +32,7 @@ type machine struct {
 	memberships map[string]*membership // of consumer groups that are coordinated here
 	sinks       map[string]*sink       // by keyspace
 	directory   *Regimes               // set only in the group D
-	revoked     map[string]uint64      // in the group D: the log index of the last revoked survey; see surveysOf
+	revoked     map[string]uint64      // in the group D: the log index of the last revoked survey; see surveysOf and losslessOf
 	index       uint64                 // of the last entry
 	changed     bool                   // a shard has started or ended since the last full check
 

@@ -59,7 +59,9 @@ func (f *failover) request(d time.Duration) {
 // finish completes the promotion, and checks that it left no record out.
 func (f *failover) finish() {
 	f.t.Helper()
-	until[Done](f.world, "C", time.Minute, Promote{"A", "C"})
+	if until[Done](f.world, "C", time.Minute, Promote{"A", "C"}).Lossy {
+		f.t.Error("the reply says that records may be left out")
+	}
 	f.run(3 * time.Second)
 	for _, tail := range until[Reported](f.world, "A", 10*time.Second, Report{Home: "A"}).Tail {
 		f.t.Errorf("%d records of %v were left out", len(tail.Records), tail.Shard)
@@ -110,10 +112,10 @@ func (f *failover) runUntil(probe string) {
 
 func TestPlannedPromotionWaitsForBacklogWithoutStoppingSends(t *testing.T) {
 	f := newFailover(t, 20_000)
-	var progress []NotYet
+	var progress []uint64
 	for range 7 {
 		f.request(time.Second)
-		progress = append(progress, expect[NotYet](f.world, "C", Promote{"A", "C"}))
+		progress = append(progress, expect[NotYet](f.world, "A", Promote{"A", "C"}).Behind)
 	}
 	if len(slices.Compact(progress)) < 5 {
 		t.Errorf("the replies show no progress: %v", progress)
@@ -241,4 +243,22 @@ func TestComparisonMayWaitLongForItsRepair(t *testing.T) {
 		}
 	}()
 	l.checkWaiting(silent{})
+}
+
+func TestReplySaysWhetherPromotionMayHaveLeftRecordsOut(t *testing.T) {
+	f := newFailover(t, 0)
+	check := func(request any, lossy bool) {
+		t.Helper()
+		first := until[Done](f.world, "B", 10*time.Second, request)
+		f.kill(f.top.In("B")...)()
+		if again := expect[Done](f.world, "B", request); first.Lossy != lossy || again != first {
+			t.Errorf("%#v got %+v, and %+v after a restart", request, first, again)
+		}
+		f.run(5 * time.Second)
+	}
+	check(Promote{"A", "A"}, false)
+	check(Promote{"A", "C"}, false)
+	check(PromoteNow{"A", "A"}, true)
+	f.cut("A")
+	check(Promote{"A", "B"}, true)
 }

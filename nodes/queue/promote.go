@@ -92,7 +92,7 @@ func (n *node) promote(env nodes.Env, from nodes.ID, p Promote, now bool) {
 	members := env.Topology().In(p.To)
 	switch {
 	case k.Region == p.To:
-		env.Send(from, Done{})
+		env.Send(from, Done{Lossy: k.Generation > 0 && !slices.Contains(n.known.Lossless, k.Home)})
 	case n.region != p.To:
 		to := members[env.Rand().IntN(len(members))]
 		env.Send(to, forwardedPromotion{Home: p.Home, Generation: k.Generation, Now: now})
@@ -109,7 +109,7 @@ func (n *node) pending(k *Keyspace, to, why string) NotYet {
 	if behind > 0 {
 		why += fmt.Sprintf("; records that region %s has yet to mirror: %d", to, behind)
 	}
-	return NotYet{Why: why}
+	return NotYet{Why: why, Behind: behind}
 }
 
 // A forwardedPromotion passes a request for a promotion to the region that is to serve. It names the generation that it ends,

@@ -62,7 +62,7 @@ func (n *node) learn(env nodes.Env, r Regimes) {
 		return
 	}
 	log := env.Disk().Log(regimesLog)
-	data := pack.Bytes(r.pack)
+	data := pack.Bytes(r.packStored)
 	r.checkWritten(data)
 	log.Snapshot(log.Append(data), data)
 	env.Disk().Sync()
@@ -103,7 +103,7 @@ func (n *node) learn(env nodes.Env, r Regimes) {
 func (n *node) recall(env nodes.Env) {
 	n.known = *newRegimes(n.layout.Regions)
 	if data, _, _, err := env.Disk().Log(regimesLog).Read(); err == nil && data != nil {
-		pack.Read(data, n.known.pack)
+		pack.Read(data, n.known.packStored)
 	}
 }
 

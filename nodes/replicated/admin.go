@@ -45,12 +45,15 @@ type Snapshot struct {
 }
 
 // Done is the reply to an admin request whose result has been reached.
-type Done struct{}
+type Done struct {
+	Lossy bool `json:"lossy,omitempty" doc:"A failover did not wait for the old region, so it may have left acknowledged records out."`
+}
 
 // NotYet is the reply to an admin request whose result has not been reached, but may be soon.
 type NotYet struct {
 	Why     string `json:"why" doc:"The reason, for people. The operation is not complete, but may be under way. The sender repeats the request."`
 	Changed uint64 `json:"changed,omitempty" doc:"If the request's field after is out of date: the value with which to repeat the request."`
+	Behind  uint64 `json:"behind,omitempty" doc:"For a failover: the records that the new region still lacked when they were last counted."`
 }
 
 // Snapshot takes a snapshot of a group's state now, and compacts its log. It returns [Done] or [NotYet], or
@@ -158,7 +161,7 @@ func (m *member) seat(env nodes.Env, b Reseat) any {
 	case b.After > m.log.Applied():
 		return Refused{fmt.Sprintf("after is %d, but the last membership change of %s is %d", b.After, m.Name, last)}
 	case b.After > 0 && b.After < last:
-		return NotYet{"its members have changed since", last}
+		return NotYet{Why: "its members have changed since", Changed: last}
 	case m.lead.seating == last: // the membership is unknown until the pending change is applied
 		return NotYet{Why: "its members are changing"}
 	}
