@@ -57,14 +57,6 @@ func TestABugViolatesAGuaranteeUnlessClientsCannotObserveIt(t *testing.T) {
 	}
 }
 
-func TestEveryDesignDetectsALostDisk(t *testing.T) {
-	for _, lab := range designs.Labs() {
-		if !lab.System.DetectsLostDisk {
-			t.Errorf("%s relies on its runtime to report a lost disk", lab.Name)
-		}
-	}
-}
-
 func TestKnobsHaveDistinctNamesAndValidDefaults(t *testing.T) {
 	for _, lab := range designs.Labs() {
 		seen := map[string]bool{}

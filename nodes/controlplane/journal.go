@@ -17,7 +17,8 @@ type journal struct {
 
 // Belongings are what a machine keeps on its disk.
 type belongings struct {
-	lost  bool             // its disk is gone, and it does nothing until a leader has told it what holds
+	lost  bool             // its disk is new, and it does nothing until a leader has sent the plans
+	disk  uint64           // a random number that identifies the disk
 	plans map[string]*Plan // in force, by service
 	held  map[string]*held // copies of volumes
 }
@@ -28,6 +29,7 @@ func nothing() belongings { return belongings{plans: map[string]*Plan{}, held: m
 type record struct {
 	Whole  bool   `json:"whole,omitempty"` // it is all, and what was before is gone
 	Lost   bool   `json:"lost,omitempty"`
+	Disk   uint64 `json:"disk,omitempty"` // only while Lost
 	Plans  []Plan `json:"plans,omitempty"`
 	Copies []Copy `json:"copies,omitempty"` // of volumes, each in place of the one before
 	Volume string `json:"volume,omitempty"` // that has more items
@@ -42,7 +44,7 @@ func (m *machine) recover(env nodes.Env) {
 	if snapshot != nil {
 		records = append([][]byte{snapshot}, records...)
 	}
-	if err != nil || len(records) == 0 && env.Boot() != nodes.New {
+	if err != nil || len(records) == 0 {
 		m.forget(env)
 		return
 	}
@@ -54,9 +56,7 @@ func (m *machine) recover(env nodes.Env) {
 		m.redo(r)
 		m.wrote(r, env.ID())
 	}
-	if m.records = len(records); m.records == 0 {
-		m.keep(env, record{Whole: true}) // so that an empty disk is one that was lost
-	}
+	m.records = len(records)
 }
 
 func (b *belongings) redo(r record) {
@@ -64,7 +64,7 @@ func (b *belongings) redo(r record) {
 		clear(b.plans)
 		clear(b.held)
 	}
-	b.lost = r.Lost
+	b.lost, b.disk = r.Lost, r.Disk
 	for _, p := range r.Plans {
 		b.plans[p.Service] = &p
 	}
@@ -88,7 +88,9 @@ func (m *machine) keep(env nodes.Env, r record) {
 			r.Copies = append(r.Copies, m.held[name].Copy)
 		}
 	}
-	r.Lost = m.lost
+	if m.lost {
+		r.Lost, r.Disk = true, m.disk
+	}
 	data, err := json.Marshal(r)
 	if err != nil {
 		panic(err) // plain values
@@ -103,7 +105,7 @@ func (m *machine) keep(env nodes.Env, r record) {
 
 // forget makes this machine one that has nothing, and knows it.
 func (m *machine) forget(env nodes.Env) {
-	env.Reached("controlplane: a machine had lost its disk")
+	m.disk = env.Rand().Uint64() | 1
 	clear(m.plans)
 	clear(m.held)
 	m.lost, m.records = true, keepMost

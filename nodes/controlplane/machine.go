@@ -70,7 +70,7 @@ func newest[T any](all []T, most int) []T { return all[max(0, len(all)-most):] }
 func (m *machine) ask(env nodes.Env) {
 	life := m.life
 	id := fmt.Sprint(env.ID(), " ", env.Rand().Uint64())
-	m.n.Ask(env, m.region, Lost{ID: id, Machine: env.ID()}, func(env nodes.Env, answer any) {
+	m.n.Ask(env, m.region, Lost{ID: id, Machine: env.ID(), Disk: m.disk}, func(env nodes.Env, answer any) {
 		b, told := answer.(Plans)
 		switch {
 		case life != m.life:
@@ -99,7 +99,7 @@ func (m *machine) Receive(env nodes.Env, msg nodes.Message) {
 	switch b := msg.Body.(type) {
 	case Call:
 		j := &job{Pass: Pass{Call: &b}, client: msg.From}
-		if j.wrong() == "" { // what is refused is no load
+		if j.wrong() == "" && !m.lost { // a refused call is no load, and its client may try another machine
 			m.asked[b.Service] += b.Units
 		}
 		m.see(env, j)

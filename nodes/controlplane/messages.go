@@ -217,10 +217,12 @@ type findVolume struct {
 	Volume string `json:"volume"`
 }
 
-// Lost is asked by a machine that has lost its disk, before it does anything else.
+// Lost is the request of a machine with an empty disk, before it does anything else. The machine cannot know whether it
+// had another disk before.
 type Lost struct {
 	ID      string   `json:"id"`
 	Machine nodes.ID `json:"machine"`
+	Disk    uint64   `json:"disk,omitempty,string"` // identifies the empty disk; 0 in the logs of earlier releases
 }
 
 // Name returns the name under which it is done once.

@@ -168,11 +168,28 @@ func (s *state) settle(env nodes.Env, b Settle) {
 	})
 }
 
-// lost takes a machine for new that has lost its disk: it is given all volumes again that it is to have.
-func (s *state) lost(env nodes.Env, id nodes.ID) any {
-	if s.machine(id) == nil {
-		return refused("there is no machine %s", id)
+// admit returns the plans for a machine with an empty disk. The machine has lost data only if it was admitted before, with
+// another disk.
+func (s *state) admit(env nodes.Env, b Lost) any {
+	m := s.machine(b.Machine)
+	if m == nil {
+		return refused("there is no machine %s", b.Machine)
 	}
+	replaced := b.Disk == 0 || m.Disk != 0 && m.Disk != b.Disk
+	m.Disk = b.Disk
+	if replaced {
+		env.Reached("controlplane: a machine had lost its disk")
+		s.lost(env, b.Machine)
+	}
+	all := Plans{}
+	for i := range s.Services {
+		all.Plans = append(all.Plans, s.Services[i].plan())
+	}
+	return all
+}
+
+// lost makes a machine that has lost its disk copy all of its volumes again.
+func (s *state) lost(env nodes.Env, id nodes.ID) {
 	for _, x := range s.Services {
 		s.change(env, x.Want.Service, string(id), func(v *Volume) bool {
 			if !slices.Contains(slices.Concat(v.Pair, v.Holders), id) {
@@ -190,11 +207,6 @@ func (s *state) lost(env nodes.Env, id nodes.ID) any {
 			return true
 		})
 	}
-	all := Plans{}
-	for i := range s.Services {
-		all.Plans = append(all.Plans, s.Services[i].plan())
-	}
-	return all
 }
 
 // change makes a new plan for a service in which its volumes are otherwise, if any is: change says so of each.

@@ -55,6 +55,7 @@ type Service struct {
 // A Condition is how a machine is.
 type Condition struct {
 	ID     nodes.ID
+	Disk   uint64  `json:",omitempty"` // the disk with which it last received its plans; 0 if it never has
 	Out    string  // why nothing is to run there, "" if it may
 	Wished bool    // an administrator wants it drained
 	Failed []int64 // the times of the last repairs that failed, three at most
@@ -151,7 +152,7 @@ func (s *state) Do(env nodes.Env, request any) any {
 	case Switch:
 		return s.turn(env, b)
 	case Lost:
-		return s.lost(env, b.Machine)
+		return s.admit(env, b)
 	case Scale:
 		x := s.service(b.Service)
 		x.Target, x.Decision = min(max(b.Replicas, x.Want.Min), x.Want.Max), b.Decision
