@@ -24,7 +24,7 @@ func (n *node) Boot(env nodes.Env) {
 	n.layout, n.atlas = NewLayout(env.Topology()), map[string]*atlas{}
 	me, _ := env.Topology().Member(env.ID())
 	n.region = me.Region
-	checkOldPlacement(env)
+	n.checkOldPlacement(env)
 	for _, region := range n.layout.Regions {
 		n.atlas[region] = newAtlas(region)
 	}

@@ -1,10 +1,12 @@
 package queue
 
 import (
+	"fmt"
 	"slices"
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/crashtext"
+	"faultlab/nodes/internal/nodelog"
 )
 
 // A placement is the rule that assigns a region's groups to its nodes. Both rules agree if no region has more than three
@@ -54,15 +56,31 @@ func (p placement) voters(members []nodes.ID, i int) (voters []nodes.ID) {
 	return voters
 }
 
-// checkOldPlacement stops a node with the wrong placement on a disk of release 1.3. That release recorded only a spread
-// placement, in a log of its own.
-func checkOldPlacement(env nodes.Env) {
-	if env.Boot() != nodes.Restart || placementOf(env.Topology()) == spread {
+// checkOldPlacement stops a node whose groups differ from those of a disk of release 1.3, which has no record of the fixed
+// knobs. That release stored the voters of a spread cluster in a log of their own, and nothing for a packed cluster.
+func (n *node) checkOldPlacement(env nodes.Env) {
+	t := env.Topology()
+	read := func(log string) []byte {
+		snapshot, _, _, _ := env.Disk().Log(log).Read()
+		return snapshot
+	}
+	large := slices.ContainsFunc(n.layout.Regions, func(region string) bool { return len(t.In(region)) > groupVoters })
+	if env.Boot() != nodes.Restart || !large || read(nodelog.Name) != nil {
 		return
 	}
-	if stored, _, _, _ := env.Disk().Log("placement").Read(); len(stored) > 0 {
-		panic(crashtext.Refusal("placement is fixed for the life of a cluster: " +
-			"this node's disk has spread, but the node was started with packed"))
+	var given []byte
+	if placementOf(t) == spread {
+		for _, g := range n.layout.Groups {
+			given = fmt.Appendln(given, g.Name, g.Voters)
+		}
+	}
+	used := func(g Group) bool { return read(g.Name) != nil }
+	switch stored := read("placement"); {
+	case slices.Equal(stored, given):
+	case len(stored) > 0:
+		panic(crashtext.Refusal(fmt.Sprintf("this node's disk needs placement=spread, and the nodes that give these groups: %q", stored)))
+	case slices.ContainsFunc(n.layout.Groups, used):
+		panic(crashtext.Refusal("this node's disk needs placement=packed; if the node crashed during its first start, empty the disk"))
 	}
 }
 

@@ -106,11 +106,21 @@ func TestEveryNodeRefusesChangedGroups(t *testing.T) {
 	}
 }
 
-// A spreadDisk is a node that boots on a disk on which release 1.3 has recorded a spread placement.
-type spreadDisk struct{ nodes.Node }
+// An oldDisk is a node that restarts on a disk with the logs that release 1.3 left under a placement.
+type oldDisk struct {
+	nodes.Node
+	was placement
+}
 
-func (n spreadDisk) Start(env nodes.Env) {
-	env.Disk().Log("placement").Snapshot(0, []byte("A1 [a1 a2 a3]\n"))
+func (n oldDisk) Start(env nodes.Env) {
+	var groups []byte
+	for _, g := range NewLayout(placed(n.was, 6)).Groups {
+		groups = fmt.Appendln(groups, g.Name, g.Voters)
+	}
+	if n.was == spread {
+		env.Disk().Log("placement").Snapshot(0, groups)
+	}
+	env.Disk().Log("A1").Snapshot(0, []byte("used"))
 	n.Node.Start(restarted{env})
 }
 
@@ -118,14 +128,18 @@ type restarted struct{ nodes.Env }
 
 func (restarted) Boot() nodes.Boot { return nodes.Restart }
 
-func TestSpreadDiskOfAnEarlierReleaseRefusesPacked(t *testing.T) {
-	s := System()
-	s.New = func(bug string) nodes.Node { return spreadDisk{System().New(bug)} }
-	for p, refused := range map[placement]bool{packed: true, spread: false} {
-		c, err := sim.Start(nodes.Spec{System: s, Topology: placed(p, 6), Seed: 1})
-		must(t, err)
-		if err := c.Run(time.Second); strings.Contains(fmt.Sprint(err), "disk has spread") != refused {
-			t.Errorf("%s: got %v", placementKnob.Format(int64(p)), err)
+func TestDiskOfAnEarlierReleaseKeepsItsPlacement(t *testing.T) {
+	for _, was := range []placement{packed, spread} {
+		for _, now := range []placement{packed, spread} {
+			s := System()
+			s.New = func(bug string) nodes.Node { return oldDisk{System().New(bug), was} }
+			c, err := sim.Start(nodes.Spec{System: s, Topology: placed(now, 6), Seed: 1})
+			must(t, err)
+			err = c.Run(time.Second)
+			refused := strings.Contains(fmt.Sprint(err), "needs placement="+placementKnob.Format(int64(was)))
+			if refused != (was != now) || err != nil && !refused {
+				t.Errorf("from placement %d to %d: got %v", was, now, err)
+			}
 		}
 	}
 }
