@@ -60,7 +60,7 @@ func (m *machine) describe(home string) Described {
 			st.Parents = append(st.Parents, p.Shard)
 		}
 		for _, c := range s.groups {
-			st.Cursors = append(st.Cursors, Reading{c.Group, c.committed()})
+			st.Cursors = append(st.Cursors, Reading{c.Group, c.Seq})
 		}
 		d.Shards = append(d.Shards, st)
 	}

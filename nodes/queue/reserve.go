@@ -3,7 +3,6 @@ package queue
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
@@ -40,8 +39,7 @@ func (l *leader) welcome(env nodes.Env, a replicated.Asker, q Progress) {
 	l.group.Propose(env, a, c)
 }
 
-// A reserve gives a consumer group a tentative cursor in each shard of a keyspace in which it has no cursor. The cursor starts
-// after the records that other groups have committed and that are about to expire, so a brief visit delays no expiry.
+// A reserve gives a consumer group a tentative cursor in each shard of a keyspace in which it has no cursor.
 type reserve struct {
 	Home       string
 	Generation uint64 // of the keyspace
@@ -61,18 +59,11 @@ func (c *reserve) apply(_ nodes.Env, m *machine) any {
 		if _, has := s.groups.find(c.Group); has {
 			continue
 		}
-		at := &cursor{Group: strings.Clone(c.Group), Tentative: true}
-		if len(s.groups) > 0 {
-			at.Seq = m.expiredTo(s, m.clock+visit.Milliseconds())
-		}
-		s.groups.put(at)
+		s.groups.put(&cursor{Group: strings.Clone(c.Group), Tentative: true})
 		s.touched = m.index
 	}
 	return m.progress(Progress{Home: c.Home, Generation: c.Generation, Consumers: c.Group})
 }
-
-// visit is the time for which a tentative cursor does not delay the expiry of records that all other groups have committed.
-const visit = 5 * time.Second
 
 // A release removes the tentative cursors of a consumer group.
 type release reserve
@@ -86,6 +77,9 @@ func (c *release) apply(_ nodes.Env, m *machine) any {
 		if at, has := s.groups.find(c.Group); has && s.groups[at].Tentative {
 			s.groups = slices.Delete(s.groups, at, at+1)
 			s.touched = m.index
+			if m.lead != nil {
+				m.lead.dropping = true // the cursor may have held records back at the last step of the clock
+			}
 		}
 	}
 	return m.progress(Progress{Home: c.Home, Generation: c.Generation, Consumers: c.Group})
@@ -123,12 +117,4 @@ func (m *machine) inheritGroups(s *shard, c *adopt) {
 			}
 		}
 	}
-}
-
-// committed returns the offset that the cursor's group has committed.
-func (c *cursor) committed() uint64 {
-	if c.Tentative {
-		return 0
-	}
-	return c.Seq
 }
