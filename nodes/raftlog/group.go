@@ -270,8 +270,7 @@ func (g *Group) publish(env nodes.Env) {
 	}
 	if !raft.IsEmptySnap(rd.Snapshot) {
 		g.applied = rd.Snapshot.Metadata.Index
-		g.conf, g.seated = rd.Snapshot.Metadata.ConfState, g.applied
-		g.checkMembers()
+		g.setMembers(env, rd.Snapshot.Metadata.ConfState, g.applied)
 		g.machine.Restore(g.applied, rd.Snapshot.Data)
 		g.notifyWaiters(env)
 	}

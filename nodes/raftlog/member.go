@@ -145,17 +145,21 @@ func (g *Group) reconfigure(env nodes.Env, e *raftpb.Entry) {
 		panic(fmt.Sprintf("raftlog: group %s: entry %d: %v", g.cfg.Name, e.Index, err))
 	}
 	g.changed = true
-	rejoining := returned(g.id) && !slices.Contains(g.conf.Voters, g.id)
-	g.conf, g.seated = *g.rn.ApplyConfChange(change), e.Index
+	g.setMembers(env, *g.rn.ApplyConfChange(change), e.Index)
 	g.followers = slices.DeleteFunc(g.followers, func(f follower) bool { // raft probes a new or returning member again
 		return slices.ContainsFunc(change.Changes, func(c raftpb.ConfChangeSingle) bool { return c.NodeID == f.id && c.Type != raftpb.ConfChangeAddNode })
 	})
-	g.checkMembers()
-	if rejoining && slices.Contains(g.conf.Voters, g.id) {
-		env.Logf("%s: this node is a voter again", g.cfg.Name)
-	}
 	env.Reached("raft: members changed")
 	env.Emit(Seats{Group: g.cfg.Name, Index: e.Index, Voters: g.Voters(), Learners: g.Learners()})
+}
+
+// setMembers records the members as of an applied entry or an installed snapshot.
+func (g *Group) setMembers(env nodes.Env, conf raftpb.ConfState, index uint64) {
+	if returned(g.id) && !slices.Contains(g.conf.Voters, g.id) && slices.Contains(conf.Voters, g.id) {
+		env.Logf("%s: this node is a voter again", g.cfg.Name)
+	}
+	g.conf, g.seated = conf, index
+	g.checkMembers()
 }
 
 // mistaken replies to a leader that still uses the Raft id that this member had before it lost its disk. See [peers].
