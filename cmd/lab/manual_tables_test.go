@@ -176,6 +176,7 @@ var explained = []string{
 
 	// TestEveryCommandOnEverySubject generates these.
 	"subject | `grade`, `test` | `up` | `at=fsync` | `steps`",
+	"answers | the node",
 	"subject | `worker` | `replay --stop-at` | `replay --on docker` | `serve`",
 
 	// The pages about courses and Maelstrom.
