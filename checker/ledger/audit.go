@@ -46,6 +46,8 @@ type Stored struct {
 	Damage   error // describes corruption; the other fields then hold the data before it
 }
 
+func (s *Stored) empty() bool { return len(s.Snapshot) == 0 && len(s.Records) == 0 && s.Damage == nil }
+
 // A replica is one node's stored copy of a shard.
 type replica struct {
 	node, shard string
@@ -145,6 +147,10 @@ func (a *Audit) replica(node, shard string, files []*Stored) *replica {
 		case f.Damage != nil: // the consensus log
 			a.fault(r, 0, f, "%v", f.Damage)
 		}
+	}
+	// A node that boots looks for a further segment, which creates an empty log.
+	for last > 0 && segments[uint64(last)].empty() && segments[uint64(last-1)] != nil {
+		last--
 	}
 	for n := range uint64(last + 1) {
 		f := segments[n]

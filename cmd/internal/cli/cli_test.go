@@ -321,6 +321,9 @@ func TestASavedRunIsCheckedReplayedAndReported(t *testing.T) {
 		if status != Failed || !strings.Contains(out, "F1 ") || !strings.Contains(out, "there is dust on the disk of ") {
 			t.Errorf("status %d:\n%s", status, out)
 		}
+		if strings.Contains(out, "the same results") {
+			t.Errorf("the audit changed the verdict, but the results are called the same:\n%s", out)
+		}
 	})
 	t.Run("check refuses a history that was cut short", func(t *testing.T) {
 		if err := os.CopyFS("cut", os.DirFS(dir)); err != nil {
