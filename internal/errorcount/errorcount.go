@@ -5,8 +5,10 @@ package errorcount
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -18,6 +20,7 @@ const (
 	noReply      = "no reply within the timeout"
 	noValidReply = "no valid reply"
 	rejection    = "a rejection"
+	replyPrefix  = "the reply " // see [nameOf]
 )
 
 // An errorReply is a reply that reports an error.
@@ -60,6 +63,8 @@ func Of(ops []*history.Op) Table {
 			c.Add(op.Node, reply.ErrorText())
 		case op.Out == nil:
 			c.AddTimeout(op.Node)
+		case nameOf(op.Out) != "":
+			c.Add(op.Node, nameOf(op.Out))
 		case op.Outcome == history.Unknown:
 			c.Add(op.Node, noValidReply)
 		default:
@@ -67,6 +72,23 @@ func Of(ops []*history.Op) Table {
 		}
 	}
 	return c.Table()
+}
+
+// wordStart matches the place in the name of a Go type at which the protocol's name has an underscore.
+var wordStart = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+
+// nameOf names a reply by its type, and adds the reason in its field Why, as in `the reply "not_yet": "it is on its way"`.
+// It returns "" if the reply has no type of a protocol.
+func nameOf(reply any) string {
+	v := reflect.ValueOf(reply)
+	if v.Kind() != reflect.Struct || v.Type().Name() == "" {
+		return ""
+	}
+	name := replyPrefix + strconv.Quote(strings.ToLower(wordStart.ReplaceAllString(v.Type().Name(), "${1}_$2")))
+	if why := v.FieldByName("Why"); why.Kind() == reflect.String && why.Len() > 0 {
+		name += ": " + strconv.Quote(shorten(why.String(), maxRunes))
+	}
+	return name
 }
 
 // A Counter collects errors one at a time. The zero value is empty.

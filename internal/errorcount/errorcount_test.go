@@ -17,6 +17,8 @@ func failing(node string, n int, text string) []*history.Op {
 }
 
 func TestClauseGivesCommonestErrorsPerNode(t *testing.T) {
+	type NotYet struct{ Why string }
+	type SendOK struct{}
 	for name, test := range map[string]struct {
 		ops  [][]*history.Op
 		want string
@@ -55,6 +57,10 @@ func TestClauseGivesCommonestErrorsPerNode(t *testing.T) {
 		"failures without a message": {
 			[][]*history.Op{{{Node: "a"}, {Node: "a", Out: wire.Error{Code: 11}}, {Node: "a", Out: 1, Outcome: history.Failed}}},
 			`a: a rejection (once), "error code 11" (once), no reply within the timeout (once)`,
+		},
+		"other replies are named": {
+			[][]*history.Op{{{Node: "a", Out: NotYet{"sealed"}, Outcome: history.Unknown}, {Node: "b", Out: SendOK{}, Outcome: history.Failed}}},
+			`a: the reply "not_yet": "sealed" (once); on b: the reply "send_ok" (once)`,
 		},
 		"control characters are escaped": {[][]*history.Op{failing("a", 1, "\x1b[2J")}, `a: "\x1b[2J" (once)`},
 	} {

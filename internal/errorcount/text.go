@@ -124,7 +124,7 @@ func (g *group) String() string {
 // describe returns the quoted error with its count.
 func (c Count) describe() string {
 	text := c.Text
-	if text != noReply && text != noValidReply && text != rejection {
+	if !slices.Contains([]string{noReply, noValidReply, rejection}, text) && !strings.HasPrefix(text, replyPrefix+`"`) {
 		text = strconv.Quote(shorten(text, maxRunes))
 	}
 	if c.Varied {

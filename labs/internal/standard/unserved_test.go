@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/nodes/replicated"
 	"faultlab/nodes/wire"
 )
 
@@ -35,6 +36,24 @@ func TestThirdPartyNodeMustServeEachType(t *testing.T) {
 		run := &labs.Run{History: h, Options: labs.Options{Program: []string{"node"}, Check: strings.Fields(c.check), Graded: c.graded}}
 		if why := EachTypeServed(func(*labs.Run, *history.Op) bool { return false })(run); (why == "") != c.passes {
 			t.Errorf("%+v: the objection is %q", c, why)
+		}
+	}
+}
+
+func TestNotYetCountsOnlyForARepeatedRequest(t *testing.T) {
+	type Split struct{ Range string }
+	for second, want := range map[string]string{
+		"other": "",
+		"first": `no "split" request succeeded (2 sent); commonest errors on a: the reply "not_yet": "sealed" (2 times)`,
+	} {
+		h := &history.History{End: time.Minute}
+		for i, name := range []string{"first", second} {
+			h.Ops = append(h.Ops, history.Op{
+				Index: i, Node: "a", In: Split{name}, Out: replicated.NotYet{Why: "sealed"}, Outcome: history.Unknown,
+			})
+		}
+		if got := EachTypeServed(func(*labs.Run, *history.Op) bool { return false })(&labs.Run{History: h}); got != want {
+			t.Errorf("after a split of the %s range, the objection is %q, want %q", second, got, want)
 		}
 	}
 }
