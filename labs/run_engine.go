@@ -206,6 +206,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		c.abandon()
 	}
 	e.h.End = e.cluster.Now()
+	faults.recordAftermath(e.h)
 	e.recordLateReplies()
 	e.sampleDisks(e.h.End)
 	e.warnOfCalls()

@@ -21,6 +21,8 @@ type injector struct {
 	windows []history.Window
 	missed  map[int]int      // the index in windows of each fault whose step or role never came, by its index in the schedule
 	calling []nemesis.Window // of the faults that called functions of the client
+	ended   time.Duration    // when the effects of the healed faults end
+	drained time.Duration    // the same for the faults with nemesis.Fault.Drain
 	steps   []*mark          // the types of step that have occurred; set at the end of the fault phase
 }
 
@@ -63,6 +65,10 @@ func (e *engine) startFaults(ctx context.Context, began time.Duration) *injector
 		e.helm.lasted(i, w)
 		if len(w.Strike.Calls) > 0 {
 			s.calling = append(s.calling, w)
+		}
+		s.ended = max(s.ended, w.End)
+		if w.Fault.Drain {
+			s.drained = max(s.drained, w.End)
 		}
 		if w.Fault.Step != nil {
 			e.run.Taken[i] = w.Taken.Name
@@ -126,6 +132,15 @@ func (s *injector) heal(ctx context.Context) ([]history.Window, error) {
 	}
 	slices.SortStableFunc(s.windows, func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) })
 	return s.windows, err
+}
+
+// recordAftermath corrects a finished history in which a fault's delays lasted into the recovery phase. The time for
+// recovery counts from their end.
+func (s *injector) recordAftermath(h *history.History) {
+	h.Healed = max(h.Healed, min(s.ended, h.End))
+	for i, w := range h.Windows {
+		h.Windows[i].End = min(w.End, h.End)
+	}
 }
 
 // bootExited restarts the servers that have exited by themselves.

@@ -130,16 +130,19 @@ func (e *engine) backoff(w nemesis.Window) time.Duration {
 	return min(w.End-w.Start, longestBackoff)
 }
 
-// awaitBackoff delays the recovery phase until every [engine.backoff] has passed, and returns the new phases. It thins
-// the load after the first seconds.
+// awaitBackoff delays the recovery phase until every [engine.backoff] has passed and the faults have drained, and returns
+// the new phases. It thins the load after the first seconds.
 func (e *engine) awaitBackoff(ctx context.Context, p phases) (phases, error) {
 	const loaded = 5 * time.Second
 	now := e.cluster.Now()
-	until := now
+	until := max(now, e.injector.drained)
 	for _, w := range e.h.Windows {
-		if w.Backoff > 0 && !p.bounded {
+		if w.Backoff > 0 {
 			until = max(until, w.End+w.Backoff)
 		}
+	}
+	if p.bounded {
+		until = now
 	}
 	p = p.shortenedBy(now - until)
 	if err := e.runUntil(ctx, min(now+loaded, until), p.calm); err != nil {

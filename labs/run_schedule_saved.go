@@ -71,7 +71,7 @@ func (run *Run) Windows(lab Lab) []history.Window {
 		}
 	}
 	match(func(_ int, f nemesis.Fault, w history.Window) bool { // tells apart faults that start together
-		return f.Step == nil && w.Start == lab.warmUp()+f.At && w.End == w.Start+f.For
+		return f.Step == nil && w.Start == lab.warmUp()+f.At && w.Surely().End == w.Start+f.For
 	})
 	match(func(_ int, f nemesis.Fault, w history.Window) bool {
 		return f.Step == nil && w.Start == lab.warmUp()+f.At

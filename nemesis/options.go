@@ -234,7 +234,9 @@ func (k Kind) optioned(set settings) Kind {
 		if f.Kind == "" {
 			return f
 		}
-		return set.apply(f)
+		f = set.apply(f)
+		f.Drain = f.lingers() && !g.policy().Servers
+		return f
 	}
 	return k
 }

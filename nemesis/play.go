@@ -13,7 +13,7 @@ import (
 type Window struct {
 	Fault      Fault
 	Strike     Strike
-	Start, End time.Duration // since the start of the cluster: when injection started, and when healing ended
+	Start, End time.Duration // since the start of the cluster: when injection started, and when its effects ended
 
 	Struck, Healing time.Duration // when injection ended and healing started; Start and End if both take no time
 
@@ -225,6 +225,7 @@ func (p *Player) report(a *activeFault) {
 			if late := a.window.Strike.late; late != nil {
 				late(&a.window.Strike)
 			}
+			a.window.End += p.aftermath(a)
 			p.done(a.i, a.window)
 			return
 		}

@@ -84,7 +84,7 @@ type Window struct {
 	Kind  string        `json:"kind"`            // "partition"
 	Form  string        `json:"form,omitempty"`  // its extent: "region", "minority"
 	Start time.Duration `json:"start_ns"`        // since the start of the cluster
-	End   time.Duration `json:"end_ns"`          // when it was healed
+	End   time.Duration `json:"end_ns"`          // when it was healed, or when the long delays that it caused had passed
 	Nodes []string      `json:"nodes,omitempty"` // the nodes that it targeted
 	Down  []string      `json:"down,omitempty"`  // nodes that were killed or paused
 	Cuts  []Link        `json:"cuts,omitempty"`  // links that were cut, at least some of the time
