@@ -39,7 +39,9 @@ func (p Progress) obstacles() []history.Assumption {
 			"is never cut, adds at most %[2]s, loses at most %[3]s of any type of message, and reorders no messages between regions. "+
 			"A longer delay exempts every request that needs the link, because a request may wait for %[4]d messages in turn.",
 			judging.Percent(maxDriftPPM/1000), judging.Limit(delay), judging.Percent(lightLossPerMille), pathMessages)},
-		noQuorum: {Name: "quorum", Text: "Each group that the request needs has a running and connected quorum."},
+		noQuorum: {Name: "quorum", Text: "Each group that the request needs has a running and connected quorum: some of its " +
+			"members each reach a quorum among themselves. Otherwise Raft may elect no leader, because the members that " +
+			"reach a quorum may have older logs than their neighbours."},
 		impairedLeader: {Name: "healthy-leaders", Text: "Each node that could lead such a group is healthy, and has " +
 			"healthy links to a quorum. Otherwise it could stay the leader without serving requests in time."},
 		noRoute: {Name: "connected-leaders", Text: "The possible leaders of these groups have healthy links to each other " +

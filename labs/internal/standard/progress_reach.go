@@ -89,7 +89,7 @@ func (p Progress) reachability(h *history.History, maxLoss int) Reachability {
 
 // effectEnd returns the time until which a fault affects its nodes. A node that lost data must rejoin its groups.
 func (p Progress) effectEnd(w history.Window) time.Duration {
-	end := max(w.Felt().End, w.Start+1) + w.FsyncDelay + w.LinkDelay
+	end := max(w.Felt().End, max(w.Surely().End, w.Start+1)+w.FsyncDelay+w.LinkDelay)
 	if w.Kind == "wipe" || w.Kind == "disk" && nodes.DamageForm(w.Form).Stored() {
 		end += max(0, judging.Recovery-p.Settle)
 	}
@@ -265,7 +265,8 @@ func (r Reachability) ArrivedLate(op *history.Op, gateways []nodes.ID, groups []
 }
 
 // possibleLeaders returns the members of g that may be in contact with a quorum. It returns nil if that contact is
-// unreliable for one of them, because such a member can stay the leader without serving requests in time.
+// unreliable for one of them, because such a member can stay the leader without serving requests in time. It also returns
+// nil unless the group can elect one of them.
 func (e *epoch) possibleLeaders(g Group) []string {
 	leaders, known := e.leaders[g.Name]
 	if known {
@@ -285,8 +286,27 @@ func (e *epoch) possibleLeaders(g Group) []string {
 			break
 		}
 	}
+	if !e.electable(leaders, quorum) {
+		leaders = nil
+	}
 	e.leaders[g.Name] = leaders
 	return leaders
+}
+
+// electable reports whether one of the candidates can win an election, whichever members have the newest logs. A member
+// that cannot win still refuses its vote to older logs. So some candidates must each reach a quorum among themselves; the
+// one with the newest log then wins.
+func (e *epoch) electable(candidates []string, quorum int) bool {
+	rest := slices.DeleteFunc(slices.Clone(candidates), func(id string) bool {
+		votes := 0
+		for _, peer := range candidates {
+			if e.path(id, peer) == usable {
+				votes++
+			}
+		}
+		return votes < quorum
+	})
+	return len(rest) > 0 && (len(rest) == len(candidates) || e.electable(rest, quorum))
 }
 
 // path returns the worst condition of two nodes and of the links between them.

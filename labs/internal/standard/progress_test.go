@@ -1,6 +1,7 @@
 package standard
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -64,6 +65,30 @@ func TestProgressIsDueWhileTheClientReachesAQuorum(t *testing.T) {
 		r := progressOfOneGroup().Check(progressHistory(writesDuringFault, c.faults...))
 		if (r.Verdict == history.Fail) != c.due {
 			t.Errorf("%s: %s: %s", c.name, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestProgressIsDueOnlyIfSomeMemberMustWinAnElection(t *testing.T) {
+	p := progressOfOneGroup()
+	p.Needs = func(*history.History, *history.Op) []Group {
+		return []Group{{Name: "group g", Members: []nodes.ID{"a", "b", "c", "d", "e"}}}
+	}
+	for connected, due := range map[string]bool{
+		"ab ac ad ae":    false, // only a reaches a quorum, and all others may have newer logs
+		"ab ac bd":       false,
+		"ab ac bc cd":    true,
+		"ab ac ad ae de": true,
+	} {
+		w := history.Window{Kind: "partition"}
+		for _, pair := range strings.Fields("ab ac ad ae bc bd be cd ce de") {
+			if !strings.Contains(connected, pair) {
+				w.Cuts = append(w.Cuts, history.Link{From: pair[:1], To: pair[1:]})
+			}
+		}
+		duringFault := func(_ int, call time.Duration) bool { return call/(10*time.Second) == 1 }
+		if r := p.Check(progressHistory(duringFault, w)); (r.Verdict == history.Fail) != due {
+			t.Errorf("with the links %s: %s: %s", connected, r.Verdict, r.Reason)
 		}
 	}
 }
