@@ -45,7 +45,24 @@ func (run *Run) checked() *history.History {
 		labelled.Edition = run.Edition
 		h = &labelled
 	}
-	return soften.With(withoutClientFaults(h), nil)
+	return soften.With(withFlapping(withoutClientFaults(h)), nil)
+}
+
+// withFlapping returns a history in which each partition with a period has the form "flapping". Checks take the other
+// forms for cuts that last as long as their windows.
+func withFlapping(h *history.History) *history.History {
+	view := h
+	for i, w := range h.Windows {
+		if w.Kind != "partition" || w.Every == 0 || w.Form == "flapping" {
+			continue
+		}
+		if view == h {
+			view = new(*h)
+			view.Windows = slices.Clone(h.Windows)
+		}
+		view.Windows[i].Form = "flapping"
+	}
+	return view
 }
 
 // stalls returns the stalls of the run. A starved node stays down, so the rest of the run counts as a stall.

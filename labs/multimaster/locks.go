@@ -20,6 +20,10 @@ func attempt(id mm.ID, n uint64) string {
 	return id.Session + "/" + strconv.FormatUint(id.Number, 10) + " attempt " + strconv.FormatUint(n, 10)
 }
 
+// releaseFsyncs bounds the fsyncs that a lock waits for in turn. The prepare, the decision and the release each take one on
+// the leader and one on a follower, and each of those may first wait for a running fsync.
+const releaseFsyncs = 12
+
 // locks judges O9. A range can release a lock without hearing from the coordinator if it can reach the group that keeps the
 // record. That is a status group, or a group that owns a range of the same region.
 func (j *judge) locks(h *history.History) (result history.Result) {
@@ -63,7 +67,9 @@ func (j *judge) locks(h *history.History) (result history.Result) {
 		groups[r] = g
 	}
 	// During a rolling upgrade, leaders change all the time.
-	steady := func(w history.Window) bool { return w.Form != "flapping" && w.Kind != "upgrade" }
+	steady := func(w history.Window) bool {
+		return w.Form != "flapping" && w.Kind != "upgrade" && w.FsyncDelay <= j.lock/releaseFsyncs
+	}
 	result = checker.Locks{Groups: groups, Bound: j.lock, Grace: j.failover, Steady: steady, View: func(e *history.Event) (checker.Lock, bool) {
 		switch b := e.Event.(type) {
 		case mm.Locked:
