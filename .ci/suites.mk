@@ -19,6 +19,8 @@
 # make track-record        the simulated entries of docs/reference/track-record.md and their controls; RUN=etcd for some
 # make test-regressions    regressions of ten bugs, after harmless edits and with the fixes; RUN=rare for some bugs
 # make test-prefixes       every design, judged on prefixes of its history; SEEDS=20 for more seeds
+# make test-named-faults   the main designs under every fault, form and option, with lab check; SEEDS=3 for more seeds,
+#                          RUN=sim/queue/disk for some cases
 # make test-projects       grade the starters, solutions and wrong solutions of the course projects; SEEDS=10 adds seeds
 # make test-glomers        every Gossip Glomers command line with a correct and a wrong node; ON=real for processes
 # make test-subjects       every command on every kind of subject; REWRITE=1 regenerates docs/reference/subjects.md
@@ -38,7 +40,7 @@
 # make cross               ./lab for other systems, as lab-OS-ARCH, and go vet of all code and tests for those systems
 
 .PHONY: test-requests regress lint-python test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 \
-	test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record \
+	test-named-faults test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record \
 	test-regressions test-projects test-glomers test-sweeps test-bugbench test-toolchains test-cross test-track-record \
 	test-docker-main test-builds-brief test-manual-brief test-race-brief test-rest cpu-times bench bench-bugs mutants cross
 
@@ -186,6 +188,9 @@ test-regressions:
 
 test-prefixes:
 	LAB_PREFIX_SEEDS=$(or $(SEEDS),4) $(LONG) -run '^TestStreamedAndWhole' ./labs
+
+test-named-faults:
+	LAB_NAMED_FAULTS=$(or $(SEEDS),1) $(LONG) -run '^TestNamedFaults/$(RUN)' ./cmd/lab
 
 test-projects:
 	LAB_PROJECTS=1 LAB_SEEDS=$(SEEDS) $(LONG) -run '^Test(Projects.*|Kit|CourseGradesJavaAndRust)$$' ./labs/course ./cmd/lab
