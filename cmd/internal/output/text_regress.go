@@ -45,8 +45,8 @@ func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
 	if !r.quiet {
 		p.rows(rows, false)
 		p.Line("")
-		for _, t := range r.Regressions {
-			if t.Verdict == history.Fail || t.Doubted {
+		for _, t := range slices.SortedStableFunc(slices.Values(r.Regressions), worstFirst) {
+			if t.Failed() {
 				p.failedRegression(t)
 			}
 		}
@@ -54,6 +54,9 @@ func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
 	p.verdict(r.Verdict, countOutcomes(r.Regressions)+lowestPower(r.Regressions))
 	return p.Err
 }
+
+// worstFirst sorts a certain failure before a doubted one, and that before a pass.
+func worstFirst(a, b regression.Result) int { return cmp.Compare(b.Verdict, a.Verdict) }
 
 // lowestPower returns a clause about the weakest of the regressions that pass, or "" if none passes.
 func lowestPower(all []regression.Result) (clause string) {
@@ -97,7 +100,6 @@ func (p *printer) failedRegression(t regression.Result) {
 func countOutcomes(all []regression.Result) string {
 	var words []string
 	counts := map[string]int{}
-	worstFirst := func(a, b regression.Result) int { return cmp.Compare(b.Verdict, a.Verdict) }
 	for _, t := range slices.SortedStableFunc(slices.Values(all), worstFirst) {
 		word := outcomeWord(t)
 		if counts[word] == 0 {

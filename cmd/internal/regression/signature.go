@@ -134,11 +134,15 @@ func Caveat(calls []string) string {
 }
 
 // Failure describes the failure of a run that matters most: one that an open file does not excuse, or else that of the
-// file's guarantee, or else the most basic one.
+// file's guarantee, or else the most basic one. A doubted violation never hides a certain violation or a crash.
 func (r *File) Failure(run *labs.Run, lab labs.Lab) (f Failure) {
 	f.Seed = run.Options.Seed
 	id, all := r.ID(), run.Violations()
 	unexpected := r.Known("").New(run.Signatures())
+	doubted := func(id string) bool {
+		return slices.ContainsFunc(all, func(j labs.Judged) bool { return j.ID == id && j.Doubt })
+	}
+	hides := func(id string) bool { return doubted(id) && !run.Doubted() }
 	switch {
 	case r.excuses(run):
 		f.Kind = Expected
@@ -146,13 +150,16 @@ func (r *File) Failure(run *labs.Run, lab labs.Lab) (f Failure) {
 			id = all[0].ID
 		}
 	case r.Open != "" && len(unexpected) > 0:
-		id, _, _ = strings.Cut(unexpected[0], "/")
+		certain := slices.IndexFunc(unexpected, func(signature string) bool { return !doubted(guaranteeOf(signature)) })
+		id = guaranteeOf(unexpected[max(certain, 0)])
 		f.Reason = run.Reason
 		f.Note = NotOpenFor(unexpected)
-	case run.Broke(id):
+	case run.Broke(id) && !hides(id):
 		f.Kind = Own
-	case len(all) > 0:
+	case len(all) > 0 && !hides(all[0].ID):
 		id = all[0].ID
+	default: // a crash
+		id = ""
 	}
 	for _, j := range all {
 		if j.ID == id {
@@ -168,4 +175,10 @@ func (r *File) Failure(run *labs.Run, lab labs.Lab) (f Failure) {
 		f.Kind = Doubted
 	}
 	return f
+}
+
+// guaranteeOf returns the id of a signature's guarantee, or "crash".
+func guaranteeOf(signature string) string {
+	id, _, _ := strings.Cut(signature, "/")
+	return id
 }

@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/nodes"
 )
 
 func TestAnExpectedFailureOfAnotherGuaranteeIsNamed(t *testing.T) {
@@ -15,5 +16,32 @@ func TestAnExpectedFailureOfAnotherGuaranteeIsNamed(t *testing.T) {
 	}}}
 	if f := r.Failure(run, labs.Lab{}); f.Kind != Expected || f.Guarantee != "W1 no-lost-writes" {
 		t.Errorf("the failure is %+v, want an expected violation of W1", f)
+	}
+}
+
+func TestACertainFailureIsReportedBeforeADoubtedOne(t *testing.T) {
+	doubted := labs.Judged{
+		Guarantee: labs.Guarantee{ID: "W1", Name: "own"},
+		Result:    history.Result{Verdict: history.Undetermined, Doubt: true, Reason: "doubted"},
+	}
+	certain := labs.Judged{Guarantee: labs.Guarantee{ID: "W2", Name: "other"}, Result: history.Result{Verdict: history.Fail}}
+	crash := []*nodes.Broken{{Node: "n1", What: "panic"}}
+	for _, c := range []struct {
+		name, open string
+		run        labs.Run
+		kind       FailureKind
+		guarantee  string
+	}{
+		{"alone", "", labs.Run{Verdict: history.Undetermined, Judged: []labs.Judged{doubted}}, Doubted, "W1 own"},
+		{"a violation", "", labs.Run{Verdict: history.Fail, Judged: []labs.Judged{doubted, certain}}, Other, "W2 other"},
+		{"a crash", "", labs.Run{Verdict: history.Fail, Judged: []labs.Judged{doubted}, Broken: crash}, Other, ""},
+		{"an open file", "not fixed", labs.Run{Verdict: history.Fail, Judged: []labs.Judged{doubted}, Broken: crash}, Other, ""},
+	} {
+		c.run.History = &history.History{}
+		r := &File{Guarantee: "W1 own", Open: c.open, Signature: Signatures{"W1/lost"}}
+		f := r.Failure(&c.run, labs.Lab{})
+		if f.Kind != c.kind || f.Guarantee != c.guarantee || (f.Reason == doubted.Reason) != (c.kind == Doubted) {
+			t.Errorf("%s: the failure is %+v, want kind %d of %q", c.name, f, c.kind, c.guarantee)
+		}
 	}
 }
