@@ -81,7 +81,7 @@ func (j *judgment) whySkipped(g Guarantee) string {
 	if why := g.Unexercised(run.Schedule); why != "" {
 		return why
 	}
-	if !g.Safety() && slices.ContainsFunc(run.Schedule, waivesLiveness) {
+	if !g.Safety() && slices.ContainsFunc(run.Schedule, waivesLiveness) && !run.survivesActions(g) {
 		if g.Tier != TierAdvisory {
 			j.waived = append(j.waived, strings.TrimSpace(g.ID+" "+g.Name))
 		}

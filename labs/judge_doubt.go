@@ -62,7 +62,7 @@ func (run *Run) withDoubt(g Guarantee, r history.Result) history.Result {
 	if doubt == "" && safety && slices.ContainsFunc(run.History.Windows, failedBefore) {
 		doubt = doubtLead + "a user-defined fault had failed, and may have left the system in an unintended state"
 	}
-	if doubt == "" {
+	if doubt == "" && !run.survivesActions(g) {
 		doubt = run.doubtOfActions(g)
 	}
 	if doubt != "" {

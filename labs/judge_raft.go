@@ -35,6 +35,21 @@ func Leader(h *history.History, role string) (leader []nodes.ID) {
 	return leader
 }
 
+// recordLeaders sets History.Leaders, if the nodes are the lab's own and have Raft groups.
+func (e *engine) recordLeaders() {
+	if !e.o.thirdParty() && slices.Contains(e.lab.System.Bodies, any(raftlog.Leads{})) {
+		e.h.Leaders = e.commits.Leaders(e.h)
+	}
+}
+
+// survivesActions reports whether g holds even after a request in JSON or an action outside the fault phase. No request
+// may stop a Raft group, but one may leave it with a single voter, which then must not lose its data.
+func (run *Run) survivesActions(g Guarantee) bool {
+	_, commits := g.Checker.(judging.Commits)
+	losesData := func(f nemesis.Fault) bool { return judging.LosesData.Has(f.Kind) }
+	return commits && !slices.ContainsFunc(run.Schedule, losesData)
+}
+
 // Vacant returns a description of each group that lacks some of its original voters at the end of h. voters returns a group's
 // original voters. Vacant is meant for [checker.Recovery.Unfinished]: a node that lost its disk, or was removed temporarily,
 // must become a voter again.

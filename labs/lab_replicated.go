@@ -127,8 +127,8 @@ func OneNodeDown(t nodes.Topology, what string, of func(op *history.Op) bool) Gu
 	}
 }
 
-// Recovers returns R1, the guarantee that service and the membership of the given Raft groups are restored soon after
-// the last fault. The parameters "what" and "of" are as for [OneNodeDown]. The checker is a [checker.Recovery] that
+// Recovers returns R1, the guarantee that service, and the leaders and members of the given Raft groups, are restored soon
+// after the last fault. The parameters "what" and "of" are as for [OneNodeDown]. The checker is a [checker.Recovery] that
 // counts rejections as answers; set its Writes field to require acknowledged writes too.
 func Recovers(what string, groups []replicated.Group, of func(op *history.Op) bool) Guarantee {
 	voters := func(name string) []nodes.ID {
@@ -142,11 +142,13 @@ func Recovers(what string, groups []replicated.Group, of func(op *history.Op) bo
 	return Guarantee{
 		ID: "R1", Name: "recovers", Liveness: true,
 		Statement: "Within 10 s after the last fault ends, 99% of " + what + " are answered in every region, " +
-			"and every Raft group has its original members.",
+			"and every Raft group has its original members and a leader that commits.",
 		Under: SafetyFaults,
 		Checker: checker.Recovery{
 			Class: what, Of: of, Served: Answered, NeedsFault: true,
-			Unfinished: func(h *history.History) []string { return Vacant(h, voters) },
+			Unfinished: func(h *history.History) []string {
+				return append(judging.Commits(groups).Dead(h), Vacant(h, voters)...)
+			},
 		},
 	}
 }

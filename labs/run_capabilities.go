@@ -78,6 +78,12 @@ type logReader interface {
 	Stored(id nodes.ID) []nodes.StoredLog
 }
 
+// A nodeReader is a cluster whose nodes run in lab's own memory.
+type nodeReader interface {
+	// Node returns nil if the node is down.
+	Node(id nodes.ID) nodes.Node
+}
+
 // A linkRefuser is a cluster that cannot inject every network fault, for example for lack of a kernel feature.
 type linkRefuser interface {
 	// Refuses returns why q cannot be applied to the links, or "" if it can.

@@ -56,6 +56,7 @@ type engine struct {
 	loadEnd, readsEnd time.Duration // the start and the end of the final reads; 0 before them
 
 	raftLogs judging.LogMeter
+	commits  judging.LeaderMeter
 	watcher  watcher
 	journal  *journalWriter // nil unless Options.Journal is set
 
@@ -209,6 +210,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	faults.recordAftermath(e.h)
 	e.recordLateReplies()
 	e.sampleDisks(e.h.End)
+	e.recordLeaders()
 	e.warnOfCalls()
 	if c, counts := e.cluster.(Carrier); counts && e.lab.Traffic != nil {
 		e.h.Events = append(e.h.Events, history.Event{At: e.h.End, Event: e.lab.Traffic(c.Carried())})
@@ -378,6 +380,9 @@ func (e *engine) drain(ctx context.Context, atMost, end time.Duration) error {
 func (e *engine) step(to, end time.Duration) error {
 	if c, ok := e.cluster.(logReader); ok {
 		e.raftLogs.Measure(e.h, e.cluster.Now(), c.Stored)
+	}
+	if c, ok := e.cluster.(nodeReader); ok {
+		e.commits.Measure(e.h, e.cluster.Now(), c.Node)
 	}
 	if err := e.stepWithPauses(to, end); err != nil || !e.overtime.active {
 		return err

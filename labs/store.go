@@ -94,6 +94,8 @@ type runJSON struct {
 	Broken    []Break            `json:"broken,omitempty"`
 	Unfit     []string           `json:"unfit,omitempty"`
 
+	Leaders map[string]time.Duration `json:"leaders_ns,omitzero"`
+
 	UnsupportedCalls []nodes.UnsupportedCall `json:"unsupported_calls,omitempty"`
 
 	UnsupportedUse string `json:"unsupported_use,omitempty"`

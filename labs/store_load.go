@@ -132,7 +132,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		Logs: map[nodes.ID][]string{},
 		History: &history.History{
 			Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Disks: j.Disks, Logs: j.LongLogs,
-			Healed: j.Healed, End: j.End,
+			Leaders: j.Leaders, Healed: j.Healed, End: j.End,
 		},
 	}
 	if err := run.validate(); err != nil {

@@ -151,7 +151,7 @@ func (run *Run) runJSON(o Origin) runJSON {
 		Build: o.Build, Started: o.Started.UTC().Truncate(time.Second),
 		Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken,
 		Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Disks: h.Disks, LongLogs: h.Logs,
-		Healed: h.Healed, End: h.End, Stopped: run.Stopped,
+		Leaders: h.Leaders, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
 		Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
 		UnsupportedUse: run.UnsupportedUse, EndedEarly: run.EndedEarly, Unfinished: run.unfinished, Error: run.abort,
 		Description: run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,

@@ -204,6 +204,10 @@ type History struct {
 	Healed  time.Duration // when the last fault was healed and the recovery phase started
 	End     time.Duration // when the run ended
 
+	// Leaders has, by Raft group, the last time at which the group had a leader that commits. A group that never had one
+	// is absent. The map is nil if the run has no such measurement.
+	Leaders map[string]time.Duration
+
 	// Edition is the version of the workload that produced the history. A checker may require more samples from a later
 	// version.
 	Edition int

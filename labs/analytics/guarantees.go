@@ -73,7 +73,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	}, available(t, known), []labs.Guarantee{labs.SameStates("P8", "same-states"), windows},
 		standard.Raft(t, groups, standard.RaftIDs{Elections: "P11", Votes: "P12", Operations: "P13", KeepUp: "P14"}),
 		[]labs.Guarantee{dashboards, latencyBounds(t), standard.CleansUp("every Raft group has all its voters.",
-			standard.MissingVoters(groups))})
+			standard.MissingVoters(groups)), standard.GroupsCommit(groups)})
 }
 
 func budgetHolds(f *facts) history.Result {

@@ -34,7 +34,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   func(t nodes.Topology) nemesis.Ground { return budgetNodes.Ground(t, a.Groups(t), 12) },
 		Workload: newWorkload,
-		Edition:  1, // repeats more questions
+		Edition:  2, // 1 repeats more questions; 2 judges R1 by kind
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 

@@ -48,7 +48,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 				"unchanged content that it recently served.", judging.Limit(cdn.Stale)),
 			Checker: known.Judge(func(f *facts) history.Result { return servesCopies(f, false) }),
 		},
-		standard.Recovery{Requests: withWrites}.Guarantee(),
+		standard.Recovery{KindsSince: 3, Requests: withWrites}.Guarantee(),
 	}
 }
 

@@ -82,7 +82,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	checks = append(checks,
 		standard.Raft(t, groups, standard.RaftIDs{Elections: "N10", Votes: "N11", Operations: "N12", KeepUp: "N13"})...)
 	checks = append(checks, standard.CleansUp("every origin node is a Raft voter again.",
-		standard.MissingVoters(groups)))
+		standard.MissingVoters(groups)), standard.GroupsCommit(groups))
 	return standard.Tiered(append(claims, availability(t, known)...), checks)
 }
 

@@ -34,9 +34,10 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  2, // 1 added the lease testers; before 2, the origin served every duplicate of a fetch
-		Outcome:  labs.ToldBut(gets),
-		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
+		// Edition 1 added the lease testers; before 2, the origin served every duplicate of a fetch.
+		Edition: 3, // 3 judges R1 by kind
+		Outcome: labs.ToldBut(gets),
+		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // a publish and a purge have an id, under which they are done once; a get changes nothing

@@ -217,7 +217,8 @@ func recovery(t nodes.Topology) labs.Guarantee {
 	requests := calls
 	requests.Writes = writeKinds
 	return standard.Recovery{
-		Requests: requests,
+		KindsSince: 2,
+		Requests:   requests,
 		Pairs: func(op *history.Op) []string {
 			region, _, _ := call(op)
 			return []string{fmt.Sprintf("services of %s for clients in %s", region, op.Region)}

@@ -138,7 +138,8 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	raft[2].Tier = labs.TierAdvisory
 	cleansUp := standard.CleansUp("every controller is a Raft voter, and superseded placement plans are deleted.",
 		standard.MissingVoters(p.Groups(t)), func(h *history.History) []string { return known.In(h).keptPlans() })
-	return slices.Concat(all[:3], raft, all[3:], latency(t, known), []labs.Guarantee{cleansUp})
+	return slices.Concat(all[:3], raft, all[3:], latency(t, known),
+		[]labs.Guarantee{cleansUp, standard.GroupsCommit(p.Groups(t))})
 }
 
 // hasFault serves as Guarantee.Exercised for a guarantee about the response to any fault.

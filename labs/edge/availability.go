@@ -47,7 +47,8 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 		return (judging.Crashes | judging.Pauses).Has(f.Kind) && (f.Role == core.Role || f.Form == "zone")
 	})
 	return []labs.Guarantee{
-		standard.OneNodeDown(t, patient).Guarantee(), cut.Guarantee(), coreless.Guarantee(), standard.Recovery{Requests: users}.Guarantee(),
+		standard.OneNodeDown(t, patient).Guarantee(), cut.Guarantee(), coreless.Guarantee(),
+		standard.Recovery{KindsSince: 2, Requests: users}.Guarantee(),
 	}
 }
 

@@ -96,7 +96,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		standard.Raft(t, groups, standard.RaftIDs{Elections: "E14", Votes: "E15", Operations: "E16", KeepUp: "E17"})...)
 	checks = append(checks, standard.CleansUp(
 		"every Raft group has its original voters, and no object is still moving.",
-		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).lost() }))
+		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).lost() }),
+		standard.GroupsCommit(groups))
 	return standard.Tiered(append(claims, availability(t, known)...), checks)
 }
 

@@ -35,7 +35,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1, // 1 added runaway guests, and puts in the whole recovery phase
+		Edition:  2, // 1 added runaway guests, and puts in the whole recovery phase; 2 judges R1 by kind
 		Outcome:  labs.ToldBut(looks),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 

@@ -107,6 +107,7 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 			standard.MissingVoters(groups),
 			func(h *history.History) []string { return known.In(h).stuckJobs() },
 			backlog),
+		standard.GroupsCommit(groups),
 	})
 }
 

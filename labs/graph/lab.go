@@ -33,9 +33,10 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   func(t nodes.Topology) nemesis.Ground { return coordinators.Ground(t, graph.Groups(t), 7) },
 		Workload: newWorkload,
-		Edition:  1, // resolves unknown writes, drops more vertices and samples more of each result
-		Outcome:  labs.ToldBut(isReadOnly),
-		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
+		// Edition 1 resolves unknown writes, drops more vertices and samples more of each result.
+		Edition: 2, // 2 judges R1 by kind
+		Outcome: labs.ToldBut(isReadOnly),
+		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // a write and a job have an id, under which they are done once; the others change nothing

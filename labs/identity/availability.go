@@ -38,7 +38,8 @@ func available(t nodes.Topology) []labs.Guarantee {
 	down.Settle = judging.Failover(t)
 
 	return []labs.Guarantee{
-		standard.OneNodeDown(t, all).Guarantee(), unreachable(cut), unreachable(down), standard.Recovery{Requests: all}.Guarantee(),
+		standard.OneNodeDown(t, all).Guarantee(), unreachable(cut), unreachable(down),
+		standard.Recovery{KindsSince: 4, Requests: all}.Guarantee(),
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/identity"
@@ -58,7 +59,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			"Every token response has token_type Bearer. Every response to a token exchange has an "+
 			"issued_token_type field.", func(f *facts) history.Result { return tokenTypes(f.h) })),
 	}, available(t), []labs.Guarantee{labs.SameStates("I7", "same-states")}, groupsWork(t, known), []labs.Guarantee{
-		format, latencyBounds(t), votersReturn(t),
+		format, latencyBounds(t), votersReturn(t), standard.GroupsCommit(identity.Groups(t)),
 	})
 }
 

@@ -97,6 +97,7 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 			judging.Limit(l.Kept), judging.Limit(keptMost), judging.Limit(openLeast)), expiry),
 		reports,
 		standard.CleansUp("the catalog's Raft group has all its voters.", standard.MissingVoters(groups)),
+		standard.GroupsCommit(groups),
 	})
 }
 

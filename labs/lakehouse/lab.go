@@ -36,9 +36,10 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1, // queries both sides of each compaction, and retries unknown commits repeatedly
-		Outcome:  labs.ToldBut(isReadOnly),
-		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
+		// Edition 1 queries both sides of each compaction, and retries unknown commits repeatedly.
+		Edition: 2, // 2 judges R1 by kind
+		Outcome: labs.ToldBut(isReadOnly),
+		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // an append and a delete have an id, under which they are done once; the rest changes nothing

@@ -119,5 +119,5 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			"and the median is at most %s. Create calls are retried only as often as lost replies explain.",
 			judging.Limit(allWithin), judging.Limit(medianWithin)),
 		Checker: known.Judge(prompt),
-	}, cleansUp)
+	}, cleansUp, standard.GroupsCommit(p.Groups(t)))
 }

@@ -14,6 +14,7 @@ import (
 	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
+	"faultlab/nodes/replicated"
 )
 
 // A judge holds what the checks of one run share.
@@ -47,7 +48,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	}
 	serial := func(g labs.Guarantee) int { n, _ := strconv.Atoi(g.ID[1:]); return n }
 	slices.SortFunc(all, func(a, b labs.Guarantee) int { return serial(a) - serial(b) })
-	return append(append(all, j.availability()...), j.progress(), j.recovery(), j.cleansUp())
+	return append(append(all, j.availability()...), j.progress(), j.recovery(), j.cleansUp(), j.groupsCommit())
 }
 
 // safety returns the guarantees about data.
@@ -129,7 +130,7 @@ func alsoRefutedBy(first, second checker.Checker) checker.Checker {
 	})
 }
 
-// checks returns the implementation checks, except R2.
+// checks returns the implementation checks, except R2 and R4.
 func (j *judge) checks() []labs.Guarantee {
 	limit := judging.Limit
 	recovered := "From " + limit(judging.Recovery) + " after the last fault, "
@@ -251,6 +252,15 @@ func (j *judge) cleansUp() labs.Guarantee {
 		"no locks or records of finished transactions remain. Every key range has exactly one owner, and every Raft "+
 			"voter can vote again.",
 		j.leftLocked, j.unforgotten, j.ownerless, func(h *history.History) []string { return labs.Vacant(h, j.voters) })
+}
+
+// groupsCommit returns R4.
+func (j *judge) groupsCommit() labs.Guarantee {
+	var groups []replicated.Group
+	for _, g := range j.layout.Groups() {
+		groups = append(groups, replicated.Group{Name: g.Name})
+	}
+	return standard.GroupsCommit(groups)
 }
 
 func (j *judge) totals() map[string]int64 {

@@ -15,12 +15,12 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// This file judges the recovery after the last heal (R1, R3), and after a promotion (R2).
+// This file judges the recovery after the last heal (R1, R3, R4), and after a promotion (R2).
 
 // takenWithin is the time after a promotion in which the new region acknowledges sends.
 const takenWithin = 3 * time.Second
 
-// recovery returns R1 to R3.
+// recovery returns R1 to R4.
 func (j *judge) recovery() []labs.Guarantee {
 	cleansUp := standard.CleansUp("every node votes in its Raft groups again, and every key belongs to exactly one "+
 		"shard that accepts sends.",
@@ -28,6 +28,7 @@ func (j *judge) recovery() []labs.Guarantee {
 	cleansUp.ID = "R3"
 	return []labs.Guarantee{
 		standard.Recovery{
+			Kind: kindOf, KindsSince: 7,
 			Requests: standard.Requests{
 				Name: "requests", Of: standard.Matching(daily), Served: worked, Writes: writeKinds, Exempt: exempt.Rules{j.withoutWork()},
 			},
@@ -41,6 +42,7 @@ func (j *judge) recovery() []labs.Guarantee {
 			Checker:     checker.Func(j.takesOver),
 		},
 		cleansUp,
+		standard.GroupsCommit(j.groups),
 	}
 }
 

@@ -43,7 +43,10 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 		}
 		return recommends(op) || reports(op)
 	}
-	recovery := standard.Recovery{Requests: all, Unfinished: func(h *history.History) []string { return known.In(h).unreported() }}
+	recovery := standard.Recovery{
+		KindsSince: 2, Requests: all,
+		Unfinished: func(h *history.History) []string { return known.In(h).unreported() },
+	}
 	return []labs.Guarantee{standard.OneNodeDown(t, recommendations).Guarantee(), cut.Guarantee(), noRegistry.Guarantee(), recovery.Guarantee()}
 }
 

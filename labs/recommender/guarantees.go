@@ -83,7 +83,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	checks = append(checks, standard.CleansUp(
 		fmt.Sprintf("every Raft group has its original voters, training jobs end within %s, "+
 			"and every uploaded model has been validated.", judging.Limit(jobIn)),
-		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).unfinishedJobs() }))
+		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).unfinishedJobs() }),
+		standard.GroupsCommit(groups))
 	all := standard.Tiered(append(claims, availability(t, known)...), checks)
 	return append(all, labs.Guarantee{ // it holds only without faults
 		ID: "S7", Name: "it-learns", Tier: labs.TierImplementation, Inside: true, Checker: known.Judge(whole(learns)),

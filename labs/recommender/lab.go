@@ -32,7 +32,7 @@ func Lab() labs.Lab {
 		Topology: func(n int) (nodes.Topology, error) { return labs.ThreeRegions("recommender", n) },
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1, // in 0, a retried experiment could be refused although it had started
+		Edition:  2, // in 0, a retried experiment could be refused although it had started; 2 judges R1 by kind
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 

@@ -47,7 +47,7 @@ func availability(t nodes.Topology) (all []labs.Guarantee) {
 		}
 		return false
 	})
-	return append(all, standard.Recovery{Requests: asks}.Guarantee())
+	return append(all, standard.Recovery{KindsSince: 1, Requests: asks}.Guarantee())
 }
 
 // stopsControllers reports whether f stops or pauses all controllers, by their role or by their names.

@@ -108,5 +108,6 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		},
 		standard.CleansUp("every controller is a Raft voter, and every server has caught up with the controllers' log.",
 			standard.MissingVoters(r.Groups(t)), func(h *history.History) []string { return known.In(h).behind() }),
+		standard.GroupsCommit(r.Groups(t)),
 	)
 }

@@ -34,6 +34,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
+		Edition:  1, // 1 judges R1 by kind
 		Outcome:  outcome,
 		Writes:   isControl,
 

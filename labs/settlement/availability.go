@@ -30,7 +30,9 @@ func (j *judge) available() []labs.Guarantee {
 	vacant := func(h *history.History) []string { return labs.Vacant(h, standard.Voters(groups)) }
 	cleansUp := standard.CleansUp("every replica votes again, and has all entries that other replicas have.", vacant, lacking)
 	cleansUp.Since = clientsOnlyEdition
-	recovery := standard.Recovery{Requests: oneDown.Requests, Pairs: j.pairs, Each: account}
+	recovery := standard.Recovery{
+		Requests: oneDown.Requests, Pairs: j.pairs, Each: account, Kind: progressKind, KindsSince: kindsEdition,
+	}
 	recovers := recovery.Guarantee()
 	recovers.Statement += j.mustPost()
 	recovers.Checker = formerly(j.facts.Judge(func(f *facts) history.Result {
@@ -48,7 +50,7 @@ func (j *judge) available() []labs.Guarantee {
 	return []labs.Guarantee{
 		j.posting(oneDown), j.posting(j.withoutCloud()), j.insideCutCloud().Guarantee(),
 		check(j.readsInsideCutCloud().Guarantee()), check(j.completing(j.withoutFX())), j.completing(j.withoutCompliance()),
-		check(j.posting(j.whileClosing())), progress, recovers, cleansUp,
+		check(j.posting(j.whileClosing())), progress, recovers, cleansUp, standard.GroupsCommit(groups),
 	}
 }
 

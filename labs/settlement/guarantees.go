@@ -212,6 +212,9 @@ const retentionEdition = 6
 // progressEdition is the first edition whose runs record the strength of their faults.
 const progressEdition = 7
 
+// kindsEdition is the first edition in which R1 judges each kind of request.
+const kindsEdition = 8
+
 // formerly returns a guarantee's checker with a clause that has moved to an implementation check. In a run that was saved
 // before the move, the clause still fails the guarantee, so that the run keeps its verdicts.
 func formerly(guarantee, clause checker.Checker) checker.Checker {

@@ -158,17 +158,7 @@ func (j *judge) progress() standard.Progress {
 		Done: func(h *history.History, op *history.Op) bool {
 			return j.facts.In(h).service(op, op.Call+deadline) == served
 		},
-		Kind: func(_ *history.History, op *history.Op) string {
-			switch in := op.In.(type) {
-			case s.Pay:
-				return "payments " + kindOf(&ledger.Payment{Accepted: &ledger.Entry{From: in.From, To: in.To}})
-			case s.Reverse:
-				return "reversals"
-			case s.GetHead, s.GetStatement:
-				return "reads of one replica"
-			}
-			return "linearizable reads"
-		},
+		Kind: progressKind,
 		Impairs: func(w history.Window) []string {
 			if strings.HasPrefix(w.Form, "fx-") || strings.HasPrefix(w.Form, "compliance-") {
 				return w.Nodes
@@ -183,6 +173,19 @@ func (j *judge) progress() standard.Progress {
 		})
 	}})
 	return p
+}
+
+// progressKind names the requests whose progress and recovery are judged together.
+func progressKind(_ *history.History, op *history.Op) string {
+	switch in := op.In.(type) {
+	case s.Pay:
+		return "payments " + kindOf(&ledger.Payment{Accepted: &ledger.Entry{From: in.From, To: in.To}})
+	case s.Reverse:
+		return "reversals"
+	case s.GetHead, s.GetStatement:
+		return "reads of one replica"
+	}
+	return "linearizable reads"
 }
 
 // triedLate reports whether the client of op sent the request to a third node, after two nodes that could not serve it.

@@ -163,5 +163,6 @@ func checks(t nodes.Topology, known *labs.Facts[*facts], o *oracle) []labs.Guara
 			standard.MissingVoters(training.Groups(t)),
 			func(h *history.History) []string { return known.In(h).idle() },
 			func(h *history.History) []string { return known.In(h).missingChunks() }),
+		standard.GroupsCommit(training.Groups(t)),
 	})
 }

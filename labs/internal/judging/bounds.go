@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
@@ -33,3 +35,13 @@ func Heartbeats(system nodes.System, t nodes.Topology, groups []replicated.Group
 
 // Recovery is the time after the last heal in which a system must serve all clients again.
 const Recovery = 10 * time.Second
+
+// HasRecovered reports whether a run lasted for [Recovery] after the given heal, and no stall disturbed its end.
+func HasRecovered(h *history.History, healed time.Duration) bool {
+	return h.End >= healed+Recovery && !soften.Disturbed(h, h.End-Recovery, h.End)
+}
+
+// EndedEarly is the result of a check that needs [HasRecovered].
+func EndedEarly() history.Result {
+	return history.Skipped("the run ended less than %s after the faults were healed", Limit(Recovery))
+}

@@ -7,7 +7,6 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
-	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -19,6 +18,13 @@ import (
 // Housekeeping that only nodes report belongs in [CleansUp].
 type Recovery struct {
 	Requests Requests
+
+	// Kind names the kind of a request, as a plural noun. If it is nil, the kind is the type of the request.
+	Kind func(h *history.History, op *history.Op) string
+	// KindExempt exempts requests from the share of their kind. They still count among all requests.
+	KindExempt exempt.Rules
+	// KindsSince is the first edition whose runs are also judged kind by kind. Older saved runs keep their verdicts.
+	KindsSince int
 
 	// These fields are those of [checker.Recovery]. Unfinished must not read the events of nodes.
 	Pairs      func(op *history.Op) []string
@@ -32,17 +38,30 @@ func (r Recovery) Guarantee() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "R1", Name: "recovers",
 		Statement: fmt.Sprintf("Within %s after the last fault ends, all clients are served again: "+
-			"writes succeed, and 99%% of %s are answered.",
-			judging.Limit(judging.Recovery), r.Requests.Name),
-		Under: labs.SafetyFaults, WholeRun: true, Assumptions: r.Requests.Exempt.Assumptions(), Checker: r,
+			"writes succeed, and 99%% of %s are answered, including %s of each kind.",
+			judging.Limit(judging.Recovery), r.Requests.Name, judging.Percent(kindPerMille)),
+		Under: labs.SafetyFaults, WholeRun: true, Checker: r,
+		Assumptions: slices.Concat(r.Requests.Exempt, r.KindExempt).Assumptions(),
 	}
 }
 
 // Check judges the requests that were made after the last heal, and the outages between faults.
+func (r Recovery) Check(h *history.History) (result history.Result) {
+	var tally exempt.Tally
+	defer tally.AddTo(&result)
+	all := r.checkAll(h)
+	if failing := r.checkKinds(h, &tally); failing.Verdict == history.Fail && all.Verdict != history.Fail {
+		failing.Evidence, failing.Exempt = all.Evidence, all.Exempt
+		return failing
+	}
+	return all
+}
+
+// checkAll judges the requests of all kinds together.
 //
 // The first answer does not prove that service has resumed, because a cache may answer while no leader is elected yet.
 // So a system also passes if it serves its clients from the first acknowledged write on. The time limit is the same.
-func (r Recovery) Check(h *history.History) history.Result {
+func (r Recovery) checkAll(h *history.History) history.Result {
 	result := r.checkFrom(h, h.Healed)
 	if result.Verdict != history.Fail {
 		return result
@@ -95,8 +114,8 @@ func CleansUp(claim string, unfinished ...func(h *history.History) []string) lab
 		ID: "R2", Name: "cleans-up", Statement: "After recovery, " + claim,
 		Tier: labs.TierImplementation, Under: labs.SafetyFaults, Inside: true, WholeRun: true,
 		Checker: checker.Func(func(h *history.History) history.Result {
-			if h.End < h.Healed+judging.Recovery || soften.Disturbed(h, h.End-judging.Recovery, h.End) {
-				return history.Skipped("the run ended less than %s after the faults were healed", judging.Limit(judging.Recovery))
+			if !judging.HasRecovered(h, h.Healed) {
+				return judging.EndedEarly()
 			}
 			var left []string
 			for _, find := range unfinished {
@@ -109,6 +128,16 @@ func CleansUp(claim string, unfinished ...func(h *history.History) []string) lab
 			return history.Refuted(nil, "background work was still pending %s after the faults were healed: %s",
 				judging.Seconds(h.End-h.Healed), judging.List(left))
 		}),
+	}
+}
+
+// GroupsCommit returns R4, the implementation check that no Raft group is dead at the end of a run. Clients may not
+// notice such a group, if few requests need it.
+func GroupsCommit(groups []replicated.Group) labs.Guarantee {
+	return labs.Guarantee{
+		ID: "R4", Name: "groups-commit", Statement: "After recovery, every Raft group has a leader that commits.",
+		Tier: labs.TierImplementation, Class: labs.ClassLiveness, Under: labs.SafetyFaults, Inside: true, WholeRun: true,
+		Checker: judging.Commits(groups),
 	}
 }
 
