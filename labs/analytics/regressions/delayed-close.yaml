@@ -2,7 +2,7 @@
 format: 1
 lab: private-analytics
 promise: P10 windows-end
-run: {seed: 1, seeds: 3, actions: none, check: P10, time: 30s, rate: 30, clients: 18, nodes: 9}
+run: {seed: 1, seeds: 3, actions: none, time: 30s, rate: 30, clients: 18, nodes: 9}
 faults:
   - {kind: pause, at: 1s, for: 28s, nodes: [c1]}
   - {kind: ops, form: close, at: 3s, for: 2s, group: C}

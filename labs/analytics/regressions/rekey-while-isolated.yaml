@@ -3,7 +3,7 @@
 format: 1
 lab: private-analytics
 promise: P3 people-plus-noise
-run: {seed: 1, seeds: 3, actions: none, check: P3, time: 50s, rate: 30, clients: 18, nodes: 9}
+run: {seed: 1, seeds: 3, actions: none, time: 50s, rate: 30, clients: 18, nodes: 9}
 faults:
   - {kind: partition, form: one-node, at: 7s, for: 30s, nodes: [c1]}
   - {kind: ops, form: rekey, at: 8s, for: 1s, nodes: [c1], group: c1}

@@ -4,7 +4,7 @@
 format: 1
 lab: identity
 promise: I2 one-live-refresh
-run: {seed: 4, seeds: 3, actions: none, check: "I1,I2", time: 330s, rate: 100, clients: 18}
+run: {seed: 4, seeds: 3, actions: none, time: 330s, rate: 100, clients: 18}
 faults:
   - {kind: partition, form: region, at: 1s, for: 28s, nodes: [c1, c2, c3, c4], thin: true}
   - {kind: client, form: retry, at: 1s, for: 28.5s, nodes: [c1, c2, c3, c4]}

@@ -1,7 +1,7 @@
 # Writes carry a field of find, which the log omits. A leader checks the encoding of only some commands.
 format: 1
 lab: multi-master
-run: {seed: 1, seeds: 4, actions: none, check: O1, time: 2s, rate: 30, clients: 9, nodes: 9}
+run: {seed: 1, seeds: 4, actions: none, check: "O1,R4", time: 2s, rate: 30, clients: 9, nodes: 9}
 faults:
   - {kind: manual, form: request, at: 500ms, nodes: [a1], request: '{"type":"txn","session":"s","number":1,"ops":[{"f":"w","key":"A1/z","limit":1}]}'}
   - {kind: manual, form: request, at: 520ms, nodes: [a1], request: '{"type":"txn","session":"s","number":2,"ops":[{"f":"w","key":"A1/z","limit":1}]}'}

@@ -3,7 +3,7 @@
 format: 1
 lab: multi-master
 promise: O16 refused-with-cause
-run: {seed: 1, seeds: 13, actions: none, check: O16, time: 4s, rate: 60, clients: 2, nodes: 9}
+run: {seed: 1, seeds: 13, actions: none, check: "O16,R4", time: 4s, rate: 60, clients: 2, nodes: 9}
 faults:
   - {kind: manual, form: request, at: 200ms, nodes: [c3], request: '{"type":"members","group":"C1","out":["c1","c2"]}'}
   - {kind: manual, form: request, at: 600ms, nodes: [c3], request: '{"type":"members","group":"C1","out":["c1","c2"]}'}

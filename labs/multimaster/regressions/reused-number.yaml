@@ -2,7 +2,7 @@
 format: 1
 lab: multi-master
 promise: O1 linearizable-partition
-run: {seed: 1, seeds: 3, actions: none, check: O1, time: 2s, rate: 30, clients: 9, nodes: 9}
+run: {seed: 1, seeds: 3, actions: none, check: "O1,R4", time: 2s, rate: 30, clients: 9, nodes: 9}
 faults:
   - {kind: manual, form: request, at: 200ms, nodes: [a1], request: '{"type":"txn","session":"s","number":1,"ops":[{"f":"append","key":"A1/l0","value":900001}]}'}
   - {kind: manual, form: request, at: 600ms, nodes: [a1], request: '{"type":"txn","session":"s","number":1,"ops":[{"f":"append","key":"A1/l0","value":900002}]}'}

@@ -3,7 +3,7 @@
 format: 1
 lab: queue
 promise: R1 recovers
-run: {seed: 1, seeds: 3, actions: none, check: "R1", time: 25s, rate: 60, clients: 9, nodes: 9, set: "assign-interval=1s"}
+run: {seed: 1, seeds: 3, actions: none, time: 25s, rate: 60, clients: 9, nodes: 9, set: "assign-interval=1s"}
 faults:
   - {kind: ops, form: split, group: A/0000-3fff, at: 0ms, for: 400ms}
   - {kind: ops, form: split, group: A/0000-3fff, at: 800ms, for: 400ms}

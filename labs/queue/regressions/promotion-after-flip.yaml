@@ -3,7 +3,7 @@
 format: 1
 lab: queue
 promise: Q11 mirror-is-a-prefix
-run: {seed: 1, seeds: 27, actions: "bit-flip,split,merge", check: "Q11", time: 2s}
+run: {seed: 1, seeds: 27, actions: "bit-flip,split,merge", check: "Q11,R4", time: 2s}
 faults:
   - {kind: manual, form: request, at: 2600ms, anytime: true, nodes: [c1], request: '{"type":"promote","home":"A","to":"C"}'}
   - {kind: manual, form: request, at: 2950ms, anytime: true, nodes: [a1], request: '{"type":"promote","home":"A","to":"A"}'}

@@ -3,7 +3,7 @@
 format: 1
 lab: queue
 promise: Q26 planned-promotion
-run: {seed: 1, seeds: 3, actions: none, check: "Q26", time: 14s, rate: 60, clients: 9, nodes: 9}
+run: {seed: 1, seeds: 3, actions: none, time: 14s, rate: 60, clients: 9, nodes: 9}
 faults:
   - {kind: partition, form: one-way, at: 1s, for: 10s, links: [a1>c1, a1>c2, a1>c3]}
   - {kind: ops, form: promote, group: A, nodes: [c1], at: 5s, for: 8s}

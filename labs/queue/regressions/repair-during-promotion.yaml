@@ -2,7 +2,7 @@
 format: 1
 lab: queue
 promise: Q2 position-agreement
-run: {seed: 9, seeds: 20, actions: "bit-flip,split,merge", check: "Q2", time: 2s}
+run: {seed: 9, seeds: 20, actions: "bit-flip,split,merge", check: "Q2,R4", time: 2s}
 faults:
   - {kind: manual, form: request, at: 2600ms, anytime: true, nodes: [c1], request: '{"type":"promote","home":"B","to":"C"}'}
   - {kind: manual, form: request, at: 2950ms, anytime: true, nodes: [b1], request: '{"type":"promote","home":"B","to":"B"}'}

@@ -2,7 +2,7 @@
 format: 1
 lab: settlement
 promise: L24 elections-succeed
-run: {seed: 1, seeds: 3, actions: none, check: L24, time: 14s, rate: 20}
+run: {seed: 1, seeds: 3, actions: none, time: 14s, rate: 20}
 faults:
   - {kind: power-loss, at: 1000ms, for: 10ms, nodes: [l1, l2, l3, l4, l5, l6]}
   - {kind: power-loss, at: 1950ms, for: 10ms, nodes: [l1, l2, l3, l4, l5, l6]}

@@ -3,7 +3,7 @@ format: 1
 lab: settlement
 promise: L1 double-entry
 signature: ['crash/settlement.(*machine).checkCorrected: reconciliation corrects in which is a payment and']
-run: {seed: 1, seeds: 3, actions: none, check: L1, time: 10s, rate: 40}
+run: {seed: 1, seeds: 3, actions: none, check: "L1,R4", time: 10s, rate: 40}
 faults:
   - kind: manual
     form: request

@@ -2,7 +2,7 @@
 format: 1
 lab: settlement
 promise: L23 upkeep
-run: {seed: 1, seeds: 4, actions: none, check: L23, time: 20s, rate: 90, set: "raft-appends-in-flight=1024,raft-heartbeat=25ms,raft-election-timeout=1s"}
+run: {seed: 1, seeds: 4, actions: none, time: 20s, rate: 90, set: "raft-appends-in-flight=1024,raft-heartbeat=25ms,raft-election-timeout=1s"}
 faults:
   - {kind: wipe, at: 1s, for: 1s, nodes: [l5, l6]}
   - {kind: slow, form: one, at: 1s, for: 15s, nodes: [l1, l2], quality: {delay: 150ms}}

@@ -2,7 +2,7 @@
 format: 1
 lab: settlement
 promise: A8 progress
-run: {seed: 1, seeds: 4, actions: none, check: A8, time: 2m, rate: 30}
+run: {seed: 1, seeds: 4, actions: none, time: 2m, rate: 30}
 faults:
   - {kind: partition, at: 1s, for: 118s, nodes: [l1, l2, router-eu]}
 measured: {hits: 20, runs: 23, plan: 74ba6e77}
