@@ -234,7 +234,7 @@ func (c *Cluster) OnLateReply(late func(reply any)) { c.lateReply = late }
 // to a node that does not exist or is down times out.
 func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
 	if c.index[from.ID] != nil {
-		from.ID = clientPrefix + from.ID // lines and links cannot distinguish a client from a node of the same name
+		from.ID = envelope.ClientPrefix + from.ID // lines and links cannot distinguish a client from a node of the same name
 	}
 	name := from.ID
 	c.numbers[name]++
@@ -261,9 +261,6 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 			c.network.faults(nil, nodes.Link{From: nodes.Clients, To: to}, nodes.Link{From: from.ID, To: to}))
 	}
 }
-
-// clientPrefix is prepended to a client's name if a node has the same name.
-const clientPrefix = "client."
 
 // maxRequestBytes is the longest line that a client sends.
 const maxRequestBytes = 64 << 10

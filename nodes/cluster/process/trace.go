@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/envelope"
 )
 
 // This file reports the cluster's actions to Spec.Tracer. The code runs in the event loop, in real time, so it passes
@@ -49,9 +50,9 @@ func (k *child) traceSend(to nodes.ID, body any) *tracedMessage {
 	return k.c.traceSend(k.m.id, to, body, detail)
 }
 
-// tracedRequest returns the id of a client's request as a trace shows it, which is without [clientPrefix].
+// tracedRequest returns the id of a client's request as a trace shows it, which is without [envelope.ClientPrefix].
 func tracedRequest(client nodes.ID, n uint64) nodes.ID {
-	return nodes.Request(nodes.ID(strings.TrimPrefix(string(client), clientPrefix)), n)
+	return nodes.Request(nodes.ID(strings.TrimPrefix(string(client), envelope.ClientPrefix)), n)
 }
 
 // receive records that a copy of the message is handed to its receiver. delay says why it is late, and may be "".

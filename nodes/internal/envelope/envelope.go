@@ -1,5 +1,5 @@
-// Package envelope numbers the lines that external nodes receive. Maelstrom starts every envelope with a field "id" that
-// is unique in the run, and some nodes written for it require that field.
+// Package envelope fills in the envelopes of the lines that external nodes receive. Maelstrom starts every envelope with a
+// field "id" that is unique in the run, and some nodes written for it require that field.
 package envelope
 
 import (
@@ -7,6 +7,10 @@ import (
 	"encoding/json"
 	"strconv"
 )
+
+// ClientPrefix precedes a client's name in an envelope if a node has the same name. A reply could otherwise not be told from
+// a message to that node.
+const ClientPrefix = "client."
 
 // A Counter numbers the lines of one run, starting at 0.
 type Counter struct{ next uint64 }

@@ -63,12 +63,18 @@ type world struct {
 	system nodes.System
 	codec  *wire.Codec
 	lives  uint64
-	asked  map[nodes.ID]uint64 // by client: the number of its last request that came to a node
+	asked  map[nodes.ID]client // by the client's name in envelopes
 
 	unanswered map[nodes.ID]any // the bodies of requests, for System.CheckReply
 
 	envelopes envelope.Counter
 	tap       nodes.Tap // may be nil
+}
+
+// A client is a client of which a request has come to a node.
+type client struct {
+	id   nodes.ID // in the simulator
+	last uint64   // the highest number of those requests
 }
 
 // System returns s with programs as its nodes. newNode is called for each process. tap may be nil.
@@ -77,7 +83,7 @@ func System(s nodes.System, tap nodes.Tap, newNode func(*Talker) nodes.Node) (no
 	if err != nil {
 		return s, fmt.Errorf("system %s: %w", s.Name, err)
 	}
-	w := &world{system: s, codec: codec, tap: tap, asked: map[nodes.ID]uint64{}, unanswered: map[nodes.ID]any{}}
+	w := &world{system: s, codec: codec, tap: tap, asked: map[nodes.ID]client{}, unanswered: map[nodes.ID]any{}}
 	s.New = func(string) nodes.Node {
 		w.lives++
 		return newNode(&Talker{w: w, life: w.lives})
@@ -151,8 +157,12 @@ func (t *Talker) Receive(m nodes.Message) []byte {
 		return nil
 	}
 	if !given {
-		client, number, _ := m.From.Request()
-		t.w.asked[client] = max(t.w.asked[client], number)
+		id, number, _ := m.From.Request()
+		name := id
+		if _, member := t.env.Topology().Member(id); member {
+			name = envelope.ClientPrefix + id
+		}
+		t.w.asked[name] = client{id, max(t.w.asked[name].last, number)}
 		if t.w.system.CheckReply != nil {
 			t.w.unanswered[m.From] = m.Body
 		}
@@ -160,7 +170,7 @@ func (t *Talker) Receive(m nodes.Message) []byte {
 		if err != nil {
 			panic(err) // the workload sent a request that its system does not declare
 		}
-		if text.Text, err = (wire.Message{Src: client, Dest: m.To, ID: number, Body: body}).Append(nil); err != nil {
+		if text.Text, err = (wire.Message{Src: name, Dest: m.To, ID: number, Body: body}).Append(nil); err != nil {
 			panic(err)
 		}
 	}
@@ -251,7 +261,8 @@ func (t *Talker) handleLine(text []byte) error {
 	if m.Type == "error" && errors.Is(err, wire.ErrUnknown) {
 		reply, err = host.Protocol().Decode(m.Body)
 	}
-	id := nodes.Request(m.Dest, m.InReplyTo)
+	asker, known := t.w.asked[m.Dest]
+	id := nodes.Request(asker.id, m.InReplyTo)
 	if request, first := t.w.unanswered[id]; first {
 		delete(t.w.unanswered, id)
 		if err := t.w.system.CheckReply(request, reply, m.Body); err != nil {
@@ -259,8 +270,7 @@ func (t *Talker) handleLine(text []byte) error {
 		}
 	}
 	a := wire.Answer{To: m.Dest, Number: m.InReplyTo, Err: err}
-	asked, known := t.w.asked[m.Dest]
-	if odd := a.Odd(asked, known, slices.Sorted(maps.Keys(t.w.system.Services))); odd != nil {
+	if odd := a.Odd(asker.last, known, slices.Sorted(maps.Keys(t.w.system.Services))); odd != nil {
 		return breach(odd, text)
 	}
 	if t.OnReply != nil {
