@@ -1,5 +1,5 @@
 // Command node is lab node for the three designs in the folder docker. The simulator runs it in place of lab, which
-// takes several times as long to compile.
+// takes several times as long to compile. With --stdio, it is the reference node for lab run DESIGN --bin.
 package main
 
 import (

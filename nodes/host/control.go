@@ -79,7 +79,7 @@ func (h *Host) init(a arrival, b Init) {
 		h.answer(a, InitOK{})
 		return
 	}
-	if err := h.prepare(b); err != nil {
+	if err := h.prepare(&b); err != nil {
 		h.answer(a, wire.Error{Code: wire.Crash, Text: err.Error()})
 		h.err = err
 		return
@@ -93,8 +93,13 @@ func (h *Host) init(a arrival, b Init) {
 	})
 }
 
-func (h *Host) prepare(b Init) (err error) {
-	h.topology = h.cfg.System.Operated(topologyOf(b))
+func (h *Host) prepare(b *Init) (err error) {
+	if h.cfg.Complete != nil {
+		if err := h.cfg.Complete(b); err != nil {
+			return fmt.Errorf("host: %w", err)
+		}
+	}
+	h.topology = h.cfg.System.Operated(topologyOf(*b))
 	h.members = map[nodes.ID]bool{}
 	for _, m := range h.topology.Members {
 		h.members[m.ID] = true

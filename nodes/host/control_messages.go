@@ -23,7 +23,7 @@ var protocol = wire.Must(Init{}, InitOK{}, Ctl{}, CtlOK{}, Event{}, Reached{}, L
 type Init struct {
 	NodeID    nodes.ID            `json:"node_id"`
 	NodeIDs   []nodes.ID          `json:"node_ids"`
-	Topology  *nodes.Topology     `json:"topology,omitempty"`  // if nil, all nodes are in one zone
+	Topology  *nodes.Topology     `json:"topology,omitempty"`  // if nil, all nodes are in one zone; see Config.Complete
 	Addresses map[nodes.ID]string `json:"addresses,omitempty"` // host:port of each node
 	Seed      uint64              `json:"seed,omitempty"`
 	Bug       string              `json:"bug,omitempty"`

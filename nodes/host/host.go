@@ -40,6 +40,9 @@ type Config struct {
 	Out    io.Writer // receives log lines while no lab is connected
 	HTTP   *HTTP     // nil if the host serves no HTTP
 	Init   *Init     // if not nil, the node starts at once, and its events are dropped until a lab connects
+
+	// Complete, if not nil, fills in fields of the Init that starts the node. Its error stops the host.
+	Complete func(*Init) error
 }
 
 // A DiskError is the error of a host that stopped because its disk failed. After a failed fsync the state of the kernel's

@@ -64,11 +64,12 @@ func TestNodeServesOverStdio(t *testing.T) {
 
 func TestNodeRejectsBadFlags(t *testing.T) {
 	for args, want := range map[string]string{
-		"--http 80":         "expected an address",
-		"--bug x":           "need --id",
-		"--id z9":           "the nodes of register are",
-		"--id n1 --bug x":   `no bug "x"`,
-		"--id n1 --set x=1": `no knob "x"`,
+		"--http 80":             "expected an address",
+		"--stdio=false --bug x": "need --id or --stdio",
+		"--bug x":               `no bug "x"`,
+		"--id z9":               "the nodes of register are",
+		"--id n1 --bug x":       `no bug "x"`,
+		"--id n1 --set x=1":     `no knob "x"`,
 	} {
 		if status, _, err := node(t, args, ""); status != Usage || !strings.Contains(err, want) {
 			t.Errorf("%s: status %d, %q", args, status, err)

@@ -6,10 +6,12 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -43,8 +45,9 @@ func (o *Options) Bind(f *pflag.FlagSet) {
 	f.StringVar(&o.id, "id", os.Getenv("LAB_NODE_ID"),
 		"start as this `node` without an init message; each peer must have its id as its host name, "+
 			"and the same port (default: $LAB_NODE_ID)")
-	f.StringVar(&o.bug, "bug", "", "with --id: switch on the known bug with this `name`")
-	f.StringToStringVar(&o.knobs, "set", nil, "with --id: a knob as `NAME=VALUE`, which may change at a restart unless it is fixed")
+	f.StringVar(&o.bug, "bug", "", "with --id or --stdio: switch on the known bug with this `name`")
+	f.StringToStringVar(&o.knobs, "set", nil,
+		"with --id or --stdio: a knob as `NAME=VALUE`, which may change at a restart unless it is fixed")
 	f.Lookup("set").DefValue = ""
 }
 
@@ -56,6 +59,10 @@ func (o Options) Run(ctx context.Context, lab labs.Lab, log io.Writer) error {
 		return usage.Errorf("--listen %s: expected an address with a port, such as 127.0.0.1:7000", o.listen)
 	}
 	cfg := host.Config{System: lab.System, Dir: o.data, Out: log, HTTP: httpOf(lab)}
+	cfg.Complete, err = o.completion(lab)
+	if err != nil {
+		return err
+	}
 	cfg.Init, err = o.initMessage(lab, port)
 	if err != nil {
 		return err
@@ -95,32 +102,65 @@ func (o Options) Run(ctx context.Context, lab labs.Lab, log io.Writer) error {
 	return h.Run(ctx, t)
 }
 
+// completion returns the function that adds --bug and --set to an init message. A message without a topology gets the
+// lab's own, if it names the nodes of that topology.
+func (o Options) completion(lab labs.Lab) (func(*host.Init) error, error) {
+	if o.id == "" && !o.stdio && (o.bug != "" || o.knobs != nil) {
+		return nil, usage.Errorf("--bug and --set need --id or --stdio")
+	}
+	tuned, err := lab.System.Tuned(nodes.Topology{}, o.knobs)
+	if err != nil {
+		return nil, usage.Errorf("%w", err)
+	}
+	if _, known := lab.System.Bug(o.bug); o.bug != "" && !known {
+		return nil, usage.Errorf("%s has no bug %q", lab.Name, o.bug)
+	}
+	return func(init *host.Init) error {
+		init.Bug = cmp.Or(o.bug, init.Bug)
+		if init.Topology == nil {
+			init.Topology = topologyWith(lab, init.NodeIDs)
+		}
+		switch {
+		case tuned.Knobs == nil:
+		case init.Topology == nil:
+			return fmt.Errorf("--set needs a topology, but init has none, and %s has none with the nodes %v", lab.Name, init.NodeIDs)
+		case init.Topology.Knobs == nil:
+			init.Topology.Knobs = tuned.Knobs
+		default:
+			maps.Copy(init.Topology.Knobs, tuned.Knobs)
+		}
+		return nil
+	}, nil
+}
+
+// topologyWith returns the lab's topology that has exactly these nodes, or nil if there is none.
+func topologyWith(lab labs.Lab, ids []nodes.ID) *nodes.Topology {
+	for _, size := range []int{0, len(ids)} { // a lab's size need not count all of its nodes
+		t, err := lab.Topology(size)
+		if err == nil && slices.Equal(slices.Sorted(slices.Values(t.IDs())), slices.Sorted(slices.Values(ids))) {
+			return &t
+		}
+	}
+	return nil
+}
+
 // initMessage returns the init message that --id stands for, or nil without that flag.
 func (o Options) initMessage(lab labs.Lab, port string) (*host.Init, error) {
 	if o.id == "" {
-		if o.bug != "" || o.knobs != nil {
-			return nil, usage.Errorf("--bug and --set need --id")
-		}
 		return nil, nil
 	}
 	topology, err := lab.Topology(0)
-	if err == nil {
-		topology, err = lab.System.Tuned(topology, o.knobs)
-	}
 	if err != nil {
 		return nil, usage.Errorf("%w", err)
 	}
 	if _, known := topology.Member(nodes.ID(o.id)); !known {
 		return nil, usage.Errorf("--id %s: the nodes of %s are %v", o.id, lab.Name, topology.IDs())
 	}
-	if _, known := lab.System.Bug(o.bug); o.bug != "" && !known {
-		return nil, usage.Errorf("%s has no bug %q", lab.Name, o.bug)
-	}
 	addresses := map[nodes.ID]string{}
 	for _, id := range topology.IDs() {
 		addresses[id] = net.JoinHostPort(string(id), port)
 	}
-	return &host.Init{NodeID: nodes.ID(o.id), Topology: &topology, Addresses: addresses, Seed: rand.Uint64(), Bug: o.bug}, nil
+	return &host.Init{NodeID: nodes.ID(o.id), Topology: &topology, Addresses: addresses, Seed: rand.Uint64()}, nil
 }
 
 // httpOf serves the lab's documented requests. A reply's status follows the outcome that the lab's checkers assume.

@@ -4,11 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/queue"
 	"faultlab/labs/settlement"
 	"faultlab/nodes"
 	"faultlab/nodes/host"
@@ -48,7 +51,12 @@ func TestLedgerKeepsEntriesForADayOutsideRuns(t *testing.T) {
 		20 * time.Second: {"retention-period": "20s"},
 		720 * time.Hour:  {"retention-period": "720h"},
 	} {
-		init, _ := Options{id: "l1", knobs: knobs}.initMessage(lab, "7000")
+		options := Options{id: "l1", knobs: knobs}
+		init, _ := options.initMessage(lab, "7000")
+		complete, _ := options.completion(lab)
+		if err := complete(init); err != nil {
+			t.Fatal(err)
+		}
 		check(want, init, "")
 	}
 	var ofRun nodes.Topology
@@ -58,4 +66,32 @@ func TestLedgerKeepsEntriesForADayOutsideRuns(t *testing.T) {
 	}
 	labs.Do(t.Context(), lab, labs.Options{Real: true, Knobs: labs.KnobsDefault, Start: start})
 	check(20*time.Second, &host.Init{NodeID: "l1", Topology: &ofRun}, "")
+}
+
+func TestInitWithoutTopologyGetsThatOfTheLab(t *testing.T) {
+	lab := queue.Lab()
+	plain, _ := Options{stdio: true}.completion(lab)
+	tuned, _ := Options{stdio: true, bug: "ack-before-quorum", knobs: map[string]string{"max-shards": "5"}}.completion(lab)
+	for _, size := range []int{9, 12} {
+		want, _ := lab.Topology(size)
+		init := host.Init{NodeIDs: want.IDs()}
+		if err := plain(&init); err != nil || !reflect.DeepEqual(init.Topology, &want) {
+			t.Errorf("%d nodes get %v (%v), want %v", size, init.Topology, err, want)
+		}
+		init.Topology = nil
+		if err := tuned(&init); err != nil || init.Topology.Knobs["max-shards"] != 5 || init.Bug != "ack-before-quorum" {
+			t.Errorf("%d nodes get %+v (%v), which lacks a flag", size, init, err)
+		}
+	}
+	other := host.Init{NodeIDs: []nodes.ID{"n1"}}
+	if err := plain(&other); err != nil || other.Topology != nil {
+		t.Errorf("other nodes get %v (%v), want no topology", other.Topology, err)
+	}
+	if err := tuned(&other); err == nil {
+		t.Error("--set is ignored for other nodes")
+	}
+	given := host.Init{Topology: &nodes.Topology{Knobs: map[string]int64{"split-rate": 10, "max-shards": 9}}}
+	if err := tuned(&given); err != nil || !maps.Equal(given.Topology.Knobs, map[string]int64{"split-rate": 10, "max-shards": 5}) {
+		t.Errorf("a given topology becomes %v (%v)", given.Topology, err)
+	}
 }
