@@ -14,8 +14,8 @@
 # make test-docker-main    a design and a compose file in containers: the part of test-docker that .ci/run runs
 # make test-rest           .ci/slow-tests, and the pages and races that the brief targets leave out
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/setup.sh
-# make test-servers        etcd, nats-server, hashicorp/raft, Galera, RabbitMQ, HAProxy and docker/* in the simulator;
-#                          SEEDS=50 seeds per set, RUN=Etcd for some tests
+# make test-servers        etcd, nats-server, hashicorp/raft, Galera, RabbitMQ, HAProxy, docker/* and cmd/node in the
+#                          simulator; SEEDS=50 seeds per set, RUN=Etcd for some tests
 # make track-record        the simulated entries of docs/reference/track-record.md and their controls; RUN=etcd for some
 # make test-regressions    regressions of ten bugs, after harmless edits and with the fixes; RUN=rare for some bugs
 # make test-prefixes       every design, judged on prefixes of its history; SEEDS=20 for more seeds
