@@ -81,3 +81,26 @@ func TestRequestedSnapshotOfLargeStateIsAnsweredWhenWritten(t *testing.T) {
 		t.Errorf("got %v, and reached %v", reply, w.reached)
 	}
 }
+
+func TestBatchAboveByteLimitIsDivided(t *testing.T) {
+	const inFlight, queued = 8, 4
+	for bytes, wantEntries := range map[int]int{1<<20 - 1<<10: 1, 1 << 20: 2} {
+		w := begin(t, system(nil), "")
+		links := []nodes.Link{{From: "a1", To: "a2"}, {From: "a1", To: "a3"}}
+		heal, err := w.c.Degrade(t.Context(), links, nodes.Quality{Hold: true})
+		w.must(err)
+		for i := range inFlight + queued {
+			list := "A/x"
+			if i >= inFlight {
+				list += strings.Repeat("x", bytes)
+			}
+			w.c.Call(client, "a1", Add{List: list}, time.Second, func(any, bool) {})
+			w.run(5 * time.Millisecond)
+		}
+		w.must(heal(t.Context()))
+		w.run(time.Second)
+		if got := w.reached["replicated: requests shared an entry"]; got != wantEntries {
+			t.Errorf("%d requests of %d bytes share %d entries, want %d", queued, bytes, got, wantEntries)
+		}
+	}
+}
