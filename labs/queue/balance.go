@@ -104,14 +104,14 @@ func (j *judge) undoing(h *history.History, home string, from, to time.Duration)
 }
 
 // proposedFrom returns the earliest time at which a seal can have been proposed. If a new leader commits the seal, it may
-// have waited in the log since before the faults that caused the election.
+// have waited in the log since before the faults that caused the election. It also waits while appends or their
+// replies are lost, although no leader changes.
 func (f *facts) proposedFrom(end seal) time.Duration {
 	from := end.at
-	if f.leaders(end.group, end.at-time.Second) == f.leaders(end.group, end.at) {
-		return from
-	}
+	elected := f.leaders(end.group, end.at-time.Second) != f.leaders(end.group, end.at)
 	for _, w := range slices.Backward(withoutClocks(f.h)) { // in the reverse order of their starts
-		if w.Start < from && from < w.End+f.failover {
+		stallsCommits := slices.Contains(w.Types, "raft.MsgApp") || slices.Contains(w.Types, "raft.MsgAppResp")
+		if (elected || stallsCommits) && w.Start < from && from < w.End+f.failover {
 			from = w.Start
 		}
 	}

@@ -54,6 +54,15 @@ func TestChecksAllowOnlyWhatAnOutageExplains(t *testing.T) {
 				s.h.Events[i].At = long + time.Second
 			}
 		}},
+		{"Q21", "a split that was requested earlier commits when appends arrive again", func(s *story, holds bool) {
+			lost := map[bool]string{true: "raft.MsgApp", false: "raft.MsgVote"}[holds]
+			s.h.Windows = []history.Window{{Kind: "loss", Types: []string{lost}, Start: time.Second, End: long, Took: true}}
+			s.op("A", q.Split{Range: first.Range}, nil)
+			s.split(0)
+			for i := range s.h.Events {
+				s.h.Events[i].At = long + time.Second
+			}
+		}},
 		{"Q21", "lab retries the undo of a merge in the same keyspace", func(s *story, holds bool) {
 			merge := history.Window{Kind: "ops", Form: "merge", End: time.Second, Took: true}
 			merge.UndoUntil, merge.UndoGroup = long+time.Second, "B/0000-7fff"
