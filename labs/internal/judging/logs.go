@@ -66,19 +66,24 @@ func (m *LogMeter) Measure(h *history.History, now time.Duration, disk func(node
 }
 
 // startIndex returns the index after which the entries of a log are counted, given its first record. The record's commit
-// index may be far below its first entry, and the log no longer holds the entries between the two.
+// index may be far below its entries. A snapshot drops only whole records, so the count starts at the record's last entry:
+// a follower that catches up writes hundreds of entries in one record, which stays until all of them are obsolete.
 func startIndex(record []byte) int {
-	commit := commitIndex(record)
-	var length uint64
-	for range 4 { // the term, the vote, the commit index and the length of the first entry
-		value, size := binary.Uvarint(record)
-		length, record = value, record[max(size, 0):]
+	start := commitIndex(record)
+	for range 3 { // the term, the vote and the commit index
+		_, size := binary.Uvarint(record)
+		record = record[max(size, 0):]
 	}
-	var entry raftpb.Entry
-	if length > uint64(len(record)) || entry.Unmarshal(record[:length]) != nil {
-		return commit
+	for {
+		length, size := binary.Uvarint(record)
+		record = record[max(size, 0):]
+		var entry raftpb.Entry
+		if size <= 0 || length > uint64(len(record)) || entry.Unmarshal(record[:length]) != nil {
+			return start
+		}
+		start = max(start, int(entry.Index)-1)
+		record = record[length:]
 	}
-	return max(commit, int(entry.Index)-1)
 }
 
 // commitIndex returns the commit index in a record of package raftlog, where it follows the term and the vote.

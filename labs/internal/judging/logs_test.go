@@ -13,13 +13,16 @@ import (
 	"faultlab/nodes/raftlog"
 )
 
-func TestLogMeterCountsOnlyEntriesOnDisk(t *testing.T) {
-	record := func(commit, index uint64) []byte {
-		entry, _ := (&raftpb.Entry{Index: index}).Marshal()
-		head := binary.AppendUvarint([]byte{1, 1}, commit)
-		return append(binary.AppendUvarint(head, uint64(len(entry))), entry...)
+func TestLogMeterCountsFromTheEndOfTheFirstRecord(t *testing.T) {
+	record := func(commit, first, last uint64) []byte {
+		data := binary.AppendUvarint([]byte{1, 1}, commit)
+		for index := first; index <= last; index++ {
+			entry, _ := (&raftpb.Entry{Index: index}).Marshal()
+			data = append(binary.AppendUvarint(data, uint64(len(entry))), entry...)
+		}
+		return data
 	}
-	log := nodes.StoredLog{Name: "A", Records: [][]byte{record(100, 1001), record(3500, 3501)}}
+	log := nodes.StoredLog{Name: "A", Records: [][]byte{record(100, 400, 1001), record(3500, 3501, 3501)}}
 	h := &history.History{Members: []history.Member{{ID: "a1"}}, Events: []history.Event{{Event: raftlog.Leads{Group: "A"}}}}
 	new(LogMeter).Measure(h, 0, func(nodes.ID) []nodes.StoredLog { return []nodes.StoredLog{log} })
 	if len(h.Logs) != 1 || h.Logs[0].Entries != 2500 {
