@@ -27,12 +27,14 @@ type Disk struct {
 
 // Audit runs the lab's audits on the disks, and adds the results to Judged and Verdict.
 func (run *Run) Audit(lab Lab, disks []Disk) {
+	audited := *run
+	audited.Topology = run.weakestTopology(lab)
 	for _, a := range lab.Audits {
 		r := history.Skipped("the run folder has no copy of the nodes' disks")
 		if run.Options.thirdParty() {
 			r = history.Skipped("the file format of third-party nodes is unknown")
 		} else if len(disks) > 0 {
-			r = a.Check(run, disks)
+			r = a.Check(&audited, disks)
 		}
 		g := Guarantee{ID: a.ID, Name: a.Name, Statement: a.Statement}
 		g.Tier = run.Options.Tier(g)

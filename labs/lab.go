@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/retune"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
@@ -133,6 +134,9 @@ type Lab struct {
 	// RandomKnobs lets a third of the seeds pick random values for the tunable parameters in System.Knobs, if --nemesis
 	// is "all" or "swarm". Set it once the lab's checks derive their bounds from those parameters.
 	RandomKnobs bool
+	// Retuning names the knobs that a fault may change during a run; see nemesis.Fault.Set. Workload, Guarantees and Audits
+	// then get a topology with the weakest of each knob's values. Only the built-in designs can set it.
+	Retuning retune.Rules
 
 	// Untested, if not nil, returns the reason why a completed run missed the behavior that its faults were meant to
 	// test, or "". A non-empty reason makes the run's verdict unknown.

@@ -144,7 +144,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 		awaitLeader(e.run.Schedule)
 	}
 	if lab.Workload != nil {
-		e.work = lab.Workload(topology, e.generator("workload"))
+		e.work = lab.Workload(e.run.weakestTopology(lab), e.generator("workload"))
 		e.createClients()
 	}
 	for _, c := range e.clients {

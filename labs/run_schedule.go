@@ -208,6 +208,7 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 	g.Steps = lab.stepNames()
 	if !traits.Foreign {
 		g.MessageTypes = lab.messageTypes(g.Steps)
+		g.Knobs = lab.Retuning.Knobs(lab.System.Knobs)
 	}
 	g.Helpers = lab.helpers()
 	g.ClientForms = lab.ClientForms

@@ -50,6 +50,8 @@ func (lab Lab) supports(family string, o Options, g nemesis.Ground, cluster any)
 		return watched && g.Scale.Outage > 0
 	case situations.MessageTypes, situations.ServiceCalls:
 		return watched && lab.takesCues(o) && !g.Simulated()
+	case situations.Replicas: // only the main designs have knobs that can change
+		return watched && lab.takesCues(o) && len(g.Knobs) > 0
 	case situations.Conflicts:
 		return watched && lab.takesCues(o) && slices.Contains(g.ClientForms, nemesis.Conflict)
 	case situations.Sweep:

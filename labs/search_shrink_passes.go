@@ -63,8 +63,8 @@ func (s *shrinker) reducePlan() {
 		s.isolate(s.Seeds)
 	}
 	passes := []func() bool{
-		s.dropFaults, s.compact, s.cutRecovery, s.cutEnd, s.dropTypes, s.resetKnobs, s.dropActions, s.halveClients,
-		s.halveTime,
+		s.dropFaults, s.compact, s.cutRecovery, s.cutEnd, s.dropTypes, s.dropChangedKnobs, s.resetKnobs, s.dropActions,
+		s.halveClients, s.halveTime,
 	}
 	for more := true; more; {
 		more = false
@@ -215,27 +215,47 @@ func (s *shrinker) dropFaults() (done bool) {
 func (s *shrinker) dropTypes() (done bool) {
 	for i := 0; i < len(s.least.Schedule); i++ {
 		keep := func(types []string) bool {
-			o := s.current()
-			if i >= len(o.Plan) || len(types) == 0 { // a run with cues may reach fewer faults than before
-				return false
-			}
-			o.Plan = slices.Clone(o.Plan)
-			o.Plan[i].Types = types
-			return s.try(s.Seeds, o)
+			return len(types) > 0 && s.tryChange(i, func(f *nemesis.Fault) { f.Types = types })
 		}
-		types := s.least.typesHit(i)
-		if !slices.Equal(types, s.least.Schedule[i].Types) && !keep(types) {
-			continue
+		if types := s.least.typesHit(i); slices.Equal(types, s.least.Schedule[i].Types) || keep(types) {
+			done = dropParts(types, keep) || done
 		}
-		for size := len(types); size > 1; {
-			size = (min(size, len(types)) + 1) / 2
-			for from := 0; from < len(types); {
-				if rest := slices.Concat(types[:from], types[min(from+size, len(types)):]); keep(rest) {
-					types = rest
-					done = true
-				} else {
-					from += size
-				}
+	}
+	return done
+}
+
+// dropChangedKnobs leaves out the knobs that each fault changes: all at once, and if the failure needs some, in parts.
+func (s *shrinker) dropChangedKnobs() (done bool) {
+	for i := 0; i < len(s.least.Schedule); i++ {
+		keep := func(set []string) bool { return s.tryChange(i, func(f *nemesis.Fault) { f.Set = set }) }
+		if set := s.least.Schedule[i].Set; len(set) > 0 {
+			done = keep(nil) || dropParts(set, keep) || done
+		}
+	}
+	return done
+}
+
+// tryChange reports whether the violation remains after a change of fault i, and keeps the change if so.
+func (s *shrinker) tryChange(i int, change func(*nemesis.Fault)) bool {
+	o := s.current()
+	if i >= len(o.Plan) { // a run with cues may reach fewer faults than before
+		return false
+	}
+	o.Plan = slices.Clone(o.Plan)
+	change(&o.Plan[i])
+	return s.try(s.Seeds, o)
+}
+
+// dropParts leaves out halves of a list, then quarters, and so on. It reports whether keep accepted any shorter list.
+func dropParts(list []string, keep func(rest []string) bool) (done bool) {
+	for size := len(list); size > 1; {
+		size = (min(size, len(list)) + 1) / 2
+		for from := 0; from < len(list); {
+			if rest := slices.Concat(list[:from], list[min(from+size, len(list)):]); keep(rest) {
+				list = rest
+				done = true
+			} else {
+				from += size
 			}
 		}
 	}

@@ -43,9 +43,26 @@ func (a *adversary) typeRounds() Schedule {
 // stops the work in flight, wherever it is.
 func (a *adversary) typeRound(kind string, length time.Duration) {
 	a.sleep(operationLead + min(a.over/8, a.duration(time.Second, 3*time.Second)))
-	f := a.on(kind, a.g.Topology.IDs()...)
+	f := a.onTypes(kind, length)
 	if f.Kind == "" {
 		return
+	}
+	percents := []int{25, 25, 50, 75}
+	if length > mediumOutage { // such a round is too costly to miss most steps
+		percents = []int{75, 100}
+	}
+	f.Types = []string{fmt.Sprintf("%d%%/%d", oneOf(a.r, percents), a.r.IntN(1000))}
+	a.operateAround()
+	a.stopAfter(a.start(f.from.kind.set.absolute().apply(f)), length)
+	a.s.sort()
+}
+
+// onTypes returns a loss or a delay on all links, which is to last for length. The caller sets its types. Its Kind
+// is "" if the specs allow no such fault.
+func (a *adversary) onTypes(kind string, length time.Duration) Fault {
+	f := a.on(kind, a.g.Topology.IDs()...)
+	if f.Kind == "" {
+		return f
 	}
 	f.Quality = &nodes.Quality{LossPerMille: 1000}
 	if kind == slow.Name {
@@ -55,15 +72,8 @@ func (a *adversary) typeRound(kind string, length time.Duration) {
 		}
 		f.Quality = &nodes.Quality{Jitter: a.duration(300*time.Millisecond, longest)}
 	}
-	percents := []int{25, 25, 50, 75}
-	if length > mediumOutage { // such a round is too costly to miss most steps
-		percents = []int{75, 100}
-	}
-	f.Types = []string{fmt.Sprintf("%d%%/%d", oneOf(a.r, percents), a.r.IntN(1000))}
 	f.Thin = length > loadAfter+loadBefore
-	a.operateAround()
-	a.stopAfter(a.start(f.from.kind.set.absolute().apply(f)), length)
-	a.s.sort()
+	return f
 }
 
 // operateAround adds admin operations on distinct groups, shortly before and after the current time. It omits the quick

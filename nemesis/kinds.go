@@ -67,6 +67,8 @@ func (f Fault) Refused(cluster any, g Ground) string {
 		return k.refuses(cluster, f)
 	case len(f.Types) > 0 && !g.showsTypes(cluster):
 		return noMessageTypes
+	case len(f.Set) > 0 && !has[retuner](cluster):
+		return noRetuning
 	case f.Kind == Custom && g.customRefused(cluster, f) != "":
 		return g.customRefused(cluster, f)
 	case g.awaitsEvent(f) && g.eventRefused(cluster, f) != "":

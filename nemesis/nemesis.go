@@ -41,6 +41,10 @@ type Fault struct {
 	// [Ground.Helpers].
 	Types []string `json:"types,omitempty"`
 
+	// Set has the knob values with which killed nodes restart, such as "raft-election-timeout=1s". They keep them until a
+	// later Set replaces all of them. The knobs that it omits have the values with which the run started.
+	Set []string `json:"set,omitempty"`
+
 	Starvation *nodes.Starvation `json:"starvation,omitempty"` // starve: its intensity
 	Graceful   bool              `json:"graceful,omitempty"`   // kill: the service gets its stop signal first
 	DropAll    bool              `json:"drop_all,omitempty"`   // power-loss: no unsynced data survives
@@ -112,6 +116,8 @@ type Ground struct {
 
 	MessageTypes []string   // the names for Fault.Types; empty if any name may occur
 	Helpers      []nodes.ID // services such as lin-kv, whose messages Fault.Types can select
+
+	Knobs []nodes.Knob // those that Fault.Set may change
 
 	Services *Services // nil unless the members are the services of a compose file
 

@@ -74,6 +74,11 @@ func (f Fault) Onset() string {
 	if build := cmp.Or(f.Bin, f.Image); build != "" {
 		words = append(words, "as "+build)
 	}
+	if len(f.Set) > shownKnobs {
+		words = append(words, fmt.Sprintf("with %d other knobs", len(f.Set)))
+	} else if len(f.Set) > 0 {
+		words = append(words, "with "+strings.Join(f.Set, ", "))
+	}
 	if q := f.Quality; q != nil {
 		for _, harm := range []struct {
 			does     string
@@ -114,6 +119,9 @@ func (f Fault) Onset() string {
 	}
 	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), " ")
 }
+
+// shownKnobs is the most knobs that the text of a fault names.
+const shownKnobs = 3
 
 func rounded(d time.Duration) string {
 	if d < time.Second {

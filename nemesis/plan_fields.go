@@ -30,6 +30,7 @@ var faultAbout = map[string]string{
 	"damage":     "how the disks are damaged: " + strings.Join(namesOf(damageFields), ", "),
 	"bin":        "for upgrade: the program that the nodes run after their restart",
 	"image":      "for upgrade in a compose system: the image that the services run after their restart",
+	"set":        "for kill: the knobs that the nodes restart with, such as [raft-election-timeout=1s]",
 	"starvation": "for starve, the intensity: " + strings.Join(namesOf(starvationFields), ", "),
 	"graceful":   "for kill in a compose system: send the services their stop signal first",
 	"until_exit": "true extends a graceful stop until the process exits or its grace period ends; later faults wait",

@@ -130,6 +130,11 @@ func table() map[string][]situation {
 		situations.ServiceCalls: {
 			{name: "crash between service calls", round: a.crashAtMessage, kinds: crashes, when: a.hasHelpers},
 		},
+		situations.Replicas: {
+			{name: "changed knobs", schedule: a.changedKnobs, kinds: of("kill"), when: a.canRetune, weight: 2},
+			{name: "lost or late Raft messages", schedule: a.raftRounds, kinds: of("loss", "slow"), when: a.canSelectRaft, weight: 2},
+			{name: "repeated wipes", schedule: a.repeatedWipes, kinds: of(wipe.Name), nodes: 3},
+		},
 		uncued: {
 			{round: a.outlast, kinds: stalls},
 			{round: a.blackout, kinds: crashes},

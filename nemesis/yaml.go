@@ -86,6 +86,9 @@ var faultFields = []field[Fault]{
 	}, func(f *Fault) any { return writeFields(f.Damage, damageFields) }},
 	text("bin", func(f *Fault) *string { return &f.Bin }),
 	text("image", func(f *Fault) *string { return &f.Image }),
+	{"set", func(f *Fault, n *yaml.Node) error {
+		return eachText(&f.Set, n, "expected a knob and its value, such as raft-election-timeout=1s")
+	}, func(f *Fault) any { return orNil(f.Set) }},
 	{"starvation", func(f *Fault, n *yaml.Node) error {
 		return readFields(f.starvation(), n, "a starvation", starvationFields)
 	}, func(f *Fault) any { return writeFields(f.Starvation, starvationFields) }},

@@ -20,6 +20,7 @@ const (
 	RareSteps  = "rare steps"
 	Scenarios  = "scenarios"
 	Conflicts  = "conflicts"
+	Replicas   = "replicas"
 
 	Dependencies = "dependencies"
 	Silence      = "silence"
@@ -57,6 +58,7 @@ func Families() []Family {
 		{Scenarios, "combinations at fixed times", "scenarios", 0, 0, 0},
 		{Conflicts, "conflicting requests at the same instant", "conflicts", 1, 1, 1},
 		{ServiceCalls, "crashes between a node's requests to Maelstrom's services", "message-types", 0, 0, 0},
+		{Replicas, "lost Raft messages of one type, repeated wipes, and restarts with other knobs", "all", 1, 0, 0},
 	}
 }
 

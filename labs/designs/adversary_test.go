@@ -32,7 +32,7 @@ func planOf(t *testing.T, lab labs.Lab, o labs.Options) nemesis.Schedule {
 func TestAllGivesTheAdversaryAQuarterOfTheSeeds(t *testing.T) {
 	for _, lab := range designs.Labs() {
 		var cued []uint64
-		for seed := uint64(1); seed <= 12; seed++ {
+		for seed := uint64(1); seed <= 13; seed++ {
 			plan := planOf(t, lab, labs.Options{Seed: seed, Long: true})
 			conflicts := slices.ContainsFunc(plan, func(f nemesis.Fault) bool { return f.Is("client:conflict") })
 			if plan.Cued() && !conflicts {

@@ -60,6 +60,7 @@ func Lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 18, Rate: 200, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
 		RandomKnobs:    true,
+		Retuning:       retuning(),
 		ManualRequests: manualRequests,
 
 		KindOf:  requestKinds,

@@ -51,6 +51,7 @@ func Lab() labs.Lab {
 		Defaults:   labs.Defaults{Clients: 18, Rate: 120, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
 		RandomKnobs:    true,
+		Retuning:       retuning(),
 		ManualRequests: manualRequests,
 
 		KindOf:  func(nodes.Topology) func(*history.Op) string { return requestKind },

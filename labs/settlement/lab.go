@@ -55,6 +55,7 @@ func Lab() labs.Lab {
 		ChecksLateReplies: true,
 		ClientForms:       nemesis.ClientForms,
 		RandomKnobs:       true,
+		Retuning:          retuning(),
 		ManualRequests:    manualRequests,
 
 		KindOf:  func(nodes.Topology) func(*history.Op) string { return requestKind },

@@ -7,76 +7,22 @@ import (
 	"testing"
 	"time"
 
-	"faultlab/nodes"
-	"faultlab/nodes/replicated"
+	"faultlab/nodes/internal/knobtest"
 )
 
-// A retunedNode gets its own knob values at each boot.
-type retunedNode struct {
-	*replicated.Node
-	pick  func(nodes.ID) map[string]int64
-	knobs map[string]int64
-}
-
-type retunedEnv struct {
-	nodes.Env
-	knobs map[string]int64
-}
-
-func (e retunedEnv) Topology() nodes.Topology {
-	t := e.Env.Topology()
-	t.Knobs = e.knobs
-	return t
-}
-
-func (n *retunedNode) Start(env nodes.Env) {
-	n.knobs = n.pick(env.ID())
-	n.Node.Start(retunedEnv{env, n.knobs})
-}
-
-func (n *retunedNode) Receive(env nodes.Env, m nodes.Message) {
-	n.Node.Receive(retunedEnv{env, n.knobs}, m)
-}
-
-func (n *retunedNode) Wake(env nodes.Env, timer string) { n.Node.Wake(retunedEnv{env, n.knobs}, timer) }
-
-func (n *retunedNode) Member(env nodes.Env, id nodes.ID, state nodes.MemberState) {
-	n.Node.Member(retunedEnv{env, n.knobs}, id, state)
-}
-
-func retunedWorld(t *testing.T, seed uint64, pick func(nodes.ID) map[string]int64) *world {
-	s := System()
-	create := s.New
-	s.New = func(bug string) nodes.Node { return &retunedNode{Node: create(bug).(*replicated.Node), pick: pick} }
-	return worldOf(t, s, "", seed)
-}
-
-// Each boot gets the lowest, the highest or a random value of every knob that is not fixed.
+// Each restart gets the lowest, the highest or a random value of every knob that is not fixed.
 func TestAcknowledgedRecordsSurviveRestartsWithOtherKnobs(t *testing.T) {
 	for seed := range uint64(2) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random, knobs := rand.New(rand.NewPCG(seed, 1)), System().Knobs
-			w := retunedWorld(t, seed, func(nodes.ID) map[string]int64 {
-				values := map[string]int64{}
-				for _, k := range knobs {
-					if !k.Fixed {
-						values[k.Name] = []int64{k.Min, k.Max, k.Min + random.Int64N(k.Max-k.Min+1)}[random.IntN(3)]
-					}
-				}
-				return values
-			})
+			w := worldOf(t, System(), "", seed)
 			const every, restarts = 3 * time.Second, 20
 			for i := range restarts {
 				ids := w.top.IDs()
 				if turn := i % (len(ids) + 1); turn < len(ids) {
 					ids = ids[turn : turn+1]
 				}
-				w.c.After(time.Duration(i+1)*every, func() {
-					for _, id := range ids {
-						must(t, w.c.Kill(t.Context(), id))
-						must(t, w.c.Boot(t.Context(), id))
-					}
-				})
+				w.c.After(time.Duration(i+1)*every, func() { knobtest.Reboot(t, w.c, knobs, random, 0, ids...) })
 			}
 			w.storm(seed, (restarts+2)*every)
 			if len(w.digests) < 100 {
@@ -139,12 +85,17 @@ func TestLongerExpiryExcusesOnlyProducersThatHadExpired(t *testing.T) {
 }
 
 func TestIdleOriginAnswersAMirrorWithAShorterHold(t *testing.T) {
-	w := retunedWorld(t, 1, func(id nodes.ID) map[string]int64 {
+	w := worldOf(t, System(), "", 1)
+	for _, id := range w.top.IDs() {
+		hold := mirrorHold.Min
 		if id[0] == 'a' {
-			return map[string]int64{mirrorHold.Name: mirrorHold.Max}
+			hold = mirrorHold.Max
 		}
-		return map[string]int64{mirrorHold.Name: mirrorHold.Min}
-	})
+		must(t, w.c.Retune(id, map[string]int64{mirrorHold.Name: hold}))
+		must(t, w.c.Kill(t.Context(), id))
+		must(t, w.c.Boot(t.Context(), id))
+	}
+	w.run(3 * time.Second)
 	w.run(5 * time.Second)
 	if lag := expect[Records](w, "B", Read{Shard: First("A")[0], After: math.MaxUint64}).LagMs; lag > 1000 {
 		t.Errorf("the mirror's lag is %d ms", lag)

@@ -12,12 +12,12 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Clients reuse keys and an operator compacts the logs, while each boot of a node has other knobs. The world compares
+// Clients reuse keys and an operator compacts the logs, while each restart of a node has other knobs. The world compares
 // the blocks and checksums of all replicas, including those of replayed commands.
 func TestRestartsWithOtherKnobsKeepEveryPayment(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			w := worldOf(t, knobtest.Varying(System(), seed), clouds(), "", seed)
+			w := worldOf(t, System(), clouds(), "", seed)
 			defer w.c.Close()
 			call := func(request any, then func(any, bool)) {
 				at := w.layout.Ledger[w.chance.IntN(len(w.layout.Ledger))]
@@ -54,8 +54,9 @@ func TestRestartsWithOtherKnobsKeepEveryPayment(t *testing.T) {
 				w.c.After(40*time.Millisecond, pay)
 			}
 			pay()
+			random := rand.New(rand.NewPCG(seed, 0))
 			for round := range 2 {
-				knobtest.Restart(t, w.c, w.top.IDs(), w.layout.Ledger[(int(seed)+round)%6], 1500*time.Millisecond)
+				knobtest.Restart(t, w.c, System().Knobs, random, w.top.IDs(), w.layout.Ledger[(int(seed)+round)%6])
 				w.run(5 * time.Second)
 			}
 			stopped = true

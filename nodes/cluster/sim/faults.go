@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"fmt"
+	"maps"
 	"time"
 
 	"faultlab/internal/unsynced"
@@ -30,6 +31,17 @@ func (c *Cluster) Boot(_ context.Context, id nodes.ID) error {
 	m, err := c.member("boot", id)
 	if err == nil && m.node == nil {
 		c.push(c.now, event{kind: bootEvent, node: m.index, gen: m.life})
+	}
+	return err
+}
+
+// Retune sets the knobs of a node from its next boot on. A knob that values omits has its value in the cluster's topology.
+func (c *Cluster) Retune(id nodes.ID, values map[string]int64) error {
+	m, err := c.member("retune", id)
+	if err == nil {
+		m.nextKnobs = map[string]int64{}
+		maps.Copy(m.nextKnobs, c.spec.Topology.Knobs)
+		maps.Copy(m.nextKnobs, values)
 	}
 	return err
 }

@@ -40,6 +40,8 @@ type member struct {
 	sent     wire.Sent // messages sent at the instant sentAt, counted once half a flood limit is reached
 	sentAt   int64
 
+	knobs, nextKnobs map[string]int64 // of this boot and of the next; nil unless Retune was called
+
 	views    []view // by peer; nil unless the node is a nodes.Watcher
 	inverted int    // the active faults that invert the hints about this node
 }
@@ -66,6 +68,7 @@ func (m *member) start(life uint32) {
 		m.boot = nodes.Replaced
 	}
 	m.booted = true
+	m.knobs = m.nextKnobs
 	detail := m.boot.String()
 	if m.wiped && m.c.spec.System.DetectsLostDisk {
 		m.boot = nodes.Empty
@@ -241,11 +244,18 @@ func (m *member) most() string {
 	return m.sent.Most(codec)
 }
 
-func (m *member) ID() nodes.ID             { return m.id }
-func (m *member) Topology() nodes.Topology { return m.c.spec.Topology }
-func (m *member) Rand() *rand.Rand         { return m.rand }
-func (m *member) Boot() nodes.Boot         { return m.boot }
-func (m *member) Disk() nodes.Disk         { return &m.disk }
+func (m *member) ID() nodes.ID     { return m.id }
+func (m *member) Rand() *rand.Rand { return m.rand }
+func (m *member) Boot() nodes.Boot { return m.boot }
+func (m *member) Disk() nodes.Disk { return &m.disk }
+
+func (m *member) Topology() nodes.Topology {
+	t := m.c.spec.Topology
+	if m.knobs != nil {
+		t.Knobs = m.knobs
+	}
+	return t
+}
 
 func (m *member) Now() time.Time {
 	reads := m.clock.read(m.c.now)
