@@ -84,7 +84,9 @@ func protocol() []labs.Endpoint {
 			q.Merge{Left: "A/0000-1fff", Right: "A/2000-3fff"}),
 		standard.Operation("Makes a region serve a keyspace (`--nemesis ops:promote`).\n\n"+
 			"While a node of the serving region answers, the reply is `not_yet` until all records are copied. Sends stop only for the last\n"+
-			"of them. If the serving region is unreachable, the shards end where the new region's mirrors end.", q.Promote{Home: "A", To: "B"}),
+			"of them. If the serving region is unreachable, the shards end where the new region's mirrors end.\n\n"+
+			"In `not_yet`, the optional integer `behind` counts the records that remain to be copied. In `done`, `\"lossy\":true`\n"+
+			"means that acknowledged records may have been left out.", q.Promote{Home: "A", To: "B"}),
 		standard.Operation("Makes all members of a group take a snapshot (`--nemesis ops:snapshot`).", q.SnapshotNow{Group: "A1"}),
 		standard.Operation("Makes the node rebuild its state of a group from a snapshot (`--nemesis ops:reload`).", q.Reload{Group: "A1"}),
 	}

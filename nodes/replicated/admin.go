@@ -46,14 +46,14 @@ type Snapshot struct {
 
 // Done is the reply to an admin request whose result has been reached.
 type Done struct {
-	Lossy bool `json:"lossy,omitempty" doc:"A failover did not wait for the old region, so it may have left acknowledged records out."`
+	Lossy bool `json:"lossy,omitempty" doc:"-"` // a failover may have left acknowledged data out
 }
 
 // NotYet is the reply to an admin request whose result has not been reached, but may be soon.
 type NotYet struct {
 	Why     string `json:"why" doc:"The reason, for people. The operation is not complete, but may be under way. The sender repeats the request."`
 	Changed uint64 `json:"changed,omitempty" doc:"If the request's field after is out of date: the value with which to repeat the request."`
-	Behind  uint64 `json:"behind,omitempty" doc:"For a failover: the records that the new region still lacked when they were last counted."`
+	Behind  uint64 `json:"behind,omitempty" doc:"-"` // the items that a failover has yet to copy
 }
 
 // Snapshot takes a snapshot of a group's state now, and compacts its log. It returns [Done] or [NotYet], or

@@ -112,7 +112,8 @@ func (all *shapes) object(t reflect.Type, fieldName string) *shape {
 	return s
 }
 
-// fields returns the fields that encoding/json writes for a struct.
+// fields returns the fields that encoding/json writes for a struct. It omits a field with the tag doc:"-", which only some
+// requests use and their own texts describe.
 func (all *shapes) fields(t reflect.Type) []field {
 	var list []field
 	for i := range t.NumField() {
@@ -122,7 +123,7 @@ func (all *shapes) fields(t reflect.Type) []field {
 			list = append(list, all.fields(f.Type)...)
 			continue
 		}
-		if !f.IsExported() || tag[0] == "-" {
+		if !f.IsExported() || tag[0] == "-" || f.Tag.Get("doc") == "-" {
 			continue
 		}
 		enum := strings.FieldsFunc(f.Tag.Get("enum"), func(r rune) bool { return r == ',' || r == ' ' })
