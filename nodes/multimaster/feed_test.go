@@ -105,6 +105,40 @@ func TestConcurrentLongQueriesAreAnswered(t *testing.T) {
 	}
 }
 
+func TestQueryMayRecountALimitedNumberOfKeys(t *testing.T) {
+	w := largeWorld(t)
+	w.run(3 * time.Second)
+	const most = 1 + recountsMax/manyKeys
+	for _, spans := range []int{most, most + 1} {
+		reply := w.query("a3", Aggregate{Spans: make([]Span, spans)})
+		w.run(time.Second)
+		if _, counted := (*reply).(Aggregated); *reply == nil || counted != (spans == most) {
+			t.Errorf("%d overlapping spans: %v", spans, *reply)
+		}
+	}
+}
+
+func TestLongQueriesBeyondTheLimitAreRefused(t *testing.T) {
+	w := largeWorld(t)
+	w.run(3 * time.Second)
+	var replies []*any
+	for range 2 * runningMax {
+		replies = append(replies, w.query("a3", Aggregate{Spans: make([]Span, 1+2*turnKeys/manyKeys)}))
+	}
+	w.run(time.Second)
+	answered := 0
+	for _, reply := range replies {
+		if _, counted := (*reply).(Aggregated); counted {
+			answered++
+		} else if *reply == nil {
+			t.Fatal("a query got no reply")
+		}
+	}
+	if answered < runningMax || answered == len(replies) {
+		t.Errorf("%d of %d concurrent queries were answered", answered, len(replies))
+	}
+}
+
 func TestPullOutOfBoundsGetsAtMostOneWindow(t *testing.T) {
 	m := newReplica(newPaper())
 	m.n().partBytes = 512

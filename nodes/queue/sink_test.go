@@ -111,3 +111,17 @@ func TestPagesOfNamesAreSortedByBytes(t *testing.T) {
 		}
 	}
 }
+
+func TestPageOfEffectsIsLimitedWhateverItsRequestAllows(t *testing.T) {
+	m := groupOf()
+	for n := 1; n <= effectsPerReply+1; n++ {
+		m.sinks["A"].deliver([]string{fmt.Sprint("p/", n)}, "")
+		if n < effectsPerReply {
+			continue
+		}
+		page := m.effects(Effects{Home: "A", Max: 2 * effectsPerReply}).(Effected)
+		if len(page.Names) != effectsPerReply || page.More != (n > effectsPerReply) {
+			t.Errorf("the page has %d of %d names; more: %t", len(page.Names), n, page.More)
+		}
+	}
+}
