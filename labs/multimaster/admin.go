@@ -43,7 +43,7 @@ func (j *judge) ordered(h *history.History) history.Result {
 			continue
 		case impossible(op.In):
 			return history.Refuted([]int{i}, "%s should have been rejected for an unknown group, an impossible step or an "+
-				"outdated sequence number, but node %s acknowledged it", describe(op), op.Node)
+				"outdated or reused sequence number, but node %s acknowledged it", describe(op), op.Node)
 		}
 		name := fmt.Sprintf("%T %+v", op.In, op.In)
 		if pending[name] == nil {
@@ -171,7 +171,7 @@ func (j *judge) ownerless(h *history.History) (list []string) {
 }
 
 // resubmitted judges the part of O7 that is about the operator's retry after a split and a move, and about its transaction
-// with a stale session number.
+// with a stale session number. It also judges the transactions that reuse a number.
 func resubmitted(h *history.History) history.Result {
 	committed := map[uint64]bool{}
 	attempts := map[uint64][]int{} // the first operation with each number, and the latest
@@ -181,6 +181,10 @@ func resubmitted(h *history.History) history.Result {
 		op := &h.Ops[i]
 		if t, is := op.In.(mm.Txn); is && isStale(t) {
 			stale = []int{i}
+		}
+		if isReuse(op.In) && op.Outcome == history.OK {
+			return history.Refuted([]int{i}, "%s reuses the sequence number of a committed transaction with other steps, "+
+				"but was acknowledged", describe(op))
 		}
 		for k, seen := range results(op) {
 			if s := steps(op)[k]; s.F == mm.Read && kindOf(s.Key) == memoryKind && seen.Int == staleValue {

@@ -25,7 +25,7 @@ func (j *judge) availability() []labs.Guarantee {
 		}
 	}
 	a1 := standard.OneNodeDown(j.topology, standard.Requests{
-		Name: "transactions", Of: standard.Matching(isTxn), Writes: writeKinds, AtLeast: 200,
+		Name: "transactions", Of: standard.Matching(mayCommit), Writes: writeKinds, AtLeast: 200,
 		Exempt: exempt.Rules{j.underCongestion(), {Assumption: inOrder, Broken: func(h *history.History, op *history.Op) bool {
 			return judging.Reordered(h, op.Call, op.Return) && j.leavesRegion(h, op)
 		}}},
@@ -99,7 +99,7 @@ func (j *judge) recovery() labs.Guarantee {
 		Kind: j.requestKind, KindsSince: 7, KindExempt: exempt.Rules{{Assumption: noBurst, Broken: j.lostInBurst}},
 		Requests: standard.Requests{
 			Name: "requests", Writes: writeKinds,
-			Of:     func(_ *history.History, op *history.Op) bool { return !byOperator(op) },
+			Of:     func(_ *history.History, op *history.Op) bool { return ordinary(op) },
 			Exempt: exempt.Rules{j.underCongestion()},
 		},
 		Pairs: j.pairs, Expect: j.allPairs(j.topology), Each: keysOf,
@@ -134,13 +134,13 @@ func hostOf(op *history.Op, owner ownerFunc) *mm.Range {
 // local reports whether an operation is a transaction on one range in its client's region.
 func (j *judge) local(h *history.History, op *history.Op) bool {
 	g := hostOf(op, j.homes(h).lastKnown)
-	return isTxn(op) && g != nil && g.Region == op.Region && j.homes(h).spanned(op) == 1
+	return mayCommit(op) && g != nil && g.Region == op.Region && j.homes(h).spanned(op) == 1
 }
 
 // survives reports whether an operation is a transaction on one range that has a replica in every region.
 func (j *judge) survives(h *history.History, op *history.Op) bool {
 	g := hostOf(op, j.homes(h).lastKnown)
-	return isTxn(op) && g != nil && g.Region == "" && j.homes(h).spanned(op) == 1
+	return mayCommit(op) && g != nil && g.Region == "" && j.homes(h).spanned(op) == 1
 }
 
 // acrossCut reports whether the cut separates a client from the owner of a key that it needs. A client inside the cut is
@@ -256,7 +256,7 @@ func writeKinds(op *history.Op) (kinds []string) {
 			kinds = append(kinds, kind)
 		}
 	}
-	if kinds == nil || !isTxn(op) {
+	if kinds == nil || !mayCommit(op) {
 		return nil
 	}
 	return append(kinds, "clients in "+op.Region)

@@ -65,7 +65,7 @@ func (j *judge) withLoadNote(h *history.History, r history.Result) history.Resul
 // lockUnits returns the distinct keys of a transaction. The journal of a table stands for its rows, which are always locked
 // together with it.
 func lockUnits(op *history.Op) []string {
-	if !isTxn(op) {
+	if !mayCommit(op) {
 		return nil
 	}
 	keys := keysOf(op)

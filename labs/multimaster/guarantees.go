@@ -86,8 +86,9 @@ func (j *judge) safety() []labs.Guarantee {
 			Checker: checker.Outcomes{Of: j.lists},
 		}, {
 			ID: "O7", Name: "exactly-once-submit", Class: labs.ClassSafety,
-			Statement: "A transaction is applied at most once, however often it is retried and whichever nodes receive it.",
-			Checker:   checker.All{checker.Duplicates{Of: j.lists}, checker.Func(resubmitted)},
+			Statement: "A transaction is applied at most once, however often it is retried and whichever nodes receive it. " +
+				"A transaction that reuses its number for other steps is not acknowledged.",
+			Checker: checker.All{checker.Duplicates{Of: j.lists}, checker.Func(resubmitted)},
 		}, {
 			// Clients cannot tell which keys a fence covers, because a range may split by itself. The protocol also lets a
 			// node omit the epoch from its results.

@@ -272,7 +272,9 @@ func TestRetryAfterRangeMoveMustNotReexecute(t *testing.T) {
 	set := program(operatorSession, 2, mm.Op{F: mm.CAS, Key: "A1/m1", Old: 1, Value: kept})
 	first := did(second, 1, set, seen(mm.Result{}))
 	stale := did(3*second, 1, program(operatorSession, 6, mm.Op{F: mm.Read, Key: "A1/m1"}), seen(mm.Result{Int: staleValue}))
+	reuse := did(second, 1, program("c1", 2, mm.Op{F: mm.Write, Key: "A1/l1", Value: staleValue}), seen(mm.Result{}))
 	for name, ops := range map[string][]history.Op{
+		"a number is reused":   {reuse},
 		"done anew":            {first, did(2*second, 1, set, mm.TxnAborted{Reason: "cas: A1/m1 holds another value"})},
 		"an older one is done": {first, stale},
 	} {

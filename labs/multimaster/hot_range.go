@@ -33,7 +33,10 @@ type rush struct {
 }
 
 // Foreign implements labs.Guest. It disables the rush, because third-party nodes need not split hot ranges.
-func (w *workload) Foreign() { w.rush.region, w.foreign = "", true }
+func (w *workload) Foreign() {
+	w.foreign = true
+	w.rush.region, w.reuses = "", false
+}
 
 // rushing generates a client's next read of the rush. ok is false if the client does not, or no longer does, take part.
 func (w *workload) rushing(c *labs.Client) (_ labs.Request, ok bool) {

@@ -80,7 +80,7 @@ type route struct {
 
 func (j *judge) route(h *history.History, op *history.Op) route {
 	regions := j.regions(h, op)
-	if !isTxn(op) || byOperator(op) || regions == nil {
+	if !isTxn(op) || !ordinary(op) || regions == nil {
 		return route{}
 	}
 	return route{j.homes(h).spanned(op), regions, len(regions) == 1 && regions[0] == op.Region && !j.throughStatus(op)}
@@ -127,7 +127,7 @@ func (j *judge) costs(h *history.History) (result history.Result) {
 			Class: "requests", PerMille: 980,
 			Served: func(op *history.Op) bool { return op.Outcome != history.Unknown },
 			Within: func(op *history.Op) time.Duration {
-				if byOperator(op) || tally.Request(op, uncongested, j.congested(h)[op.Index]) {
+				if !ordinary(op) || tally.Request(op, uncongested, j.congested(h)[op.Index]) {
 					return 0
 				}
 				return 900 * time.Millisecond

@@ -71,9 +71,9 @@ func impossible(in any) bool {
 	return false
 }
 
-// isStale reports whether t is the operator's transaction with an outdated session number.
+// isStale reports whether t has a session number that an earlier transaction with other steps has used.
 func isStale(t mm.Txn) bool {
-	return t.Session == operatorSession && len(t.Ops) > 0 && t.Ops[0].Value == staleValue
+	return t.Session == operatorSession && len(t.Ops) > 0 && t.Ops[0].Value == staleValue || isReuse(t)
 }
 
 const (
@@ -121,6 +121,9 @@ func (w *workload) orders(c *labs.Client) (list []order) {
 		order{body: mm.MoveRange{Range: key, To: there.Name}, to: routers},
 	)
 	list = append(list, w.readAtOldOwner(c, here.Name)...)
+	if w.reuses { // the fingerprint of the second transaction moved with the range
+		list = append(list, never(txn(2, mm.Op{F: mm.Write, Key: key, Value: staleValue}).body, routers))
+	}
 	list = append(list,
 		second, // a retry: the stored reply moved with the range
 		order{body: mm.MoveRange{Range: key, To: here.Name}, to: routers},

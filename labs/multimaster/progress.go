@@ -29,7 +29,7 @@ func (j *judge) progress() labs.Guarantee {
 			{Assumption: noRival, Broken: j.conflicted},
 		},
 		Needs: func(_ *history.History, op *history.Op) []standard.Group {
-			if byOperator(op) {
+			if !ordinary(op) {
 				return nil
 			}
 			return j.groupsIn(needs[op.Index])

@@ -116,7 +116,7 @@ func (j *judge) within(h *history.History, op *history.Op, tally *exempt.Tally) 
 	keys := keysOf(op)
 	switch in := op.In.(type) {
 	case mm.Txn:
-		if byOperator(op) || len(keys) == 0 {
+		if !ordinary(op) || len(keys) == 0 {
 			return 0
 		}
 	case mm.Fence:

@@ -89,6 +89,7 @@ type workload struct {
 	raced     []string // the lists of staleKind, once the operator has started
 	funded    bool
 	foreign   bool             // the nodes are third-party nodes
+	reuses    bool             // in this run, clients reuse numbers; see reuse.go
 	findless  bool             // a search was unsupported or met a split, so journals are read without their tables
 	set       map[string]int64 // by range: the last value sent to its register
 	visits    map[string]int   // by region: transactions so far in the round robin over all ranges
@@ -106,16 +107,17 @@ type workload struct {
 
 // A debt holds the keys that one client still has to read.
 type debt struct {
-	byPiece map[string][]string
-	pieces  []string // the keys of byPiece, in insertion order
-	total   int
-	turn    int
-	final   bool     // the keys that are still in use have been added
-	last    []string // the keys of its last read, to be read again if that failed
-	router  nodes.ID // the last one that answered
-	seen    uint64   // the highest watermark in a reply to its queries
-	queried bool     // a query was answered just now
-	banks   [][]string
+	byPiece  map[string][]string
+	pieces   []string // the keys of byPiece, in insertion order
+	total    int
+	turn     int
+	final    bool     // the keys that are still in use have been added
+	last     []string // the keys of its last read, to be read again if that failed
+	router   nodes.ID // the last one that answered
+	seen     uint64   // the highest watermark in a reply to its queries
+	queried  bool     // a query was answered just now
+	banks    [][]string
+	reusable []mm.Txn // its latest committed appends to a single list
 }
 
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
@@ -136,6 +138,7 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	if r != nil && r.IntN(rushEvery) == 0 { // r is nil if the caller needs only the banks
 		w.rush.region = regions[r.IntN(len(regions))]
 	}
+	w.reuses = r != nil && r.IntN(reuseEvery) == 0
 	for i := range regions {
 		w.members[regions[i]] = t.In(regions[i])
 		here, next := w.homes(regions[i]), w.homes(regions[(i+1)%len(regions)])
@@ -182,6 +185,9 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	}
 	if phase == history.WarmUp && len(w.electing) > 0 { // two-phase commit would time out on a range without a leader
 		return w.request(c, w.list(c.Rand, w.electing[c.Rand.IntN(len(w.electing))])), true
+	}
+	if r, ok := w.reuse(c, d); ok {
+		return r, true
 	}
 	c = c.Contender()
 	if !w.funded {
@@ -423,6 +429,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 		d.seen = max(d.seen, watermark(op.Out))
 		d.queried = op.Outcome == history.OK
 		return
+	}
+	if w.reuses {
+		d.noteReusable(op)
 	}
 	if op.Outcome != history.OK {
 		d.owe(w.layout, d.last)
