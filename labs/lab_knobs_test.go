@@ -186,3 +186,22 @@ func TestShrinkingKeepsOnlyTheKnobsThatTheFailureNeeds(t *testing.T) {
 		}
 	}
 }
+
+func TestARandomQuotaGrowsWithTheLoad(t *testing.T) {
+	lab := tunable()
+	quota := nodes.IntKnob("quota-bytes", 1e9, 1000, 2e9, "")
+	lab.System.Knobs = []nodes.Knob{quota}
+	least := func(length time.Duration) int64 {
+		found := quota.Max
+		for seed := range uint64(50) {
+			o := labs.Options{Seed: seed, Knobs: labs.KnobsRandom, Rate: 100, Time: length}
+			if v, err := quota.Parse(o.Tuned(lab).Settings.Map()[quota.Name]); err == nil {
+				found = min(found, v)
+			}
+		}
+		return found
+	}
+	if short, long := least(time.Minute), least(time.Hour); long != 60*short {
+		t.Errorf("the least quota is %d for a minute, and %d for an hour", short, long)
+	}
+}

@@ -44,6 +44,9 @@ func misfit(op *history.Op) string {
 	if !answers(op.In, op.Out) {
 		return "got a reply of the unexpected type " + typeName(op.Out)
 	}
+	if op.Outcome == history.OK && isReuse(op.In) {
+		return "reuses the sequence number of an acknowledged record for another value, but was acknowledged"
+	}
 	if op.Outcome == history.OK && isInvalid(op.In) {
 		return "has invalid arguments and should have been rejected, but got the reply " + typeName(op.Out)
 	}

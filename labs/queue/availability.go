@@ -211,7 +211,7 @@ func (j *judge) whileSplitting(h *history.History) history.Result {
 
 // afterSeals judges the local sends in the time after each seal.
 func (f *facts) afterSeals(seals map[q.Shard]seal) history.Result {
-	h := f.h
+	h := f.lenient
 	if len(seals) == 0 {
 		return judging.Missing(h, "no shard was split or merged")
 	}

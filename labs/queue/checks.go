@@ -55,7 +55,8 @@ func (j *judge) replyChecks() []labs.Guarantee {
 		}, {
 			ID: "Q18", Name: "answer-to-its-question", Since: 1,
 			Statement: "Every reply has the type that its request expects, and covers the requested keyspace, shard and " +
-				"offsets. An invalid request never succeeds.",
+				"offsets. An invalid request never succeeds, and neither does a send that reuses a sequence number " +
+				"for another value.",
 			Checker: checker.Func(j.fits),
 		}, {
 			ID: "Q23", Name: "shared-evenly", Since: 2, Inside: true,
@@ -65,8 +66,9 @@ func (j *judge) replyChecks() []labs.Guarantee {
 			Checker: checker.Func(j.shared),
 		}, {
 			ID: "Q25", Name: "remembers-sends", Since: 2,
-			Statement: statement("A retry of one of a producer's last %d sends returns the original offset.", j.DedupWindow),
-			Checker:   checker.Func(j.recalled),
+			Statement: statement("A retry of one of a producer's last %d sends returns the original offset, even if the "+
+				"quota is full.", j.DedupWindow),
+			Checker: checker.Func(j.recalled),
 		}, {
 			ID: "Q33", Name: "undone-is-undone", Since: 3,
 			Statement: "If a send went to one gateway only, and that gateway reported it as not applied, it is never applied later.",

@@ -104,6 +104,10 @@ func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 		{"Q18", "a description has a child before its parent", history.Fail, func(s *story) {
 			described(s, time.Second, q.State{Shard: left, Parents: []q.Shard{first}, First: 1}, q.State{Shard: first, First: 1, Sealed: true})
 		}},
+		{"Q18", "a send that reuses a number is acknowledged", history.Fail, func(s *story) {
+			s.send(first, 1, 1, 1)
+			s.op("A", q.Send{Home: "A", Key: "k", Producer: "p", Number: 1, Values: []string{altered}}, q.SendOK{Shard: first, Seq: 1})
+		}},
 		{"Q18", "a commit is answered as if it were a send", history.Fail, func(s *story) {
 			s.op("A", q.Commit{Home: "A", Shard: first}, q.SendOK{Shard: first, Seq: 1})
 		}},
@@ -314,6 +318,11 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 		{"Q24", "a poll that is to wait does not", history.Fail, func(s *story) { waiting(s, 3*time.Millisecond) }},
 
 		{"Q25", "a send that is asked for again has its place", history.Pass, func(s *story) { again(s, q.SendOK{Shard: first, Seq: 1}) }},
+		{"Q25", "a retry is refused for the quota", history.Fail, func(s *story) { again(s, fullNode) }},
+		{"Q25", "a deposed leader refuses a retry for the quota", history.Pass, func(s *story) {
+			again(s, fullNode)
+			s.h.Windows = []history.Window{{Kind: "partition", End: time.Second, Took: true}}
+		}},
 		{"Q25", "a send is forgotten at once", history.Fail, func(s *story) { again(s, q.NotNow{Why: q.TooOld}) }},
 
 		{"Q26", "a promotion in calm has all", history.Pass, func(s *story) {

@@ -69,6 +69,9 @@ func (w *workload) newMember(c *labs.Client, group string, n uint64) *member {
 
 // next generates the next request before the final phase.
 func (k *consumer) next(w *workload, c *labs.Client) any {
+	if w.notStarted(c.Region) {
+		return nil
+	}
 	if k.asleep > 0 { // it then resumes as if no time had passed
 		k.asleep--
 		return nil
@@ -90,19 +93,23 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 	if body := m.stray(w, c); body != nil {
 		return body
 	}
+	late := m.group == sinkGroup && c.Region == w.late
+	mayLeave := m.joined && !late // a group that leaves before it has read is forgotten
 	switch {
 	case m.away > 0:
 		m.away--
 		return nil
+	case late && w.absent():
+		return nil
 	case m.group == sinkGroup && w.stalled(c.Region): // it stays a member
 		return q.Join{Home: c.Region, Group: m.group, Member: m.name}
-	case m.joined && c.Rand.IntN(1000) == 0:
+	case mayLeave && c.Rand.IntN(1000) == 0:
 		m.away, m.joined = away, false
 		return q.Leave{Home: c.Region, Group: m.group, Member: m.name}
-	case m.joined && c.Contending() && c.Rand.IntN(20) == 0: // this and its next join race with the others' commits
+	case mayLeave && c.Contending() && c.Rand.IntN(20) == 0: // this and its next join race with the others' commits
 		m.away, m.joined = c.Rand.IntN(awayCalm), false
 		return q.Leave{Home: c.Region, Group: m.group, Member: m.name}
-	case m.joined && calm && c.Rand.IntN(100) == 0:
+	case mayLeave && calm && c.Rand.IntN(100) == 0:
 		m.away, m.joined = awayCalm, false
 		return q.Leave{Home: c.Region, Group: m.group, Member: m.name}
 	case m.joined && len(m.shards) > 0 && c.Rand.IntN(100) == 0: // seek
@@ -129,8 +136,11 @@ func (k *consumer) endVisit(c *labs.Client) q.Leave {
 
 // stalled reports whether a region's sink group is deliberately not reading now. Its unread records must be kept, however old.
 func (w *workload) stalled(region string) bool {
-	return region == w.stalls && w.phase == history.Safety && w.now < w.Retention+4*w.ClockStep
+	return region == w.stalls && w.phase == history.Safety && w.now < w.stallEnd()
 }
+
+// stallEnd returns the time at which a stalled group reads again.
+func (b *bounds) stallEnd() time.Duration { return b.Retention + 4*b.ClockStep }
 
 // next returns the member's next request. A poll waits up to waitMs for records.
 func (m *member) next(c *labs.Client, waitMs int) any {
@@ -166,6 +176,9 @@ func (k *consumer) done(w *workload, c *labs.Client, op *history.Op) {
 	switch in := op.In.(type) {
 	case q.Join:
 		k.member(in.Group, in.Member).assigned(op)
+		if op.Outcome == history.OK {
+			w.joined[consumerGroup{in.Home, in.Group}] = true
+		}
 	case q.Leave: // the member was marked as not joined when it sent the request
 		if (op.Outcome == history.OK || op.Phase == history.Final) && in.Group == k.visits {
 			k.visits = ""

@@ -83,9 +83,10 @@ func (n id) String() string { return name(n.producer, n.number) }
 // facts holds the facts that are derived once from a history.
 type facts struct {
 	*bounds
-	h      *history.History
-	merged *history.History // the history with each send and its retries merged into one operation
-	passed []bool           // by index in merged: this operation was merged into another
+	h       *history.History
+	merged  *history.History // the history with each send and its retries merged into one operation
+	lenient *history.History // see withQuotaServed
+	passed  []bool           // by index in merged: this operation was merged into another
 
 	promotions map[string][]promotion // by keyspace, in the order of generations
 	limits     map[q.Shard]uint64
@@ -157,7 +158,7 @@ func newJudge(t nodes.Topology) *judge {
 func (j *judge) facts(h *history.History) *facts {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.found == nil || j.found.h != h {
+	if j.found == nil || j.found.h != h && j.found.lenient != h {
 		j.found, j.logs = newFacts(h, &j.bounds), map[string]history.Result{}
 	}
 	return j.found
@@ -182,6 +183,7 @@ func newFacts(h *history.History, b *bounds) *facts {
 	f.places()
 	f.merge()
 	f.arrive()
+	f.lenient = b.withQuotaServed(h)
 	return f
 }
 

@@ -21,6 +21,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	all := slices.Concat(numbered, j.availability(), j.recovery())
 	for i := range all {
 		all[i].Under = everything
+		j.allowForQuota(&all[i])
 	}
 	return all
 }

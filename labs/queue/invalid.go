@@ -64,7 +64,7 @@ const (
 	clipped   = "/0-3fff"    // a malformed range: hashes have four digits
 )
 
-// isInvalid reports whether a request is invalid, regardless of the cluster's state.
+// isInvalid reports whether a request must never succeed: it has invalid arguments, or it reuses a number.
 func isInvalid(in any) bool {
 	apart := func(left, right string) bool {
 		_, end, ok := q.Shard{Range: left}.Span()
@@ -73,7 +73,7 @@ func isInvalid(in any) bool {
 	}
 	switch in := in.(type) {
 	case q.Send:
-		return in.Home == nowhere || in.Number == 0 || in.Number > 1<<62 || len(in.Values) == 0
+		return in.Home == nowhere || in.Number == 0 || in.Number > 1<<62 || len(in.Values) == 0 || isReuse(in)
 	case q.Describe:
 		return in.Home == nowhere
 	case q.Reconcile:

@@ -105,8 +105,12 @@ func outcome(in, out any) history.Outcome {
 }
 
 // needNotSucceed selects invalid requests, and the reply "not_yet" to the requests that the operator may not repeat.
-// A transfer of leadership is then under way, or the record to corrupt is about to expire.
-func needNotSucceed(_ *labs.Run, op *history.Op) bool {
+// A transfer of leadership is then under way, or the record to corrupt is about to expire. It also selects the sends that
+// a lowered quota refuses.
+func needNotSucceed(run *labs.Run, op *history.Op) bool {
+	if overQuota(op) {
+		return lowersQuota(run.Topology)
+	}
 	_, transfer := op.In.(q.Lead)
 	_, flip := op.In.(q.Flip)
 	_, notYet := op.Out.(q.NotYet)

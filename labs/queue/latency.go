@@ -217,7 +217,7 @@ func (j *judge) young(h *history.History) (result history.Result) {
 	sends := map[string][]time.Duration{} // by keyspace
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if in, is := op.In.(q.Send); is {
+		if in, is := op.In.(q.Send); is && !overQuota(op) {
 			sends[in.Home] = append(sends[in.Home], op.Call)
 		}
 		s, lag, ok := j.recoveredLag(h, op)

@@ -304,14 +304,15 @@ func (o *operator) done(w *workload, c *labs.Client, op *history.Op) {
 }
 
 // watch records the lag that a mirror reported at a time. The operator takes over a keyspace whose mirror is stale, unless the
-// mirror of the third region is stale too: then its own region is the one that is cut off.
+// mirror of the third region is stale too: then its own region is the one that is cut off. An eager operator ignores that,
+// so its promotion is pending when the cut heals, and starts from a mirror that is far behind.
 func (o *operator) watch(w *workload, c *labs.Client, home string, at, lag time.Duration) {
 	cycle := max(w.MirrorHold+w.MirrorInterval, 1200*time.Millisecond) // a shorter lag may be that of an election
 	stale, fresh := cycle+300*time.Millisecond, cycle+100*time.Millisecond
 	o.wary = lag > cycle*2/3 && !o.wary
 	o.lag[home] = at - lag
 	third, known := o.lag[w.after(c.Region)]
-	cutOff := lag > stale && known && at-third < fresh
+	cutOff := lag > stale && (w.eager || known && at-third < fresh)
 	if cutOff && w.after(home) == c.Region && o.takes == "" && !w.moved[home] {
 		o.takes, o.asks = home, 0
 	}

@@ -56,6 +56,9 @@ func (p *producer) next(w *workload, c *labs.Client) any {
 	if s := p.repeat(w, c.Rand); s != nil {
 		return s.Send
 	}
+	if body := w.reuse(c); body != nil {
+		return body
+	}
 	if body := w.unusual(c); body != nil {
 		return body
 	}
@@ -266,6 +269,9 @@ func (p *producer) done(w *workload, s q.Send, op *history.Op) {
 	if acked && s.Values[0] == dormant && op.Phase == history.Safety {
 		w.dormant[s.Home] = append(w.dormant[s.Home], issued{s, op.Call})
 	}
+	if acked && s.Values[0] == original {
+		w.noteReusable(s, op)
+	}
 	if s.Producer != p.name {
 		return
 	}
@@ -274,7 +280,7 @@ func (p *producer) done(w *workload, s q.Send, op *history.Op) {
 		w.noteAppended(out, p.newest)
 	}
 	switch owed := p.owed != nil && p.owed.Number == s.Number; {
-	case op.Outcome == history.Unknown && newest:
+	case op.Outcome == history.Unknown && newest && !overQuota(op): // retries would crowd out the sends on rare routes
 		if !owed {
 			p.owed, p.tries = &s, 0
 		}

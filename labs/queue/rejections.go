@@ -134,7 +134,8 @@ func (j *judge) says(h *history.History) (result history.Result) {
 	asked, alone := 0, j.aloneFrom(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if isInvalid(op.In) && op.Call > j.failover && !tally.Request(op, faultFree, !j.steady.Between(h, op.Call-j.failover, op.Return)) {
+		malformed := isInvalid(op.In) && !isReuse(op.In) // only the shard can recognize a reused number
+		if malformed && op.Call > j.failover && !tally.Request(op, faultFree, !j.steady.Between(h, op.Call-j.failover, op.Return)) {
 			within := promptWithin + 3*j.farthest(op.Region)
 			if home := keyspaceOf(op.In); tally.Request(op, noPromotion, f.changed(home, op.Call-promotionKnown, op.Return)) {
 				continue

@@ -195,6 +195,9 @@ func (j *judge) recalled(h *history.History) history.Result {
 			continue
 		}
 		again++
+		if overQuota(op) && f.knownToLeader(n, op) {
+			return refute(h, []int{n.op, i}, "repeated the acknowledged record %s, but was refused for the quota", name)
+		}
 		if no, is := op.Out.(q.NotNow); is && no.Why == q.TooOld {
 			return refute(h, []int{i},
 				"repeated record %s and was rejected as too old, but its producer had made only %s since",

@@ -54,11 +54,19 @@ type workload struct {
 	flooded     int                 // large sends so far to the keyspace that is about to be seized
 	lastInvalid int                 // index of the last invalid request
 	stalls      string              // a region whose sink group stalls for longer than the retention; "" in two of three runs
+	late        string              // a keyspace whose consumer groups join late; see late_groups.go
+	reuses      bool                // in this run, producers reuse numbers; see reuse.go
+	eager       bool                // in this run, operators promote a stale mirror even if their own region is cut off
 	huge        bool                // a huge value is still to be sent in the recovery phase
 	quiet       int                 // selects the quarter of each keyspace that is cold in the recovery phase; see quarters
 	sent        map[string]int      // by keyspace: sends in the recovery phase
 	moved       map[string]bool     // keyspaces that operators have taken over and not yet given back
 	dormant     map[string][]issued // by keyspace: the acknowledged sends of dormant producers, oldest first
+
+	joined   map[consumerGroup]bool // the groups that have had a join acknowledged
+	unkept   map[string]int         // by initial range: the records that were sent before both groups had joined
+	reusable map[string][]issued    // by keyspace: the sends whose numbers may be reused
+	warmedUp time.Duration          // when the last request of the warm-up was sent
 
 	remoteTurns map[string]int // by keyspace: consecutive sends to its quiet quarter from other regions
 
@@ -100,7 +108,7 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 		resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
 		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{},
 
-		remoteTurns: map[string]int{},
+		remoteTurns: map[string]int{}, joined: map[consumerGroup]bool{}, unkept: map[string]int{}, reusable: map[string][]issued{},
 
 		producers: map[nodes.ID]*producer{}, readers: map[nodes.ID]*reader{}, consumers: map[nodes.ID]*consumer{}, gateways: map[nodes.ID]nodes.ID{},
 		shards: map[view][]q.State{}, appended: map[q.Shard][]ack{}, busy: map[string]int{}, agreed: map[string][]q.State{}, said: map[view][]q.State{},
@@ -116,11 +124,18 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 		w.stalls = regions[r.IntN(len(regions))]
 	}
 	w.huge = r.IntN(3) == 0
+	w.late = w.pickLate(r)
+	w.reuses = r.IntN(4) == 0
+	w.eager = r.IntN(4) == 0
 	return w
 }
 
 // Foreign is called for third-party nodes, which need not support all admin requests.
-func (w *workload) Foreign() { w.foreign, w.stalls, w.huge = true, "", false }
+func (w *workload) Foreign() {
+	w.foreign = true
+	w.stalls, w.late = "", ""
+	w.huge, w.reuses = false, false
+}
 
 // Roles returns the number of clients that fill all roles. Each region needs a producer, a consumer and an operator.
 func (w *workload) Roles() int { return (operating + 1) * len(w.regions) }
@@ -159,7 +174,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	default:
 		body = w.producer(c).next(w, c.Contender())
 	}
-	if body == nil {
+	if body == nil || w.withholds(body) {
 		return labs.Request{}, false
 	}
 	r := w.request(c, body)
@@ -233,6 +248,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	w.now = op.Return
 	if precedesHeal(op) {
 		w.healed = op.Return
+	}
+	if op.Phase == history.WarmUp {
+		w.warmedUp = max(w.warmedUp, op.Call)
 	}
 	if op.Out != nil {
 		w.gateways[c.ID] = nodes.ID(op.Node)

@@ -121,8 +121,8 @@ func commandDescription(c command) (d nodes.Description) {
 	case *release:
 		d = describe.Text("the records of keyspace %s that were reserved for consumer group %s", c.Home, c.Group)
 	case *settings:
-		d = describe.Text("retention %d ms, producer-expiry %d ms, dedup-window %d", c.RetentionMs, c.ProducerExpiryMs,
-			c.DedupWindow)
+		d = describe.Text("retention %d ms, producer-expiry %d ms, dedup-window %d, shard-records %d",
+			c.RetentionMs, c.ProducerExpiryMs, c.DedupWindow, c.ShardRecords)
 		d.Routine = true
 	case *trimSink:
 		d = describe.Text("all regions have the first %d names in the sink of keyspace %s", c.Copied, c.Home)

@@ -19,6 +19,8 @@ var (
 		"age at which a record is dropped, once all groups have committed it and all mirrors have it")
 	clockStep = nodes.DurationKnob("clock-step", 5*time.Second, time.Second, 5*time.Second,
 		"interval at which a leader advances the replicated clock that measures retention and producer expiry")
+	shardRecords = nodes.IntKnob("shard-records", maxLines, 16, maxLines,
+		"records beyond which a shard without consumer groups drops its oldest mirrored ones")
 	dedupWindow = nodes.IntKnob("dedup-window", Window, 8, 256,
 		"recent sends of a producer whose offsets a shard remembers")
 	producerExpiry = nodes.DurationKnob("producer-expiry", 5*time.Minute, 25*time.Second, 10*time.Minute,
@@ -56,11 +58,18 @@ var (
 
 func knobs() []nodes.Knob {
 	return []nodes.Knob{
-		sessionTimeout, assignInterval, retention, clockStep, dedupWindow, producerExpiry,
+		sessionTimeout, assignInterval, retention, clockStep, shardRecords, dedupWindow, producerExpiry,
 		splitRate, splitAfter, mergeRate, mergeAfter, maxShards, shardRetry, placementKnob,
 		mirrorInterval, mirrorHold, mirrorBatch, takeoverTimeout, resendBatch, replyRecords, replyBytes,
-		limits.Quota,
+		quotaKnob(),
 	}
+}
+
+// quotaKnob returns the shared quota with a minimum that the backlog of a simulated run reaches.
+func quotaKnob() nodes.Knob {
+	k := limits.Quota
+	k.Min = 400e3
+	return k
 }
 
 const (
@@ -78,6 +87,7 @@ type Tuning struct {
 	DedupWindow, SplitRate, MergeRate           int
 	MaxShards, MirrorBatch, ResendBatch         int
 	ReplyRecords, ReplyBytes                    int
+	ShardRecords, QuotaBytes                    int
 
 	Tick             time.Duration // the resolution of a leader's timers
 	LoadWindow       time.Duration // over which a leader measures the rate of a shard
@@ -101,6 +111,7 @@ func TuningOf(t nodes.Topology) Tuning {
 		DedupWindow: dedupWindow.Int(t), SplitRate: splitRate.Int(t), MergeRate: mergeRate.Int(t),
 		MaxShards: maxShards.Int(t), MirrorBatch: mirrorBatch.Int(t), ResendBatch: resendBatch.Int(t),
 		ReplyRecords: replyRecords.Int(t), ReplyBytes: replyBytes.Int(t),
+		ShardRecords: shardRecords.Int(t), QuotaBytes: limits.Quota.Int(t),
 		Tick: tick, LoadWindow: loadWindow, Freeze: freezeTicks * tick, transferBytes: limits.Transfer.Int(t),
 	}
 	u.MirrorRetry = u.MirrorHold + mirrorSlack

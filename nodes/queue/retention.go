@@ -12,7 +12,7 @@ import (
 // long backlog expire in steps.
 
 const (
-	maxLines = 20_000 // a shard without consumer groups that exceeds this by 1/16 drops its oldest mirrored records
+	maxLines = 20_000 // the most that shard-records can be, and its value in the entries of earlier releases
 	dropStep = 32_768 // records of a shard that one command drops at most
 )
 
@@ -28,7 +28,7 @@ func (l *leader) copiedAll(clock int64) (all []Cursor, more bool) {
 		if len(s.groups) > 0 {
 			at = min(at, l.m.expiredTo(s, clock))
 		}
-		more = more || at >= s.First+dropStep || at >= s.First && s.oversized()
+		more = more || at >= s.First+dropStep || at >= s.First && l.m.oversized(s)
 		at = min(at, s.First+dropStep-1)
 		if at > s.Copied {
 			all = append(all, Cursor{Shard: s.Shard, Seq: at})
@@ -103,13 +103,22 @@ func (m *machine) noteCopied(copied []Cursor) {
 	}
 }
 
-func (s *shard) oversized() bool { return s.Lines.len >= maxLines+maxLines/16 }
+// recordLimit returns the number of records that a shard without consumer groups keeps.
+func (m *machine) recordLimit() uint64 {
+	if !m.configured {
+		return maxLines
+	}
+	return m.settings.ShardRecords
+}
+
+// oversized reports whether a shard exceeds the limit by 1/16, so that records are dropped in batches.
+func (m *machine) oversized(s *shard) bool { return uint64(s.Lines.len) >= m.recordLimit()*17/16 }
 
 // shorten drops the oldest mirrored records of a shard that has too many, and no consumer group. The entries of earlier
 // releases ignore the groups.
 func (m *machine) shorten(s *shard) {
-	if s.oversized() && (len(s.groups) == 0 || !m.configured) {
-		s.drop(min(s.end()-maxLines, m.copiedTo(s)) + 1)
+	if m.oversized(s) && (len(s.groups) == 0 || !m.configured) {
+		s.drop(min(s.end()-m.recordLimit(), m.copiedTo(s)) + 1)
 		s.touched = m.index
 	}
 }

@@ -118,3 +118,21 @@ func TestChildKnowsAGroupThatJoinedDuringItsHandover(t *testing.T) {
 		t.Errorf("the child has the cursors %s", got)
 	}
 }
+
+func TestShardWithoutGroupsKeepsTheLoggedNumberOfRecords(t *testing.T) {
+	const limit = 32
+	for records, wantFirst := range map[int]uint64{limit + 1: 1, limit + 2: 3} {
+		m := groupOf()
+		logged := m.settings
+		logged.ShardRecords = limit
+		m.Do(silent{}, &logged)
+		loaded := groupOf()
+		loaded.Load(silent{}, m.Save(nil))
+		loaded.Do(silent{}, &put{anonymous("cat", 1, values(records, 0)...)})
+		s := loaded.list[0]
+		loaded.Do(silent{}, &expire{[]Cursor{{Shard: s.Shard, Seq: s.end()}}})
+		if s.First != wantFirst {
+			t.Errorf("with %d records, the first offset is %d", records, s.First)
+		}
+	}
+}

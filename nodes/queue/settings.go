@@ -13,11 +13,11 @@ import (
 // settings holds the values of those knobs. It is also the command that sets them.
 type settings struct {
 	RetentionMs, ProducerExpiryMs int64
-	DedupWindow                   uint64
+	DedupWindow, ShardRecords     uint64
 }
 
 func settingsOf(u Tuning) settings {
-	return settings{u.Retention.Milliseconds(), u.ProducerExpiry.Milliseconds(), uint64(u.DedupWindow)}
+	return settings{u.Retention.Milliseconds(), u.ProducerExpiry.Milliseconds(), uint64(u.DedupWindow), uint64(u.ShardRecords)}
 }
 
 // logSettings proposes this node's settings, unless the log has them.
@@ -39,6 +39,7 @@ func (c *settings) pack(p *pack.Pack) {
 	p.Signed(&c.RetentionMs)
 	p.Signed(&c.ProducerExpiryMs)
 	p.Number(&c.DedupWindow)
+	p.Number(&c.ShardRecords)
 }
 
 func (c *settings) apply(_ nodes.Env, m *machine) any {
@@ -84,5 +85,6 @@ func (m *machine) settingsDigest() uint64 {
 	if !m.configured {
 		return 0
 	}
-	return sumOf([]uint64{uint64(m.settings.RetentionMs), uint64(m.settings.ProducerExpiryMs), m.settings.DedupWindow})
+	c := &m.settings
+	return sumOf([]uint64{uint64(c.RetentionMs), uint64(c.ProducerExpiryMs), c.DedupWindow, c.ShardRecords})
 }
