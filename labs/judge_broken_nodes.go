@@ -48,12 +48,15 @@ func (run *Run) checked() *history.History {
 	return soften.With(withFlapping(withoutClientFaults(h)), nil)
 }
 
-// withFlapping returns a history in which each partition with a period has the form "flapping". Checks take the other
+// flaps reports whether a partition with the given period heals at least once within its duration.
+func flaps(period, duration time.Duration) bool { return period > 0 && period/2 < duration }
+
+// withFlapping returns a history in which each partition that flaps has the form "flapping". Checks take the other
 // forms for cuts that last as long as their windows.
 func withFlapping(h *history.History) *history.History {
 	view := h
 	for i, w := range h.Windows {
-		if w.Kind != "partition" || w.Every == 0 || w.Form == "flapping" {
+		if w.Kind != "partition" || !flaps(w.Every, w.End-w.Start) || w.Form == "flapping" {
 			continue
 		}
 		if view == h {

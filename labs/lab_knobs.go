@@ -21,7 +21,7 @@ const (
 	// also pick the other knobs at random, if Lab.RandomKnobs is set and the nodes are the built-in ones. For a compose
 	// file, two thirds of the seeds do so, under every preset but "none", and two thirds of those vary the requests.
 	KnobsAuto = "auto"
-	// KnobsDefault leaves the knobs at their default values.
+	// KnobsDefault starts the nodes with the default values. A fault may still restart a node with others.
 	KnobsDefault = "default"
 	// KnobsRandom is like KnobsAuto, except that every seed picks random knob values, whichever faults are selected.
 	KnobsRandom = "random"

@@ -111,7 +111,7 @@ func IsRegionCut(w history.Window) bool {
 
 // CutsRegion returns why a schedule cannot exercise guarantees about a cut-off region, or "" if it may.
 func CutsRegion(s nemesis.Schedule) (why string) {
-	if slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Is("partition:region") }) {
+	if slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Is("partition:region") && !flaps(f.Every, f.For) }) {
 		return ""
 	}
 	return "no fault of this run cuts off a region"

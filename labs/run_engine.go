@@ -381,9 +381,6 @@ func (e *engine) step(to, end time.Duration) error {
 	if c, ok := e.cluster.(logReader); ok {
 		e.raftLogs.Measure(e.h, e.cluster.Now(), c.Stored)
 	}
-	if c, ok := e.cluster.(nodeReader); ok {
-		e.commits.Measure(e.h, e.cluster.Now(), c.Node)
-	}
 	if err := e.stepWithPauses(to, end); err != nil || !e.overtime.active {
 		return err
 	}

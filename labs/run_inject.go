@@ -22,7 +22,6 @@ type injector struct {
 	missed  map[int]int      // the index in windows of each fault whose step or role never came, by its index in the schedule
 	calling []nemesis.Window // of the faults that called functions of the client
 	ended   time.Duration    // when the effects of the healed faults end
-	drained time.Duration    // the same for the faults with nemesis.Fault.Drain
 	steps   []*mark          // the types of step that have occurred; set at the end of the fault phase
 }
 
@@ -67,9 +66,6 @@ func (e *engine) startFaults(ctx context.Context, began time.Duration) *injector
 			s.calling = append(s.calling, w)
 		}
 		s.ended = max(s.ended, w.End)
-		if w.Fault.Drain {
-			s.drained = max(s.drained, w.End)
-		}
 		if w.Fault.Step != nil {
 			e.run.Taken[i] = w.Taken.Name
 		}

@@ -130,12 +130,12 @@ func (e *engine) backoff(w nemesis.Window) time.Duration {
 	return min(w.End-w.Start, longestBackoff)
 }
 
-// awaitBackoff delays the recovery phase until every [engine.backoff] has passed and the faults have drained, and returns
-// the new phases. It thins the load after the first seconds.
+// awaitBackoff delays the recovery phase until every [engine.backoff] has passed and the delays of the faults have ended,
+// and returns the new phases. It thins the load after the first seconds.
 func (e *engine) awaitBackoff(ctx context.Context, p phases) (phases, error) {
 	const loaded = 5 * time.Second
 	now := e.cluster.Now()
-	until := max(now, e.injector.drained)
+	until := max(now, e.injector.ended)
 	for _, w := range e.h.Windows {
 		if w.Backoff > 0 {
 			until = max(until, w.End+w.Backoff)

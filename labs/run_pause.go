@@ -32,6 +32,9 @@ func (e *engine) startPauses(ctx context.Context, p phases) {
 
 // stepWithPauses is [engine.advance] with the calls of Options.Pause. A pause comes after all events of its instant.
 func (e *engine) stepWithPauses(to, end time.Duration) error {
+	if c, ok := e.cluster.(nodeReader); ok {
+		e.commits.Measure(e.h, e.cluster.Now(), c.Node)
+	}
 	for p := e.pauses; p != nil && p.next <= to; {
 		if err := e.advance(max(p.next, e.cluster.Now()), end); err != nil {
 			return err

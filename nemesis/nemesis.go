@@ -72,10 +72,6 @@ type Fault struct {
 	// faults and the end of the fault phase wait meanwhile. A generated stop has it, unless its spec has a duration.
 	UntilExit bool `json:"until_exit,omitempty"`
 
-	// Drain makes the recovery phase wait for the fsyncs and messages that the fault still delays after its heal. A fault
-	// from a spec has it if they may take over a second, unless the system is a compose file.
-	Drain bool `json:"drain,omitempty"`
-
 	// Thin reduces the load while the fault is active, except around the start and the end of any fault.
 	Thin bool `json:"thin,omitempty"`
 	// Anytime lets the fault start outside the fault phase. At is negative in the warm-up.

@@ -234,9 +234,7 @@ func (k Kind) optioned(set settings) Kind {
 		if f.Kind == "" {
 			return f
 		}
-		f = set.apply(f)
-		f.Drain = f.lingers() && !g.policy().Servers
-		return f
+		return set.apply(f)
 	}
 	return k
 }

@@ -33,10 +33,10 @@ func (f Fault) delay() time.Duration {
 func (f Fault) lingers() bool { return f.delay() > stallDelay }
 
 // aftermath returns for how long a fault that was just healed may still have an effect. The delays of overlapping faults
-// add up. The checks of a compose file allow for delays themselves, so its windows grow only with [Fault.Drain].
+// add up. The checks of a compose file allow for delays themselves, so its windows do not grow.
 func (p *Player) aftermath(healed *activeFault) time.Duration {
 	f := healed.fault
-	if !healed.window.Strike.Took || !f.Drain && (!f.lingers() || p.t.Ground.policy().Servers) {
+	if !healed.window.Strike.Took || !f.lingers() || p.t.Ground.policy().Servers {
 		return 0
 	}
 	sum := f.delay()

@@ -67,7 +67,6 @@ func (f Fault) unusedFields() (names []string) {
 		{"damage", f.Damage != nil, f.Kind == disk.Name},
 		{"starvation", f.Starvation != nil, f.Kind == starve.Name},
 		{"graceful", f.Graceful, f.Kind == kill.Name},
-		{"drain", f.Drain, f.Quality != nil || f.Damage != nil},
 		{"until_exit", f.UntilExit, f.stopsGracefully() || f.Kind == Custom},
 		{"status", f.Status != 0, f.Form == gateway.ErrorBefore || f.Form == gateway.ErrorAfter},
 		{"per_mille", f.PerMille != 0, f.Kind == httpFault.Name},

@@ -94,7 +94,6 @@ var faultFields = []field[Fault]{
 	}, func(f *Fault) any { return writeFields(f.Starvation, starvationFields) }},
 	flag("graceful", func(f *Fault) *bool { return &f.Graceful }),
 	flag("until_exit", func(f *Fault) *bool { return &f.UntilExit }),
-	flag("drain", func(f *Fault) *bool { return &f.Drain }),
 	flag("drop_all", func(f *Fault) *bool { return &f.DropAll }),
 	text("request", func(f *Fault) *string { return &f.Request }),
 	integer("message", func(f *Fault) *int { return &f.Message }),

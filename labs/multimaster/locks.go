@@ -67,10 +67,8 @@ func (j *judge) locks(h *history.History) (result history.Result) {
 		groups[r] = g
 	}
 	// During a rolling upgrade, leaders change all the time.
-	steady := func(w history.Window) bool {
-		return w.Form != "flapping" && w.Kind != "upgrade" && w.FsyncDelay <= j.lock/releaseFsyncs
-	}
-	result = checker.Locks{Groups: groups, Bound: j.lock, Grace: j.failover, Steady: steady, View: func(e *history.Event) (checker.Lock, bool) {
+	steady := func(w history.Window) bool { return w.Form != "flapping" && w.Kind != "upgrade" }
+	check := checker.Locks{Groups: groups, Bound: j.lock, Grace: j.failover, Steady: steady, View: func(e *history.Event) (checker.Lock, bool) {
 		switch b := e.Event.(type) {
 		case mm.Locked:
 			return checker.Lock{
@@ -81,7 +79,21 @@ func (j *judge) locks(h *history.History) (result history.Result) {
 			return checker.Lock{Group: b.Range, Txn: attempt(b.ID, b.Attempt), Released: true}, true
 		}
 		return checker.Lock{}, false
-	}}.Check(h)
+	}}
+	// While a disk is very slow, the limit is extended by its fsyncs. At other times the usual limit holds.
+	var diskTime time.Duration
+	for _, w := range h.Windows {
+		diskTime = max(diskTime, releaseFsyncs*w.FsyncDelay)
+	}
+	if diskTime > j.lock {
+		extended := check
+		extended.Bound += diskTime
+		result = extended.Check(h)
+		check.Steady = func(w history.Window) bool { return steady(w) && releaseFsyncs*w.FsyncDelay <= j.lock }
+	}
+	if result.Verdict != history.Fail {
+		result = check.Check(h)
+	}
 	for _, l := range j.lockTimes(h) { // in a pass, only faults explain a lock that exceeded the bound
 		tally.Case(canRelease, result.Verdict == history.Pass && l.to-l.from > j.lock)
 	}
