@@ -120,6 +120,9 @@ func TestManualNamesOnlyExistingCommands(t *testing.T) {
 					help[name] = string(out)
 				}
 				for _, word := range command[2:] {
+					if word == "--" {
+						break // the rest is for the user's program
+					}
 					if f, _, _ := strings.Cut(word, "="); strings.HasPrefix(f, "--") && len(f) > 2 && !strings.Contains(help[name], f+" ") {
 						t.Errorf("%s: %s: there is no flag %s", page, found[1], f)
 					}

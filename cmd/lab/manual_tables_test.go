@@ -177,6 +177,7 @@ var explained = []string{
 	// TestEveryCommandOnEverySubject generates these.
 	"subject | `grade`, `test` | `up` | `at=fsync` | `steps`",
 	"answers | the node",
+	"runtime | a group has a leader that commits if",
 	"subject | `worker` | `replay --stop-at` | `replay --on docker` | `serve`",
 
 	// The pages about courses and Maelstrom.
