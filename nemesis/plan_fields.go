@@ -34,7 +34,6 @@ var faultAbout = map[string]string{
 	"starvation": "for starve, the intensity: " + strings.Join(namesOf(starvationFields), ", "),
 	"graceful":   "for kill in a compose system: send the services their stop signal first",
 	"until_exit": "true extends a graceful stop until the process exits or its grace period ends; later faults wait",
-	"drain":      "true makes the recovery phase wait for the fsyncs and messages that the fault still delays",
 	"spare":      "true keeps assume from moving the fault to a spared service",
 	"drop_all":   "for power-loss: no unsynced data survives",
 	"request":    "for manual:request: the request in the words of the playground, such as read A1/l1",

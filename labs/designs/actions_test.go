@@ -99,7 +99,9 @@ func TestShrunkRunKeepsAndSavesOnlyNecessaryActions(t *testing.T) {
 			return history.Passed("no range was split and moved")
 		})}}
 	}
-	least, err := labs.Shrink(t.Context(), lab, runWithActions(t, lab), startSimulator, nil)
+	// A result may not have more operations than the first run, so that run has time to spare.
+	first := labstest.Trial{Lab: lab, Start: startSimulator}.Do(t, labs.Options{Seed: 1, Plan: nemesis.Schedule{}, Time: 2 * time.Second})
+	least, err := labs.Shrink(t.Context(), lab, first, startSimulator, nil)
 	if err != nil || least == nil {
 		t.Fatal(least, err)
 	}

@@ -121,10 +121,10 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 				return err
 			}
 			shrinkable := run.Failed() // shrinking does not audit disks
-			unaudited := run.Verdict
+			verdict, violations := run.Verdict, len(run.Violations())
 			run.Audit(lab, disks)
-			if run.Verdict != unaudited {
-				note = "the audit of the saved disks changed the verdict; lab run does not audit them"
+			if run.Verdict != verdict || len(run.Violations()) != violations {
+				note = "the audit of the saved disks changed the results; lab run does not audit them"
 			}
 			out.Say("judged from the files of " + dir)
 			result := runResult(run, lab, dir, a.replayLine(lab, dir)+checkArgument(check), note)

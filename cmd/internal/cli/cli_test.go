@@ -322,7 +322,7 @@ func TestASavedRunIsCheckedReplayedAndReported(t *testing.T) {
 			t.Errorf("status %d:\n%s", status, out)
 		}
 		if strings.Contains(out, "the same results") {
-			t.Errorf("the audit changed the verdict, but the results are called the same:\n%s", out)
+			t.Errorf("the audit found a violation, but the results are called the same:\n%s", out)
 		}
 	})
 	t.Run("check refuses a history that was cut short", func(t *testing.T) {
