@@ -73,9 +73,12 @@ func TestSavedRunShowsTheViolatedKeyAndTheOwnerOfAMovedRange(t *testing.T) {
 	saved := savedRun(t, lab, labs.Options{Seed: 1, Time: 15 * time.Second, Bug: "read-local-no-quorum", Nemesis: []string{"partition"}})
 	s := startPlayground(t, lab, saved.Again(), Start{Saved: saved, At: saved.FailedAt()})
 	in := s.press()
-	offender := saved.Evidence(in.Violations[0].Result)[0].In.(mm.Txn)
-	if !slices.ContainsFunc(offender.Ops, func(op mm.Op) bool { return op.Key == in.Key }) {
-		t.Errorf("the key is %q, and the violating transaction is %+v", in.Key, offender)
+	var cited []mm.Op // a violation may first cite a search, which names no single key
+	for _, op := range saved.Evidence(in.Violations[0].Result) {
+		cited = append(cited, op.In.(mm.Txn).Ops...)
+	}
+	if !slices.ContainsFunc(cited, func(op mm.Op) bool { return op.Key == in.Key }) {
+		t.Errorf("the key is %q, and the violating transactions have the steps %+v", in.Key, cited)
 	}
 	for _, e := range saved.History.Events {
 		if owns, ok := e.Event.(mm.Owns); ok && owns.From != "" && !strings.HasPrefix(owns.Range, owns.Group) {
