@@ -42,6 +42,8 @@ func EachTypeServed(exempt func(*labs.Run, *history.Op) bool) func(*labs.Run) st
 // steps can succeed only when its request is repeated.
 func underWay(op *history.Op, ops []*history.Op) bool {
 	_, notYet := op.Out.(replicated.NotYet)
-	repeats := func(earlier *history.Op) bool { return earlier.Index < op.Index && reflect.DeepEqual(earlier.In, op.In) }
+	repeats := func(earlier *history.Op) bool {
+		return earlier.Index < op.Index && reflect.DeepEqual(earlier.In, op.In)
+	}
 	return notYet && !slices.ContainsFunc(ops, repeats)
 }
