@@ -46,6 +46,7 @@ var arrows = []struct {
 	{"cmd/bugbench", nil},
 	{"internal/byhand", []string{"checker/history"}},
 	{"internal/errorcount", []string{"checker/history"}},
+	{"internal/retune", []string{"nodes"}},
 	{"internal/soften", []string{"checker/history"}},
 	{"labs/inspect", []string{"labs", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/raftlog", "nodes/replicated"}},
 	{"internal/*", nil},
