@@ -74,7 +74,7 @@ func (m *member) connect(ctx context.Context, boot nodes.Boot, ctl host.Ctl) (*l
 		return m.greetWithin(ctx, greetTimeout, init)
 	}
 	init.Bug = c.spec.Bug
-	if c.spec.System.DetectsLostDisk {
+	if c.spec.System.DetectsLostDisk && boot != nodes.New { // as in the simulator, only the start of the cluster is announced
 		init.Boot = ""
 	}
 	l, err := m.greetWithin(ctx, bootTimeout+time.Duration(len(c.members))*bootEach, ctl, init)

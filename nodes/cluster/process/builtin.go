@@ -39,10 +39,15 @@ func (o *own) goDown(m *member) {
 
 func (o *own) wiped() { o.gone = true }
 
-// word returns the Boot field of the "init" message. It is "" unless the node's disk was wiped, because a node can tell
-// a first boot from a restart by its data folder. It is always "" for a node that detects a lost disk itself.
-func (o *own) word(s nodes.System) string {
-	if o.gone && !s.DetectsLostDisk {
+// bootWord returns the Boot field of the "init" message. If it is "", the node decides by its data folder.
+//
+// A node that detects a lost disk is not told of a wipe. It is told that its cluster is new, because a node that happened
+// to start late would otherwise join as a learner, and the checks would see a change of members without a fault.
+func (m *member) bootWord() string {
+	switch detects := m.c.spec.System.DetectsLostDisk; {
+	case detects && m.life == 1:
+		return nodes.New.String()
+	case !detects && m.own.gone:
 		return nodes.Replaced.String()
 	}
 	return ""

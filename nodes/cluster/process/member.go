@@ -146,7 +146,7 @@ func (m *member) sendInit(k *child) {
 	if m.c.own {
 		k.say(labName, 1, host.Ctl{Skew: &m.own.skew, Disk: &m.own.disk})
 		k.say(labName, 2, host.Init{
-			NodeID: m.id, NodeIDs: topology.IDs(), Topology: &topology, Seed: m.c.spec.Seed, Bug: m.c.spec.Bug, Boot: m.own.word(m.c.spec.System),
+			NodeID: m.id, NodeIDs: topology.IDs(), Topology: &topology, Seed: m.c.spec.Seed, Bug: m.c.spec.Bug, Boot: m.bootWord(),
 		})
 		return
 	}
