@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/derived"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/replicated"
@@ -62,7 +62,10 @@ func (j *judge) allowForQuota(g *labs.Guarantee) {
 		g.Statement += " A send that is refused because the quota is full counts as served."
 	}
 	strict := g.Checker
-	g.Checker = checker.Func(func(h *history.History) history.Result { return strict.Check(j.facts(h).lenient) })
+	g.Checker = derived.Checker{
+		Func: func(h *history.History) history.Result { return strict.Check(j.facts(h).lenient) },
+		From: strict,
+	}
 }
 
 // knownToLeader reports whether any leader that answers a retry must know the original send. Under a fault or around a
