@@ -52,7 +52,11 @@ func (a *adversary) repeat(rows []situation) Schedule {
 	}
 	a.wait(upTo(a.count(8), cueAck, min(time.Second, a.over/5)))
 	for n := 0; a.now < a.over; n++ {
-		a.row = rows[n%len(rows)]
+		next := rows[n%len(rows)]
+		if n > 0 && next.all && !a.row.all && a.g.policy().Servers {
+			a.awaitEveryNode()
+		}
+		a.row = next
 		a.cast()
 		if a.chance(70) {
 			a.disturb(noise)
@@ -298,6 +302,15 @@ func (a *adversary) recover(n int) {
 	a.stop(a.active...)
 	a.wait(upTo(a.count(n), cueAck, 0))
 	if a.waitsForAll {
+		a.wait(cueCaughtUp)
+	}
+}
+
+// awaitEveryNode waits for a write, and until all nodes have caught up. It precedes a restart of all nodes, which would
+// cure a stuck follower that the clients cannot see.
+func (a *adversary) awaitEveryNode() {
+	if a.arrived || !slices.Contains(a.cues, cueCaughtUp) {
+		a.wait(cueAck)
 		a.wait(cueCaughtUp)
 	}
 }

@@ -74,7 +74,7 @@ func table() map[string][]situation {
 			{name: "wrong hints", round: a.misinform, kinds: outages, when: a.canMisinform, nodes: 2},
 			{name: "crash loop", round: a.crashLoop, kinds: crashes},
 			{name: "moving quorum", round: a.movingQuorum, kinds: cutoffs, nodes: 3},
-			{name: "blackout", round: a.blackout, kinds: crashes, nodes: 2},
+			{name: "blackout", round: a.blackout, kinds: crashes, all: true, nodes: 2},
 		},
 		situations.Sweep: {
 			{name: "mixed call sites", mixes: 6, weight: 4},
@@ -87,12 +87,12 @@ func table() map[string][]situation {
 			{name: "kill of all at a call", round: a.crashAtSite, kinds: of("kill"), when: a.canKillAtOnce, all: true, nodes: 2},
 			{name: "reset at a call", round: a.resetAtSite, kinds: of("reset")},
 		},
-		situations.Operations: {
-			{name: "operation on an absent node", round: operating(a.operateOnAbsent), when: a.hasCalls, nodes: 2, weight: 2},
+		situations.Operations: { // the first round is the longest, so a short run completes it only if it comes first
+			{name: "operation on an absent node", round: operating(a.operateOnAbsent), when: a.hasCalls, nodes: 2, weight: 4},
 			{name: "operation at a failover", round: operating(a.operateAtFailover), when: a.hasCalls, nodes: 2},
 			{name: "crash in an operation", round: operating(a.operateAndCrash), when: a.hasCalls},
 			{name: "operation with late replies", round: operating(a.operateWithLateReplies), when: a.hasCalls, nodes: 2},
-			{name: "mixed operations", mixes: 4},
+			{name: "operations and power losses", mixes: 1, kinds: power},
 		},
 		situations.Corruption: {
 			{name: "corruption", round: a.corrupt, when: a.hasCorruptions},

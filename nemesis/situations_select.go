@@ -120,21 +120,28 @@ func (a *adversary) generate(family string, row situation) Schedule {
 	if row.round != nil {
 		rows = append(rows, row)
 	}
-	if family == situations.Tactics || family == situations.Operations {
-		rows = append(rows, a.interludes(row)...)
-	}
-	return a.repeat(rows).withoutSources()
+	return a.repeat(append(rows, a.interludes(family, row)...)).withoutSources()
 }
 
-// interludes returns a power loss of all servers for some runs of a row whose main fault is no crash. Elections,
-// snapshots and operations write files that no other fault tests.
-func (a *adversary) interludes(row situation) []situation {
+// interludes returns the rows whose rounds alternate with the rounds of a row.
+func (a *adversary) interludes(family string, row situation) []situation {
+	if family == situations.Operations && row.round != nil {
+		// An operation can leave a node stuck in a way that shows only after another operation, for example when that node
+		// leads again. A restart of all nodes would cure the node first, so only a separate row has such restarts.
+		others := only(a.rows(family), func(r situation) bool { return r.round != nil && r.name != row.name })
+		a.r.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+		return others
+	}
+	// Elections, snapshots and operations write files that only a power loss of all servers tests.
 	losses := only(a.rows(situations.Simple), func(r situation) bool { return r.all && r.kinds[0] == powerLoss.Name })
-	ownCrashes := len(row.kinds) > 0 && slices.Contains(crashes, row.kinds[0])
-	if !a.g.policy().Servers || ownCrashes || len(losses) == 0 || !a.chance(50) {
+	if !a.g.policy().Servers || len(losses) == 0 {
 		return nil
 	}
-	return []situation{oneOf(a.r, weighted(losses))}
+	ownCrashes := len(row.kinds) > 0 && slices.Contains(crashes, row.kinds[0])
+	if family == situations.Operations || family == situations.Tactics && !ownCrashes && a.chance(50) {
+		return []situation{oneOf(a.r, weighted(losses))}
+	}
+	return nil
 }
 
 // timed generates the schedule of [Draw].

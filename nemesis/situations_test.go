@@ -136,6 +136,52 @@ func TestSomeTacticsAgainstServersAlternateWithPowerLossesOfAll(t *testing.T) {
 	}
 }
 
+func TestRestartOfAllServersWaitsUntilEveryNodeHasCaughtUp(t *testing.T) {
+	g, specs := simulated()
+	specs = only(specs, func(spec string) bool { return spec == partition.Name || spec == powerLoss.Name })
+	restarts := 0
+	for seed := range uint64(20) {
+		for _, f := range scheduleOf("moving quorum", seed, g, specs, time.Minute, newComposed()) {
+			if f.Kind != powerLoss.Name || len(f.Nodes) < 3 {
+				continue
+			}
+			restarts++
+			if !slices.Contains(f.When, cueCaughtUp) {
+				t.Errorf("seed %d: %v waits only for %q", seed, f, f.When)
+			}
+		}
+	}
+	if restarts == 0 {
+		t.Error("no run restarts all servers")
+	}
+}
+
+func TestOperationsRotateAndOnlyOneRowRestartsAllServers(t *testing.T) {
+	g, _ := simulated()
+	g.Services.Functions = []string{"compact"}
+	g.Services.Faults = map[string][]Action{"compact": {{Call: "compact", On: []string{Any}}}}
+	specs := []string{partition.Name, powerLoss.Name, "compact"}
+	rows := Situations(situations.Operations, g, specs, 2*time.Minute, newComposed())
+	if len(rows) < 2 {
+		t.Fatalf("the family has %d rows", len(rows))
+	}
+	for i, row := range rows {
+		for seed := range uint64(10) {
+			s, _ := row.Draw(rand.New(rand.NewPCG(seed, 0)), seed)
+			has := func(kind string, targets int) bool {
+				return slices.ContainsFunc(s, func(f Fault) bool { return f.Kind == kind && len(f.Nodes) == targets })
+			}
+			last := i == len(rows)-1
+			if has(powerLoss.Name, 3) != last {
+				t.Errorf("%s, seed %d: restarts all servers: %t", row.Name, seed, !last)
+			}
+			if rotates := has(partition.Name, 1) && has(powerLoss.Name, 1); !rotates && !last {
+				t.Errorf("%s, seed %d lacks the rounds of the other rows: %v", row.Name, seed, s)
+			}
+		}
+	}
+}
+
 func TestLateRetrySpansTheIdlePeriod(t *testing.T) {
 	g, specs := simulated()
 	g.Scale, g.ClientForms = Scale{Outage: time.Hour}, ClientForms
