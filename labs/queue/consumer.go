@@ -72,7 +72,9 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 	if w.notStarted(c.Region) {
 		return nil
 	}
-	if k.asleep > 0 { // it then resumes as if no time had passed
+	// A sleeping consumer resumes as if no time had passed. It first leaves its own group, for which the shards would
+	// keep the records that Q19 and Q29 expect them to drop.
+	if k.asleep > 0 && k.visits == "" {
 		k.asleep--
 		return nil
 	}
