@@ -36,3 +36,42 @@
             }
             return old
           })
+- name: slow-commit-panic
+  about: A leader panics if a transaction has waited for its commit for 20 s.
+  plan: plans/known-lost-appends.yaml
+  flags: --time 30s --rate 60
+  edits:
+    - file: nodes/multimaster/invariants.go
+      old: "what.proposal <= g.applied"
+      new: '(what.proposal <= g.applied || mistake("slow-commit-panic") && w.Ticks > 400)'
+- name: empty-disk
+  about: A node takes its empty disk for a new cluster, and votes under its predecessor's Raft id.
+  plan: plans/known-two-wipes.yaml
+  flags: --time 16s --rate 40
+  edits:
+    - file: nodes/raftlog/start.go
+      old: "case g.cfg.Waits &&"
+      new: |-
+        case mistake("empty-disk"):
+          g.found(env, boot != nodes.Restart)
+        case g.cfg.Waits &&
+- name: usage-not-loaded
+  about: A snapshot or a move loses the sessions' fingerprints, so a reused number gets another transaction's reply.
+  plan: plans/known-moves.yaml
+  flags: --time 10s --rate 60
+  edits:
+    - file: nodes/multimaster/snapshot.go
+      old: "i < len(s.Usage)"
+      new: 'i < len(s.Usage) && !mistake("usage-not-loaded")'
+- name: move-misses-write
+  about: A live move loses the first write after a pass has started.
+  plan: plans/known-moves.yaml
+  flags: --time 10s --rate 400 --set transfer-bytes=512
+  edits:
+    - file: nodes/multimaster/move.go
+      old: "changed := c.at >= p.Since"
+      new: |-
+        changed := c.at >= p.Since
+        if mistake("move-misses-write") {
+          changed = c.at > p.Since || p.Since == 0
+        }

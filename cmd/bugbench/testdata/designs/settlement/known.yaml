@@ -10,3 +10,15 @@
           return
         }
         l.decideNow(env, d, &command{State: Posted})
+- name: changed-knob
+  about: A replica applies commands with its own idempotency-window, so a restart with another value rewrites history.
+  plan: plans/known-changed-knob.yaml
+  flags: --time 10s --rate 60
+  edits:
+    - file: nodes/settlement/machine.go
+      old: "window := m.keyPeriod"
+      new: |-
+        window := m.keyPeriod
+        if mistake("changed-knob") && window <= Retention {
+          window = m.tuning.KeyWindow
+        }
