@@ -78,3 +78,14 @@ func TestSnapshotLeavesLimitedBytesInLog(t *testing.T) {
 		}
 	}
 }
+
+func TestLargerSnapshotIsKeptLongerForItsDownload(t *testing.T) {
+	for size, want := range map[int]time.Duration{loadRate - 1: 2 * time.Second, 5000 * loadRate: 7 * time.Second} {
+		g := &Group{cfg: Config{Election: time.Second}, storage: &storage{}, growth: growth{saved: Offer{Size: size}}}
+		g.storage.snapshot.Data = []byte{0}
+		g.servePart(&fetchRecorder{}, "n2", raftFetch{Offer: g.saved, Bytes: 1})
+		if g.serving != want || !g.awaitsFollower() {
+			t.Errorf("a snapshot of %d bytes is kept for %v, want %v", size, g.serving, want)
+		}
+	}
+}
