@@ -20,7 +20,7 @@ const (
 	heardBy    = 300 * time.Millisecond  // after a promotion without faults, until all regions know of it
 	looksMost  = 8                       // requests after which an operator stops looking for a mirror to corrupt
 	logEvery   = 200                     // in the safety phase, one in this many of an operator's requests is for a snapshot
-	repairedBy = 8 * time.Second         // after a record was corrupted, its mirror has been compared and has pulled it again
+	repairedBy = 8 * time.Second         // after a record was corrupted, its mirror has been compared and repaired
 )
 
 // An operator acts as a region's on-call engineer. It watches the lag of mirrors, promotes its region for a keyspace that is
@@ -218,18 +218,16 @@ func (w *workload) noteAppended(out q.SendOK, at time.Duration) {
 	w.appended[out.Shard] = append(list[max(0, len(list)-kept):], ack{at, out.Seq})
 }
 
-// repairable returns offsets of a sealed shard at which a mirror can be corrupted. A repair pulls the record and the sends
-// just before it again, so the serving region must retain those until then.
+// repairable returns offsets of a sealed shard at which a mirror can be corrupted. A repair fetches the record, so the
+// serving region must retain it until then.
 func (w *workload) repairable(s q.State) (offsets []uint64) {
-	const preceding = 2
 	for _, a := range w.appended[s.Shard] {
 		if s.Sealed && s.First <= a.seq && a.seq <= s.End && w.now-a.at+repairedBy < w.keptLeast() {
 			offsets = append(offsets, a.seq)
 		}
 	}
 	slices.Sort(offsets)
-	offsets = slices.Compact(offsets)
-	return offsets[min(preceding, len(offsets)):]
+	return slices.Compact(offsets)
 }
 
 // flip corrupts one of the last records in a mirror. It picks the shortest suitable shard, because each halving of the search

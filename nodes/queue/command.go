@@ -50,10 +50,11 @@ const (
 	adoptPartKind                      // a part of a large adopt command
 	expireKind                         // drop more records than one ageKind may
 	learntKind                         // a promotion takes effect in this group
-	repairKind                         // truncate mirrors to their correct prefix
+	repairKind                         // truncate mirrors to their correct prefix; only of earlier releases
 	settingsKind                       // the leader's values of the knobs that affect the state
 	reserveKind                        // a consumer group has joined, so shards keep their records
 	releaseKind                        // that group has left without reading
+	rewriteKind                        // replace the corrupt records of mirrors
 	kindLimit
 )
 
@@ -89,6 +90,7 @@ var kinds = [...]func() command{
 	settingsKind:    func() command { return new(settings) },
 	reserveKind:     func() command { return new(reserve) },
 	releaseKind:     func() command { return new(release) },
+	rewriteKind:     func() command { return new(rewrite) },
 
 	formerTakeoverKind: func() command { return &takeover{former: true} },
 	formerRepairKind:   func() command { return &repair{former: formerRepairKind} },

@@ -59,7 +59,7 @@ func (l *leader) checkWaiting(env nodes.Env) {
 		case Join:
 			attended = l.coordinations[name] != nil
 		case Compare:
-			attended = l.comparing[b.Home]
+			attended = l.comparing[b.Home] != nil
 		}
 		if !attended {
 			l.m.broken("a %T request waits for %q, but nothing will answer it", w.Request, name)

@@ -84,7 +84,7 @@ func (m *machine) overtaken(c command) bool {
 		return before(c.Home, c.Generation)
 	case *putBack:
 		return before(c.Home, c.Generation)
-	case *repair:
+	case *rewrite:
 		return before(c.Home, c.Generation)
 	}
 	return false

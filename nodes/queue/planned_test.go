@@ -234,7 +234,7 @@ func TestComparisonMayWaitLongForItsRepair(t *testing.T) {
 	w := newWorld(t, "", 1)
 	l := w.c.Node("b1").(*replicated.Node).Beside().(*node).machine("B1").lead
 	l.group.Wait(comparing("A"), replicated.Asker{}, Compare{"A"})
-	l.comparing["A"] = true
+	l.comparing["A"] = &comparison{}
 	w.run(40 * time.Second)
 	delete(l.comparing, "A")
 	defer func() {

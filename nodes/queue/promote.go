@@ -281,7 +281,7 @@ func (n *node) survey(env nodes.Env, m *move, g *goal) {
 			surveys = append(surveys, g.freezes...)
 		case g != nil, !m.now && !n.unreachable(m):
 			return
-		case ok, m.ticks-m.torn > inTicks(n.layout.tuning.PromotionTimeout): // a mirror truncated for repair may stay so
+		case ok, m.ticks-m.torn > inTicks(n.layout.tuning.PromotionTimeout): // a repair of an earlier release may have cut a parent
 			env.Reached("queue: a promotion declares what was copied")
 		default:
 			return
