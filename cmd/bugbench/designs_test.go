@@ -42,7 +42,7 @@ func TestAThirdOfTheMistakesIsSetAside(t *testing.T) {
 	for _, b := range bugs {
 		sizes[b.group]++
 	}
-	if want := (map[string]int{mistakes: 20, setAside: 10, knownMisses: 12}); !maps.Equal(sizes, want) {
+	if want := (map[string]int{mistakes: 20, setAside: 10, knownMisses: 13}); !maps.Equal(sizes, want) {
 		t.Errorf("the groups have the sizes %v, want %v", sizes, want)
 	}
 }

@@ -30,7 +30,7 @@ func lowersQuota(t nodes.Topology) bool {
 }
 
 // withQuotaServed returns h with the outcome OK for each refusal for the quota, once clients have sent enough to fill it.
-// It returns h itself if there is no such refusal.
+// It returns h itself if there is no such refusal. An invariant of the nodes checks that the quota is still full.
 func (b *bounds) withQuotaServed(h *history.History) *history.History {
 	lenient, sent := h, 0
 	for i := range h.Ops {

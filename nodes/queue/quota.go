@@ -6,6 +6,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/limits"
+	"faultlab/nodes/internal/spacing"
 	"faultlab/nodes/replicated"
 )
 
@@ -27,6 +28,44 @@ func (m *machine) Bytes() (bytes int) {
 		bytes += s.base.settle().bytes + s.producers.settle().bytes + entryOverhead*(s.base.len()+s.producers.len())
 	}
 	return bytes
+}
+
+// recountEvery is the number of refused sends for each occasion to check them.
+const recountEvery = 8
+
+// checkFull panics if a send is refused although the backlog fits into the quota. Clients cannot check that, because they do
+// not see the producers' state. It trusts no running total: one that fails to shrink would stop sends permanently.
+func (l *leader) checkFull(env nodes.Env) {
+	l.refusals++
+	if l.refusals%recountEvery != 0 {
+		return
+	}
+	var shards []*shard
+	for _, g := range l.n.layout.Groups {
+		if m := l.n.machine(g.Name); m != nil {
+			shards = append(shards, m.list...)
+		} else if l.n.votesIn(env, g.Name) {
+			return // a stopped replica counts towards the quota, but its state is hidden
+		}
+	}
+	items, bytes := 0, 0
+	for _, s := range shards {
+		items += s.Lines.len + s.base.len() + s.producers.len()
+	}
+	if !spacing.Due(l.refusals/recountEvery, items) {
+		return
+	}
+	for _, s := range shards {
+		for r := range s.Lines.all {
+			bytes += r.size() + lineOverhead
+		}
+		for _, p := range slices.Concat(s.base.list(), s.producers.list()) {
+			bytes += p.size() + entryOverhead
+		}
+	}
+	if quota := l.m.tuning.QuotaBytes; bytes <= quota {
+		l.m.broken("a send is refused for the quota of %d bytes, but the node's backlog has only %d", quota, bytes)
+	}
 }
 
 // consumerBytes returns the approximate memory of the sinks and the consumer groups.

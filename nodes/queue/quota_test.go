@@ -87,3 +87,30 @@ func TestQuotaCountsMemoryOfSmallRecords(t *testing.T) {
 		t.Errorf("250 MB in records of 100 bytes count as %d bytes", got)
 	}
 }
+
+func TestNodeThatIsFullOfProducersRecovers(t *testing.T) {
+	for _, region := range []string{"A", "B"} { // after a promotion, producers are archived and do not expire
+		w := tunedWorld(t, map[string]int64{
+			"quota-bytes": 5000, "retention": int64(time.Second), "producer-expiry": int64(25 * time.Second),
+		})
+		until[Done](w, region, 10*time.Second, Promote{"A", region})
+		for i := range 18 {
+			until[SendOK](w, region, time.Second, Send{"A", "cat", fmt.Sprint(i), 1, values(1, 1)})
+		}
+		until[Done](w, region, time.Second, Split{First("A")[0].Range}) // each child copies the producers
+		next := anonymous("cat", 1, "v")
+		expect[NotNow](w, region, next)
+		until[SendOK](w, region, 5*time.Minute, next)
+	}
+}
+
+func TestRefusalWithinTheQuotaViolatesAnInvariant(t *testing.T) {
+	w := tunedWorld(t, map[string]int64{"quota-bytes": 10_000})
+	w.c.Node("a1").(*replicated.Node).State("A1").(*machine).list[0].Lines.bytes += 10_001
+	for range recountEvery {
+		w.c.Call(client("A"), "a1", anonymous("cat", 1, "v"), time.Second, func(any, bool) {})
+	}
+	if err := w.c.Run(w.c.Now()+time.Second); !strings.Contains(fmt.Sprint(err), "backlog has only 0") {
+		t.Errorf("the run ended with %v", err)
+	}
+}

@@ -49,3 +49,22 @@
     - file: nodes/queue/leader.go
       old: "l.m.isFresh(&b)"
       new: '(l.m.isFresh(&b) || mistake("quota-refuses-retry"))'
+- name: quota-stays-full
+  about: A node that has once exceeded its quota refuses sends permanently.
+  plan: plans/known-no-faults.yaml
+  flags: --set quota-bytes=400000
+  edits:
+    - file: nodes/queue/node.go
+      old: "type node struct {"
+      new: |-
+        type node struct {
+          full NotNow `inspect:"-"`
+    - file: nodes/queue/leader.go
+      old: "l.n.groups.OverQuota()"
+      new: |-
+        func() (NotNow, bool) {
+          if refusal, over := l.n.groups.OverQuota(); over || !mistake("quota-stays-full") {
+            l.n.full = refusal
+          }
+          return l.n.full, l.n.full != NotNow{}
+        }()
