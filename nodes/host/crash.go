@@ -6,6 +6,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/crashtext"
+	"faultlab/nodes/internal/postmortem"
 )
 
 // A Crash is the error of a host whose node panicked, or exceeded the limits on Env calls or pending events.
@@ -16,11 +17,8 @@ type Crash struct {
 
 func (c *Crash) Error() string { return c.What }
 
-// reportPrefix starts the report of a crash. Released images write it too.
-const reportPrefix = "lab: "
-
 // Report returns the text for standard error that [LastWords] reads.
-func (c *Crash) Report() string { return reportPrefix + c.What + "\n" + string(c.Stack) }
+func (c *Crash) Report() string { return postmortem.ReportPrefix + c.What + "\n" + string(c.Stack) }
 
 // crashed returns the Crash for a recovered panic value. Call it in the deferred function that recovered the value.
 func crashed(what any) *Crash {
@@ -38,7 +36,7 @@ func LastWords(stderr string) (crash, last string) {
 	lines := strings.Split(stderr, "\n")
 	for _, line := range lines {
 		for _, sort := range []string{crashtext.Panic, crashtext.Flood} {
-			if text, ok := strings.CutPrefix(line, reportPrefix); ok && strings.HasPrefix(text, sort) {
+			if text, ok := strings.CutPrefix(line, postmortem.ReportPrefix); ok && strings.HasPrefix(text, sort) {
 				crash = text // of the last boot, if there were several
 			}
 		}

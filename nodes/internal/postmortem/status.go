@@ -18,9 +18,13 @@ func FaultName(status int) string {
 	return names[status-SignalStatus]
 }
 
-// LastPanic returns the end of a program's output from the last Go panic, or "" if it has none.
+// ReportPrefix starts the report of a built-in node's crash. Released images write it too.
+const ReportPrefix = "lab: "
+
+// LastPanic returns the end of a program's output from the last Go panic, or "" if it has none. The panic may
+// be one that lab node has recovered and reported.
 func LastPanic(output string) string {
-	output = "\n" + output
+	output = strings.ReplaceAll("\n"+output, "\n"+ReportPrefix+"panic: ", "\npanic: ")
 	start := max(strings.LastIndex(output, "\npanic: "), strings.LastIndex(output, "\nfatal error: "))
 	if start < 0 || len(Parse(output[start+1:]).Frames) == 0 {
 		return ""
