@@ -48,6 +48,9 @@ func (all All) Check(h *history.History) history.Result {
 				anomalies = append(anomalies, one.Anomaly)
 			}
 			r.Offender = cmp.Or(r.Offender, one.Offender)
+			if r.Picture == nil {
+				r.Picture = one.Picture
+			}
 			r.Keys, r.Times = append(r.Keys, one.Keys...), append(r.Times, one.Times...)
 		}
 		for name, n := range one.Exempt {

@@ -5,10 +5,12 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/nemesis"
 )
 
 // This file gives Porcupine its budget as the second checker of linearizability, and reports its results.
@@ -65,17 +67,37 @@ func (run *Run) confirming(h *history.History) *history.History {
 	return &asking
 }
 
+// A crossChecker is a checker that has an independent model for Porcupine. CrossCheck gets the checker's pass or
+// violation, and works like the function of that name in package linear.
+type crossChecker interface {
+	CrossCheck(*history.History, history.Result) history.Result
+}
+
+// crossChecks reports whether a run with these options uses independent models. A grade must not depend on them.
+func (o Options) crossChecks() bool { return !o.Graded && !o.withoutCrossChecks }
+
+// canCrossCheck reports whether independent models apply to the run. Their rejections are compared with all other
+// checks, some of which are skipped in an unfinished run. A request in JSON can break their assumptions.
+func (run *Run) canCrossCheck() bool {
+	byHand := func(f nemesis.Fault) bool { return isJSON(f.Request) }
+	return run.Options.crossChecks() && !run.unfinished && !slices.ContainsFunc(run.Schedule, byHand)
+}
+
 // confirmed runs a guarantee's checker, and adds the results of Porcupine. A disagreement voids the verdict.
 func (run *Run) confirmed(g Guarantee, h *history.History) history.Result {
 	if h.Confirm == nil {
 		return g.judge(h, run.stalls())
 	}
 	check := g.Checker.Check
+	second, hasModel := g.Checker.(crossChecker)
 	g.Checker = checker.Func(func(h *history.History) history.Result { // it may be called twice
 		*h.Confirm = history.Confirmation{Steps: run.porcupineSteps(h)}
 		return check(h)
 	})
 	r := g.judge(h, run.stalls())
+	if decided := r.Verdict == history.Pass || (Judged{g, r}).Failed(); hasModel && decided && run.canCrossCheck() {
+		r = second.CrossCheck(h, r)
+	}
 	if why := h.Confirm.Disagreement; why != "" {
 		r = history.Doubted("internal error: %s", why)
 	}
@@ -83,6 +105,19 @@ func (run *Run) confirmed(g Guarantee, h *history.History) history.Result {
 		r.Brief = true
 	}
 	return r
+}
+
+// Confirmed returns those results of Porcupine that support the verdict, or nil: the objects of a pass, or the confirmed
+// counterexamples of a violation. A guarantee can fail in a part that Porcupine does not check.
+func (j Judged) Confirmed() *history.Confirmation {
+	switch c := j.Porcupine; {
+	case c == nil || c.Rejected != "":
+	case j.Verdict == history.Pass:
+		return c
+	case j.Failed() && c.ConfirmedCounterexamples > 0:
+		return &history.Confirmation{Counterexamples: c.Counterexamples, ConfirmedCounterexamples: c.ConfirmedCounterexamples}
+	}
+	return nil
 }
 
 // Porcupine returns what Porcupine confirmed over all guarantees, or nil if no check of linearizability had a verdict.
@@ -143,8 +178,24 @@ func (run *Run) Disputed() error {
 	return &Disagreement{Run: run}
 }
 
+// disputeRejections turns the rejection by an independent model into a disagreement, unless lab has found a failure too.
+func (run *Run) disputeRejections() {
+	if run.Failed() || slices.ContainsFunc(run.Judged, func(j Judged) bool { return j.Safety() && j.Failed() }) {
+		return
+	}
+	for i := range run.Judged {
+		j := &run.Judged[i]
+		if c := j.Porcupine; c != nil && c.Rejected != "" {
+			c.Disagreement = fmt.Sprintf("lab's checkers accept %s, but Porcupine disagrees", c.Rejected)
+			j.Result = history.Doubted("internal error: %s", c.Disagreement)
+			j.Porcupine = c
+		}
+	}
+}
+
 // voidIfDisputed makes the verdict of the run unknown if the checkers disagree, whatever the other guarantees say.
 func (run *Run) voidIfDisputed() {
+	run.disputeRejections()
 	for _, j := range run.Judged {
 		if j.Porcupine != nil && j.Porcupine.Disagreement != "" {
 			run.Verdict, run.Whole, run.Chance = history.Undetermined, history.Undetermined, false

@@ -113,6 +113,8 @@ type Options struct {
 	// beforePorcupine is set for a saved run whose results.json has no results of Porcupine, and for its replays. Their
 	// [Results] omit those too, so that the files can be compared.
 	beforePorcupine bool
+	// withoutCrossChecks is set for a saved run that was judged without independent models, and for its replays.
+	withoutCrossChecks bool
 }
 
 // spec returns the specification from which a runtime starts the cluster of a run. The observer may be nil.

@@ -136,7 +136,8 @@ type arguments struct {
 
 	Check []string `json:"check,omitempty"` // absent in the runs of versions without tiers, in which every check counted
 
-	Porcupine string `json:"porcupine,omitempty"` // see Options.porcupineMode
+	Porcupine   string `json:"porcupine,omitempty"`    // see Options.porcupineMode
+	CrossChecks bool   `json:"cross_checks,omitempty"` // see Options.crossChecks
 
 	Long bool `json:"long,omitempty"`
 

@@ -21,6 +21,10 @@ type Confirmation struct {
 	// Disagreement describes the first object on which the checkers disagree. If it is set, one of them has a bug, and
 	// the caller must discard the verdict.
 	Disagreement string `json:"disagreement,omitempty"`
+
+	// Rejected names the first object that passed a checker, but that Porcupine rejects with an independent model. Such a
+	// model spans several guarantees, so this is a disagreement only if no other check fails.
+	Rejected string `json:"rejected,omitempty"`
 }
 
 // Add adds the results in other, which may be nil, to c.
@@ -33,6 +37,7 @@ func (c *Confirmation) Add(other *Confirmation) {
 	c.Counterexamples += other.Counterexamples
 	c.ConfirmedCounterexamples += other.ConfirmedCounterexamples
 	c.Disagreement = cmp.Or(c.Disagreement, other.Disagreement)
+	c.Rejected = cmp.Or(c.Rejected, other.Rejected)
 }
 
 // Results returns a copy of c without its budget, or nil if c is nil or no check has used it.
@@ -47,6 +52,9 @@ func (c *Confirmation) Results() *Confirmation {
 
 // String says what Porcupine confirmed: "Porcupine confirmed 3 of 5 linearizable objects (2 exceeded its budget)".
 func (c Confirmation) String() string {
+	if c.Rejected != "" {
+		return "Porcupine rejected " + c.Rejected
+	}
 	var parts []string
 	count := func(confirmed, all int, noun string) {
 		if all > 1 {

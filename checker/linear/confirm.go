@@ -3,6 +3,7 @@ package linear
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"math"
 	"reflect"
 	"slices"
@@ -12,8 +13,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// This file uses Porcupine as a second checker. It shares the model with the first checker. It does not share the code
-// that groups, orders, shifts or reduces operations, so that a bug in that code causes a disagreement.
+// This file uses Porcupine as a second checker. It may share the model with the first checker. It does not share the
+// code that groups, orders, shifts or reduces operations, so that a bug in that code causes a disagreement.
 
 const (
 	counterexampleSteps = 500_000 // the budget for one counterexample
@@ -30,21 +31,51 @@ func Confirm[S comparable](model func(key string) Model[S], ops []Op, r Report, 
 	switch {
 	case b.Confirm == nil:
 	case r.Verdict == history.Pass:
-		confirmPass(model, ops, b.orDefault())
+		if key, rejected := confirmPass(model, ops, b.orDefault()); rejected {
+			disagree(b.Confirm, model(key).Name, key, "is linearizable")
+		}
 	case r.Verdict == history.Fail:
 		confirmFailure(model, ops, r, b.orDefault())
 	}
 }
 
-// confirmPass checks as many objects as the budget allows, smallest first. An object that Porcupine does not decide
-// quickly gets another attempt with more steps after the others.
+// CrossCheck has Porcupine check the result r of a checker that does not use the model m, and adds the results to
+// b.Confirm, unless that is nil. For a pass, ops is the whole history; see [history.Confirmation.Rejected].
 //
-// Inferred outcomes are kept. They only rule out orders, so an order that Porcupine finds is also valid for the
-// recorded outcomes.
-func confirmPass[S comparable](model func(key string) Model[S], ops []Op, b Budget) {
-	c, keyOf := b.Confirm, model("").Key
-	objects := map[string][]*Op{}
-	var keys []string
+// Otherwise ops is the counterexample. If Porcupine rejects it, the returned copy of r has Porcupine's visualization. If
+// not, nothing is recorded, because the model may cover only a part of the guarantee. The verdict never changes.
+func CrossCheck[S comparable](m Model[S], ops []Op, r history.Result, b Budget) history.Result {
+	if b.Confirm == nil {
+		return r
+	}
+	b = b.orDefault()
+	if r.Verdict == history.Pass {
+		if key, rejected := confirmPass(func(string) Model[S] { return m }, ops, b); rejected {
+			b.Confirm.Rejected = fmt.Sprintf("the %s %q", m.Name, key)
+		}
+		return r
+	}
+	keys, objects := objectsOf(m.Key, ops)
+	left := counterexampleSteps
+	for _, key := range keys {
+		if verdict, _ := secondOpinion(&m, objects[key], b.Steps, &left, b); verdict != history.Fail {
+			continue
+		}
+		b.Confirm.Counterexamples++
+		b.Confirm.ConfirmedCounterexamples++
+		var example []Op
+		for _, o := range objects[key] {
+			example = append(example, *o)
+		}
+		r.Picture = func(w io.Writer) error { return picture(&m, example, example, w) }
+		break
+	}
+	return r
+}
+
+// objectsOf groups the operations that did not fail by their keys, which it lists in the order of ops. keyOf may be nil.
+func objectsOf(keyOf func(in any) string, ops []Op) (keys []string, objects map[string][]*Op) {
+	objects = map[string][]*Op{}
 	for i := range ops {
 		if ops[i].Outcome == history.Failed {
 			continue
@@ -58,6 +89,18 @@ func confirmPass[S comparable](model func(key string) Model[S], ops []Op, b Budg
 		}
 		objects[key] = append(objects[key], &ops[i])
 	}
+	return keys, objects
+}
+
+// confirmPass checks as many objects as the budget allows, smallest first. An object that Porcupine does not decide
+// quickly gets another attempt with more steps after the others. It stops at the first object that Porcupine rejects,
+// and returns its key.
+//
+// Inferred outcomes are kept. They only rule out orders, so an order that Porcupine finds is also valid for the
+// recorded outcomes.
+func confirmPass[S comparable](model func(key string) Model[S], ops []Op, b Budget) (_ string, rejected bool) {
+	c := b.Confirm
+	keys, objects := objectsOf(model("").Key, ops)
 	c.Objects += len(keys)
 	slices.SortStableFunc(keys, func(x, y string) int { return len(objects[x]) - len(objects[y]) })
 	for perOp := int64(firstRoundSteps); len(keys) > 0; perOp *= 8 {
@@ -70,14 +113,14 @@ func confirmPass[S comparable](model func(key string) Model[S], ops []Op, b Budg
 			case verdict == history.Pass:
 				c.Confirmed++
 			case verdict == history.Fail:
-				disagree(c, m.Name, key, "is linearizable")
-				return
+				return key, true
 			case exhausted && limit < b.Steps:
 				again = append(again, key)
 			}
 		}
 		keys = again
 	}
+	return "", false
 }
 
 // confirmFailure checks the counterexample of a failure, and the whole object without its inferred outcomes. The

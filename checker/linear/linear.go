@@ -185,6 +185,7 @@ type Report struct {
 func (r Report) Result() history.Result {
 	result := history.Result{Verdict: r.Verdict, Reason: r.Reason, Ops: r.Ops, Offender: r.offender, Times: r.times}
 	result.Anomaly = r.anomaly
+	result.Picture = r.draw
 	if r.Key != "" {
 		result.Keys = []string{r.Key}
 	}

@@ -53,11 +53,11 @@ func (j *judge) safety() []labs.Guarantee {
 		}, {
 			ID: "Q2", Name: "position-agreement",
 			Statement: "An offset of a shard holds the same record for every producer, consumer and region, at all times.",
-			Checker:   checker.Func(j.agreement),
+			Checker:   withShardLogs(checker.Func(j.agreement)),
 		}, {
 			ID: "Q4", Name: "real-time-fifo-per-key",
 			Statement: "If a send was acknowledged before another send to the same key started, it comes first in the log.",
-			Checker:   checker.Func(j.fifo),
+			Checker:   withKeyLogs(checker.Func(j.fifo)),
 		}, {
 			ID: "Q5", Name: "producer-order-and-dedup",
 			Statement: "A producer's sends are appended once, atomically, and in sequence-number order, however often " +
@@ -91,7 +91,7 @@ func (j *judge) safety() []labs.Guarantee {
 			Statement: "Between region failovers, a consumer group's committed offset never decreases. A shard " +
 				"rejects polls and commits of generations it knows are outdated. It does not check the consumer's name. " +
 				"If consumers use only their assigned shards, a shard serves one consumer per generation.",
-			Checker: checker.All{checker.Func(j.fencing), checker.Monotonic{View: j.forward, AtLeast: 50}},
+			Checker: withCursors(checker.All{checker.Func(j.fencing), checker.Monotonic{View: j.forward, AtLeast: 50}}),
 		}, {
 			ID: "Q9", Name: "split-safety",
 			Statement: "Splitting or merging shards preserves order. The old shards accept no more records. A " +
