@@ -161,6 +161,8 @@ type Line struct {
 	exempt        map[string]map[string]int    // see Sum.Exempt
 	stepTriggered bool                         // the faults were step-triggered, so availability guarantees are left to other runs
 	asserted      map[string]asserted          // by id, until Set.addAssertions moves them to verdicts
+
+	porcupine map[string]history.Confirmation // see Sum.Porcupine
 }
 
 // line summarizes a run that was started with the options o. A run whose faults the [planner] chose is expected to
@@ -192,10 +194,14 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 	// Faults on types of message leave too little undisturbed time for the scenarios of availability guarantees.
 	typed := slices.ContainsFunc(run.History.Windows, func(w history.Window) bool { return len(w.Types) > 0 })
 	line.exempt = map[string]map[string]int{}
+	line.porcupine = map[string]history.Confirmation{}
 	line.samples = map[string][]history.Samples{}
 	for _, j := range run.Judged {
 		if len(j.Exempt) > 0 {
 			line.exempt[j.ID] = j.Exempt
+		}
+		if c := j.Confirmed(); c != nil {
+			line.porcupine[j.ID] = *c
 		}
 		line.samples[j.ID] = soften.Poolable(j.Result)
 		if j.Verdict == history.NotJudged {

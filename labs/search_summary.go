@@ -30,6 +30,8 @@ type Sum struct {
 	Samples map[string][]history.Samples `json:"samples,omitempty"`
 	// Exempt adds up the exempt cases of all runs, by guarantee id and assumption.
 	Exempt map[string]map[string]int `json:"exempt,omitempty"`
+	// Porcupine adds up [Judged.Confirmed] of all runs, by guarantee id.
+	Porcupine map[string]history.Confirmation `json:"porcupine,omitempty"`
 
 	StepsHit int   `json:"steps_hit,omitempty"` // the part of Drilled in which some fault took effect
 	Stopped  bool  `json:"stopped,omitempty"`   // a set ended early; see SetOptions.FailFast
@@ -177,6 +179,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		sum.addCommonWarnings(l.common, i == 0)
 		sum.addSamples(l.samples)
 		sum.addExempt(l.exempt)
+		sum.addPorcupine(l.porcupine)
 		if l.interrupted {
 			sum.Interrupted++
 		}
@@ -228,6 +231,17 @@ func (s *Sum) addExempt(more map[string]map[string]int) {
 		for name, n := range counts {
 			s.Exempt[id][name] += n
 		}
+	}
+}
+
+func (s *Sum) addPorcupine(more map[string]history.Confirmation) {
+	for id, c := range more {
+		if s.Porcupine == nil {
+			s.Porcupine = map[string]history.Confirmation{}
+		}
+		total := s.Porcupine[id]
+		total.Add(&c)
+		s.Porcupine[id] = total
 	}
 }
 
@@ -391,6 +405,7 @@ func (s *Sum) Add(other *Sum) error {
 	s.addWarningCases(other.WarningCases)
 	s.addSamples(other.Samples)
 	s.addExempt(other.Exempt)
+	s.addPorcupine(other.Porcupine)
 	s.pool()
 	s.StepsHit += other.StepsHit
 	s.Stopped = s.Stopped || other.Stopped

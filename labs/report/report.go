@@ -77,6 +77,8 @@ type page struct {
 	Checks        []guarantee // implementation and advisory checks that are in neither Violations nor Undecided
 	ChecksSummary string
 
+	Porcupine []fact // by guarantee
+
 	Logs       *logView
 	Events     []serverEvent
 	MoreEvents int
@@ -131,6 +133,7 @@ type guarantee struct {
 	Ops                 string   // "#12 #40"
 	Timeline            *failure // may be nil
 	Picture, Undrawn    string
+	Confirmed           bool // Porcupine confirmed the violation
 	Under               string
 	Assumptions         []fact // the note is the number of exempt cases
 	Evidence            []fact
@@ -184,6 +187,7 @@ func newPage(r *labs.Run, o Options) page {
 	}
 	p.Summary, p.Causes = headline(r, len(r.History.Ops), injected)
 	p.addResults(r, o)
+	p.Porcupine = porcupineResults(r)
 	p.Impact, p.Diagnostics = newImpact(r.Impact), r.Diagnostics
 	for i, b := range r.Broken {
 		if i == maxBroken {
@@ -224,6 +228,20 @@ func assumptions(j labs.Judged) (all []fact) {
 	return all
 }
 
+// porcupineResults says what Porcupine found for each guarantee that it checked.
+func porcupineResults(r *labs.Run) (all []fact) {
+	for _, j := range r.Judged {
+		c := j.Confirmed()
+		if j.Porcupine != nil && j.Porcupine.Rejected != "" {
+			c = j.Porcupine
+		}
+		if c != nil {
+			all = append(all, fact{Name: j.ID + " " + j.Name, Value: c.String()})
+		}
+	}
+	return all
+}
+
 // addResults sorts the results into the lists of the page, and draws the most basic violations.
 func (p *page) addResults(r *labs.Run, o Options) {
 	show := func(j labs.Judged) guarantee {
@@ -231,7 +249,7 @@ func (p *page) addResults(r *labs.Run, o Options) {
 			ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: newReason(j.Reason), Verdict: NewVerdict(j.Verdict),
 			Advisory: j.Tier == labs.TierAdvisory, Ops: indices(j.Ops, 12),
 			Picture: o.Pictures[j.ID], Undrawn: r.Undrawn(j.ID), Under: list(j.Under), Evidence: evidence(j.Evidence),
-			Assumptions: assumptions(j),
+			Assumptions: assumptions(j), Confirmed: j.Failed() && j.Confirmed() != nil,
 		}
 	}
 	drawn := 0

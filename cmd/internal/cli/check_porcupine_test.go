@@ -66,12 +66,13 @@ func TestRunReportsWhatPorcupineConfirmed(t *testing.T) {
 		read   string
 		status int
 		want   history.Confirmation
+		line   string
 	}{
-		{"0", Held, history.Confirmation{Objects: 1, Confirmed: 1}},
-		{"1", Failed, history.Confirmation{Counterexamples: 1, ConfirmedCounterexamples: 1}},
+		{"0", Held, history.Confirmation{Objects: 1, Confirmed: 1}, "Porcupine agrees on L1 (1 of 1 object)"},
+		{"1", Failed, history.Confirmation{Counterexamples: 1, ConfirmedCounterexamples: 1}, "confirms the violation of L1"},
 	} {
 		l := linearizableLab(test.read, false)
-		if status, text := runShort(t, l, "run", "--porcupine-all"); status != test.status || !strings.Contains(text, test.want.String()) {
+		if status, text := runShort(t, l, "run", "--porcupine-all"); status != test.status || !strings.Contains(text, test.line) {
 			t.Fatalf("status %d:\n%s", status, text)
 		}
 		var results labs.Results
@@ -87,6 +88,77 @@ func TestRunReportsWhatPorcupineConfirmed(t *testing.T) {
 	}
 }
 
+func TestSetAndReportNameWhatPorcupineChecked(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, format := range []string{"text", "markdown"} {
+		_, text := runShort(t, linearizableLab("0", false), "run", "--seeds", "2", "--porcupine-all", "--format", format)
+		if !strings.Contains(text, "Porcupine agrees on L1") || !strings.Contains(text, "2 of 2 objects") {
+			t.Error(text)
+		}
+	}
+	for read, want := range map[string]string{"0": "Porcupine confirmed 1 of 1 linear", "1": `"L1.html">Open Porcupine`} {
+		runShort(t, withChecker(read, func(c checker.Checker) checker.Checker { return checker.All{c} }), "run")
+		if !strings.Contains(contents(t, filepath.Join(last(t), "report.html")), want) {
+			t.Errorf("the report lacks %q", want)
+		}
+	}
+}
+
+// withChecker returns a [linearizableLab] with a changed checker, and with further guarantees.
+func withChecker(read string, change func(checker.Checker) checker.Checker, more ...labs.Guarantee) labs.Lab {
+	l := linearizableLab(read, false)
+	g := l.Guarantees(nodes.Topology{})[0]
+	g.Checker = change(g.Checker)
+	l.Guarantees = func(nodes.Topology) []labs.Guarantee { return append([]labs.Guarantee{g}, more...) }
+	return l
+}
+
+func refuteAll(*history.History) history.Result { return history.Refuted(nil, "a value is wrong") }
+
+func TestFailureThatPorcupineDidNotConfirmDoesNotMentionIt(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := withChecker("0", func(c checker.Checker) checker.Checker { return checker.All{c, checker.Func(refuteAll)} })
+	for _, args := range [][]string{{"run"}, {"run", "--verbose"}, {"run", "--seeds", "2"}} {
+		if status, text := runShort(t, l, args...); status != Failed || strings.Contains(text, "Porcupine ") {
+			t.Errorf("%v: status %d:\n%s", args, status, text)
+		}
+	}
+}
+
+// A contradicted is a checker whose independent model rejects every history.
+type contradicted struct{ checker.Checker }
+
+func (contradicted) CrossCheck(h *history.History, r history.Result) history.Result {
+	ops := []linear.Op{{In: linear.Read{Key: "x"}, Out: "1", Outcome: history.OK}}
+	return linear.CrossCheck(linear.Register("0"), ops, r, linear.Budget{Confirm: h.Confirm})
+}
+
+func TestRejectionByIndependentModelIsDisagreementUnlessRunFails(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("TMPDIR", t.TempDir())
+	contradict := func(c checker.Checker) checker.Checker { return contradicted{c} }
+	l := withChecker("0", contradict)
+	failing := withChecker("0", contradict, labs.Guarantee{ID: "L2", Name: "other", Checker: checker.Func(refuteAll)})
+	for _, args := range [][]string{{"run", "--seeds", "2"}, {"run"}} {
+		if status, text := runShort(t, l, args...); status != Internal || !savedDisagreement.MatchString(text) {
+			t.Errorf("%v: status %d:\n%s", args, status, text)
+		}
+		if status, text := runShort(t, failing, args...); status != Failed {
+			t.Errorf("%v with a violation: status %d:\n%s", args, status, text)
+		}
+	}
+	runShort(t, linearizableLab("0", false), "run")
+	dir := last(t)
+	if status, text := runShort(t, l, "check", dir); status != Internal {
+		t.Errorf("a saved run: status %d:\n%s", status, text)
+	}
+	path := filepath.Join(dir, "run.json")
+	put(t, path, regexp.MustCompile(`,\s*"cross_checks": true`).ReplaceAllString(contents(t, path), ""))
+	if status, text := runShort(t, l, "check", dir); status != Held || !strings.Contains(text, "the same results") {
+		t.Errorf("a run that was saved without the model: status %d:\n%s", status, text)
+	}
+}
+
 func TestRunSavedWithoutPorcupineKeepsItsResults(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l := linearizableLab("0", false)
@@ -98,7 +170,7 @@ func TestRunSavedWithoutPorcupineKeepsItsResults(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, text := runShort(t, l, "check"); !strings.Contains(text, "the same results") || !strings.Contains(text, "confirmed 1 of 1") {
+	if _, text := runShort(t, l, "check"); !strings.Contains(text, "the same results") || !strings.Contains(text, "L1 (1 of 1") {
 		t.Error(text)
 	}
 	if status, text := runShort(t, l, "replay"); status != Held || strings.Contains(text, "differs") {

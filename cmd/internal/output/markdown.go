@@ -31,6 +31,7 @@ func markdownRun(w io.Writer, _ terminal.Screen, r Run) error {
 	}
 	p.gaps(r.gaps())
 	p.warnings(r.Run)
+	p.paragraph(porcupineOfRun(r.Run))
 	p.caveat(unsupportedOf(r.Run), r.Run.Failed())
 	p.end(runRows(r.Run), advisoriesOfRun(r.Run), r.Command, r.Run.Failed())
 	return p.Err
@@ -56,13 +57,10 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 		p.activity(set.Verdict, set.Sum.Activity)
 		p.setNotes(set.Sum.Skipped, setWarnings{set.Sum.Warnings, set.Sum.WarningCases, set.Sum.CommonWarnings})
 	}
-	if set.Reason != "" {
-		p.Line("")
-		p.Line(escape.Markdown(set.Reason))
-	}
+	p.paragraph(porcupineOfSet(set))
+	p.paragraph(set.Reason)
 	for _, note := range r.Notes {
-		p.Line("")
-		p.Line(escape.Markdown(note))
+		p.paragraph(note)
 	}
 	command := ""
 	if i := firstFailure(set); i >= 0 {
@@ -79,6 +77,14 @@ type markdownPage struct{ *printer }
 func (p *markdownPage) head(v history.Verdict, what string) {
 	p.Line("### " + escape.Markdown(what) + ": " + v.String())
 	p.Line("")
+}
+
+// paragraph prints a text as a paragraph, unless it is empty.
+func (p *markdownPage) paragraph(text string) {
+	if text != "" {
+		p.Line("")
+		p.Line(escape.Markdown(text))
+	}
 }
 
 func (p *markdownPage) item(v history.Verdict, what, why string) {

@@ -62,7 +62,9 @@ func (p *printer) run(r Run) {
 	}
 	if run.Verdict == history.Pass || r.verbose {
 		p.body(r, results.Availability)
-		p.Line("")
+		if r.verbose || !p.endingFillsScreen(r) {
+			p.Line("")
+		}
 	}
 	if r.verbose {
 		p.runExemptions(run)
@@ -71,6 +73,14 @@ func (p *printer) run(r Run) {
 		p.cause(r)
 	}
 	p.ending(r)
+}
+
+// endingFillsScreen reports whether the ending fits, but only without a blank line above it.
+func (p *printer) endingFillsScreen(r Run) bool {
+	return p.fits(func(p *printer) { p.ending(r) }) && !p.fits(func(p *printer) {
+		p.Line("")
+		p.ending(r)
+	})
 }
 
 // cause prints why a run did not pass, and counts the verdicts if the table of results is left out.
@@ -106,10 +116,7 @@ func (p *printer) ending(r Run) {
 	if run.Coverage != nil {
 		p.Text("code coverage: " + run.Coverage.Count().String())
 	}
-	confirms := func(j labs.Judged) bool { return j.Porcupine != nil && j.Verdict == run.Verdict }
-	if c := run.Porcupine(); c != nil && (r.verbose || slices.ContainsFunc(run.Judged, confirms)) {
-		p.Text(c.String())
-	}
+	p.porcupine(porcupineOfRun(run))
 	p.caveat(unsupportedOf(run), r.verbose)
 	p.remarks(r)
 	p.verdict(run.Verdict, verdictReason(run, r.verbose))

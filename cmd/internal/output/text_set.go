@@ -85,6 +85,7 @@ func (p *printer) set(r Set, table bool) {
 	if len(r.NewProbes) > 0 && r.verbose {
 		p.Text("new probes: " + strings.Join(r.NewProbes, "; "))
 	}
+	p.porcupine(porcupineOfSet(set))
 	p.caveat(r.unsupported(), r.verbose)
 	for _, note := range r.Notes {
 		p.Text(note)
