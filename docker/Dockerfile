@@ -1,3 +1,4 @@
 FROM scratch
-COPY lab /lab
+ARG LAB_PROGRAM=lab
+COPY ${LAB_PROGRAM} /lab
 ENTRYPOINT ["/lab"]

@@ -1,6 +1,8 @@
 # Starts the nine nodes of multi-master without lab run, so that you can explore them. From the repository root:
 #
-#   make && docker-compose -f docker/compose.yaml up --build --detach
+#   make linux-$(go env GOARCH)
+#   export LAB_PROGRAM=lab-linux-$(go env GOARCH)
+#   docker-compose -f docker/compose.yaml up --build --detach
 #
 # Node a1 listens on 127.0.0.1:7001, and the other nodes on ports 7002 to 7009. Each node has a sidecar container that
 # owns its network. The sidecars listen on ports 7101 to 7109.
@@ -13,6 +15,7 @@ x-holder: &holder
   build:
     context: ..
     dockerfile: docker/Dockerfile
+    args: [LAB_PROGRAM]
   command: [node-net]
   cap_drop: [ALL]
   cap_add: [NET_ADMIN]

@@ -1,5 +1,7 @@
-# The multi-master store: three regions of three nodes. After "make", in this folder:
+# The multi-master store: three regions of three nodes. In this folder:
 #
+#   make -C ../.. linux-$(go env GOARCH)
+#   export LAB_PROGRAM=lab-linux-$(go env GOARCH)
 #   docker compose up --build --detach
 #   curl 127.0.0.1:7201/txn -d '{"ops":[{"f":"w","key":"A1/x","value":7}]}'
 #   docker compose down --volumes
@@ -8,7 +10,7 @@
 version: "2.4"
 
 x-node: &node
-  build: {context: ../.., dockerfile: docker/Dockerfile}
+  build: {context: ../.., dockerfile: docker/Dockerfile, args: [LAB_PROGRAM]}
   command: >-
     node multi-master --listen :7000 --data /data --bug=${bug:-}
     --set raft-snapshot-entries=${snapshot:-1000},transfer-bytes=${part:-262144}

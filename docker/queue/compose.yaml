@@ -1,12 +1,14 @@
-# The queue: three regions of three nodes. After "make", in this folder:
+# The queue: three regions of three nodes. In this folder:
 #
+#   make -C ../.. linux-$(go env GOARCH)
+#   export LAB_PROGRAM=lab-linux-$(go env GOARCH)
 #   docker compose up --build --detach
 #   curl 127.0.0.1:7301/send -d '{"home":"A","key":"k","producer":"me","number":1,"values":["hello"]}'
 #   docker compose down --volumes
 version: "2.4"
 
 x-node: &node
-  build: {context: ../.., dockerfile: docker/Dockerfile}
+  build: {context: ../.., dockerfile: docker/Dockerfile, args: [LAB_PROGRAM]}
   command: >-
     node queue --listen :7000 --data /data --bug=${bug:-}
     --set raft-snapshot-entries=${snapshot:-1000},transfer-bytes=${part:-262144}

@@ -1,5 +1,7 @@
-# The settlement ledger: six replicas, and their routers, compliance services and FX engine. After "make", in this folder:
+# The settlement ledger: six replicas, and their routers, compliance services and FX engine. In this folder:
 #
+#   make -C ../.. linux-$(go env GOARCH)
+#   export LAB_PROGRAM=lab-linux-$(go env GOARCH)
 #   docker compose up --build --detach
 #   curl 127.0.0.1:7401/pay -d '{"client":"EU1/me","key":"k1","from":"EU1/@issue/EUR","to":"EU1/anna/EUR","amount":5}'
 #   docker compose down --volumes
@@ -8,7 +10,7 @@
 version: "2.4"
 
 x-node: &node
-  build: {context: ../.., dockerfile: docker/Dockerfile}
+  build: {context: ../.., dockerfile: docker/Dockerfile, args: [LAB_PROGRAM]}
   command: >-
     node settlement --listen :7000 --data /data --bug=${bug:-}
     --set raft-snapshot-entries=${snapshot:-1000},transfer-bytes=${part:-262144}

@@ -19,7 +19,8 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// dockerfile is a copy of docker/Dockerfile, so that an installed program can build its image. A test compares the two.
+// dockerfile is docker/Dockerfile without its argument, so that an installed program can build its image.
+// A test compares the two.
 const dockerfile = "FROM scratch\nCOPY lab /lab\nENTRYPOINT [\"/lab\"]\n"
 
 // repository is the name of our images. Each is tagged by the hash of the program in it.

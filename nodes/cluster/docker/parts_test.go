@@ -20,7 +20,8 @@ import (
 
 func TestCheckedInDockerfileMatchesBuild(t *testing.T) {
 	text, err := os.ReadFile("../../../docker/Dockerfile")
-	if err != nil || string(text) != dockerfile {
+	byDefault := strings.NewReplacer("ARG LAB_PROGRAM=lab\n", "", "${LAB_PROGRAM}", "lab").Replace(string(text))
+	if err != nil || byDefault != dockerfile {
 		t.Errorf("docker/Dockerfile is %q (%v), and lab builds %q", text, err, dockerfile)
 	}
 }
