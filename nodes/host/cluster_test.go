@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -42,7 +43,7 @@ func TestMain(m *testing.M) {
 func serve(address, dir string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
-	h, err := host.New(host.Config{System: multimaster.System(), Dir: dir, Out: os.Stderr})
+	h, err := host.New(host.Config{System: multimaster.System(), Dir: dir, Out: os.Stderr, Notices: io.Discard})
 	if err != nil {
 		return err
 	}
@@ -316,6 +317,8 @@ func TestAClusterOfProcessesLosesNothingItAcknowledged(t *testing.T) {
 	c.mu.Lock()
 	if logs := strings.Join(c.logs, "\n"); !strings.Contains(logs, "corrupt frames from a2") || strings.Contains(logs, "wire: ") {
 		t.Errorf("corrupt frames were not dropped alone: %s", logs)
+	} else if !strings.Contains(logs, "was elected leader") {
+		t.Errorf("no election was logged: %s", logs)
 	}
 	c.mu.Unlock()
 	for _, id := range c.topology.IDs() {

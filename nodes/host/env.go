@@ -1,6 +1,7 @@
 package host
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -71,4 +72,11 @@ func (e env) Reached(probe string) {
 func (e env) Logf(format string, args ...any) {
 	e.h.limit()
 	e.h.logf(format, args...)
+}
+
+// Noticef logs a routine event for the node's operator; see Config.Notices.
+func (e env) Noticef(format string, args ...any) {
+	if e.h.cfg.Notices != nil {
+		e.h.notice(fmt.Sprintf(format, args...))
+	}
 }

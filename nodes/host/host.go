@@ -41,6 +41,10 @@ type Config struct {
 	HTTP   *HTTP     // nil if the host serves no HTTP
 	Init   *Init     // if not nil, the node starts at once, and its events are dropped until a lab connects
 
+	// Notices, if not nil, turns on the log of routine events, such as elections, and receives its lines. While a lab is
+	// connected, both the lab and Notices receive all log lines.
+	Notices io.Writer
+
 	// Complete, if not nil, fills in fields of the Init that starts the node. Its error stops the host.
 	Complete func(*Init) error
 }
@@ -451,7 +455,17 @@ func (h *Host) logf(format string, args ...any) {
 		fmt.Fprintln(h.cfg.Out, line)
 		return
 	}
-	h.tell(Log{unixNow(), line})
+	h.notice(line)
+}
+
+// notice writes a line to Config.Notices and to the lab, if they exist.
+func (h *Host) notice(line string) {
+	if h.cfg.Notices != nil {
+		fmt.Fprintln(h.cfg.Notices, line)
+	}
+	if h.lab != nil {
+		h.tell(Log{unixNow(), line})
+	}
 }
 
 // limit panics if the node makes too many Env calls in one handler, or has too many pending events.

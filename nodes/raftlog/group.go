@@ -318,6 +318,7 @@ func (g *Group) send(env nodes.Env, m *raftpb.Message) {
 
 // roles handles a change of the leader, or of this member's role.
 func (g *Group) roles(env nodes.Env, s *raft.SoftState) {
+	g.logRole(env, s)
 	g.lead = s.Lead
 	switch leader := s.RaftState == raft.StateLeader; {
 	case leader:

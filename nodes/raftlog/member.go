@@ -150,6 +150,7 @@ func (g *Group) reconfigure(env nodes.Env, e *raftpb.Entry) {
 		return slices.ContainsFunc(change.Changes, func(c raftpb.ConfChangeSingle) bool { return c.NodeID == f.id && c.Type != raftpb.ConfChangeAddNode })
 	})
 	env.Reached("raft: members changed")
+	g.logMembers(env)
 	env.Emit(Seats{Group: g.cfg.Name, Index: e.Index, Voters: g.Voters(), Learners: g.Learners()})
 }
 

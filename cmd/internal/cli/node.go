@@ -21,7 +21,7 @@ const (
 )
 
 func (a *app) nodeCommand() *cobra.Command {
-	var o nodeprocess.Options
+	o := nodeprocess.Options{Notices: a.out}
 	c := &cobra.Command{
 		Use:   "node SYSTEM",
 		Short: "Run one node of a built-in system in this process",
@@ -45,6 +45,8 @@ object. GET /health reports that the node runs, even without a quorum. The statu
 
 Any error but 504 means that this attempt had no effect. A transaction without a session is
 never taken for a retry, so repeating it applies it again.
+
+Without --stdio, the node logs elections, snapshots and changes of members on standard output.
 
 On SIGTERM the node finishes the work in progress and exits. If it is killed, it recovers all
 acknowledged data when it restarts. If it starts with an empty folder in a cluster that has run,

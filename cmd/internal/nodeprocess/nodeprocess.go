@@ -31,6 +31,9 @@ type Options struct {
 	stdio              bool
 	id, bug            string
 	knobs              map[string]string
+
+	// Notices is standard output, for host.Config.Notices. It is nil in the simulator's build, which logs no routine events.
+	Notices io.Writer
 }
 
 // Bind declares the flags.
@@ -58,7 +61,10 @@ func (o Options) Run(ctx context.Context, lab labs.Lab, log io.Writer) error {
 	if err != nil && !o.stdio {
 		return usage.Errorf("--listen %s: expected an address with a port, such as 127.0.0.1:7000", o.listen)
 	}
-	cfg := host.Config{System: lab.System, Dir: o.data, Out: log, HTTP: httpOf(lab)}
+	cfg := host.Config{System: lab.System, Dir: o.data, Out: log, Notices: o.Notices, HTTP: httpOf(lab)}
+	if o.stdio && o.Notices != nil { // standard output carries messages, so only the lab gets the lines
+		cfg.Notices = io.Discard
+	}
 	cfg.Complete, err = o.completion(lab)
 	if err != nil {
 		return err

@@ -81,6 +81,9 @@ func (s *service) lastLines() []string { return slices.Clone(s.tail) }
 func (c *Compose) readOutput(s *service, output io.Reader) {
 	emit := func(line string) { c.printed(s, line) }
 	stdout, stderr := textLines(emit), textLines(emit)
+	if s.node == builtInNode { // its standard output is for docker logs, and repeats the lines that it sends to lab
+		stdout = textLines(func(string) {})
+	}
 	if s.tty {
 		io.Copy(stdout, output)
 	} else {
