@@ -33,6 +33,7 @@ var arrows = []struct {
 	{"cmd/internal/nodeprocess", []string{"labs", "checker/history", "nodes", "nodes/host", "nodes/replicated"}},
 	{"cmd/node", []string{"labs", "labs/*", "nodes/host"}},
 	{"labs/internal/compact", []string{"checker/history", "nodes/pack"}},
+	{"labs/internal/groups", []string{"labs", "checker/history", "nemesis", "nodes", "nodes/raftlog"}},
 	{"labs/internal/requestfuzz", []string{"labs", "labs/report", "checker/history", "nemesis", "nodes", "nodes/wire", "nodes/replicated", "nodes/cluster/sim"}},
 	{"labs/internal/requesttest", []string{"labs", "nodes", "nodes/cluster/sim"}},
 	{"labs/internal/sizetest", []string{"nodes", "nodes/wire", "nodes/host", "nodes/raftlog", "nodes/replicated"}},

@@ -16,6 +16,7 @@ import (
 	"faultlab/internal/excerpt"
 	"faultlab/labs"
 	"faultlab/labs/inspect"
+	"faultlab/labs/internal/groups"
 	"faultlab/nemesis"
 )
 
@@ -23,7 +24,7 @@ import (
 
 const commandHelp = `FAULT       inject a fault, as --nemesis names it: kill:db, pause:db:for=5s
 heal [N]    heal fault N, or all faults
-status      list the services and the active faults
+status      list the services, the Raft groups and the active faults
 sleep TIME  wait, as in sleep 5s
 quit        heal all faults and remove the cluster
 `
@@ -262,7 +263,7 @@ func (c *Console) heal(ctx context.Context, args []string) (string, error) {
 	})
 }
 
-// status lists the services and the active faults.
+// status lists the services, the Raft groups and the active faults.
 func (c *Console) status() (text string, status int) {
 	state := c.hand.State()
 	switch state.Phase {
@@ -285,8 +286,11 @@ func (c *Console) status() (text string, status int) {
 		fmt.Fprintln(table, row+strings.Join(s.Ports, "\n\t\t\t"))
 	}
 	table.Flush()
+	for _, line := range groups.Table(state.Groups) {
+		fmt.Fprintln(&b, excerpt.Printable(line))
+	}
 	for _, n := range state.Nodes {
-		if n.Roles != "" && c.o.Addresses == nil { // a design has too many roles for this list; its page shows them
+		if n.Roles != "" && c.o.Addresses == nil && state.Groups == nil { // a design has too many roles for this list
 			fmt.Fprintf(&b, "%s is the %s\n", n.ID, n.Roles)
 		}
 	}

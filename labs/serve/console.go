@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"net/http"
 	"net/netip"
 	"reflect"
@@ -15,6 +16,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/groups"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -29,6 +31,9 @@ type ConsoleOptions struct {
 
 	// Addresses holds the address at which each node of a design serves HTTP. It is nil for other clusters.
 	Addresses map[nodes.ID]netip.AddrPort
+	// IdleWorkload is the design's workload if Lab.Workload has been removed. It sends no requests, and only names the
+	// ranges or shards for the command "status". It may be nil.
+	IdleWorkload func(nodes.Topology, *rand.Rand) labs.Workload
 
 	// Ready is called once, when the cluster accepts faults.
 	Ready func()
@@ -58,6 +63,7 @@ type Console struct {
 	processes  nemesis.Processes
 	broken     int          // how many failures of nodes have been reported
 	failed     map[int]bool // the numbers of the faults whose failed step has been reported
+	tracker    *groups.Tracker
 }
 
 // An Ending is the result of a console's run.

@@ -14,6 +14,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/browsertest"
+	"faultlab/labs/multimaster"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
@@ -63,6 +64,21 @@ func console(t *testing.T, lab labs.Lab) (*Console, *httptest.Server, <-chan *la
 		web.Close()
 	})
 	return c, web, runs
+}
+
+func TestStatusMarksGroupsWithoutALeader(t *testing.T) {
+	lab := multimaster.Lab()
+	lab.Workload, lab.Guarantees = nil, nil
+	c, _, _ := console(t, lab)
+	for leaderless, fault := range []string{"heal", "pause:a1+a2+a3"} {
+		if _, _, err := c.Command(t.Context(), fault); err != nil {
+			t.Fatal(err)
+		}
+		text, _, _ := c.Command(t.Context(), "status")
+		if strings.Count(text, "A1     NO LEADER") != leaderless || !strings.Contains(text, "B1     b") {
+			t.Errorf("after %s:\n%s", fault, text)
+		}
+	}
 }
 
 func TestAConsoleInjectsListsAndHealsFaults(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/inspect"
+	"faultlab/labs/internal/groups"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -82,6 +83,7 @@ type handState struct {
 	Ending     *Ending // of a Console
 
 	Services []serviceState // of a Console
+	Groups   []groups.Row   // of a Console
 	Nodes    []nodeState
 	Faults   []faultState // the latest first
 	Active   int
@@ -317,6 +319,9 @@ func (h *hand) updateState(helm *labs.Helm) {
 		s.Nodes = append(s.Nodes, n)
 	}
 	s.Topology = helm.Targets()
+	if h.console != nil {
+		s.Groups = h.console.groups(helm, faults, active)
+	}
 	if p := h.playground; p != nil {
 		s.Until, s.Bugs, s.LastBug = p.end(), p.bugs(), cmp.Or(p.options.Bug, p.lastBug)
 		s.Inside = p.inside()

@@ -47,7 +47,10 @@ it heals all faults and restarts the services that have exited.`,
 		Use:   "status",
 		Short: "List the services and active faults of lab up",
 		Long: `status lists the services, addresses, ports and active faults of the cluster that lab up keeps
-running. The exit status is 0 if the cluster is ready, 2 while it starts or ends, and 254 if there is none.`,
+running. For a design, it also lists the Raft groups with their leaders, and the ranges or shards that
+they serve. A group without a leader is marked NO LEADER.
+
+The exit status is 0 if the cluster is ready, 2 while it starts or ends, and 254 if there is none.`,
 		Example: `  lab status
   lab status --wait 2m`,
 		Args: atMost(0, "no arguments"),

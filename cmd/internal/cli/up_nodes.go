@@ -57,6 +57,7 @@ func publish(c *cobra.Command, f *upFlags, o serve.ConsoleOptions) (serve.Consol
 	f.examples = curlExamples(o.Lab, topology, o.Addresses)
 	o.Run.Time = untilEnded
 	o.Run.Settings = operatedSettings(o.Lab, o.Run.Tuned(o.Lab).Settings)
+	o.IdleWorkload = o.Lab.Workload
 	o.Lab.Workload, o.Lab.Guarantees = nil, nil
 	return o, nil
 }
