@@ -115,6 +115,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 		_ = generate() // the second call returns the error
 		return e.run.scheduleStartCrashes(faults)
 	}
+	e.reporter = e.startReports(ctx)
 	e.cluster, err = o.StartCluster(ctx, spec)
 	e.clusterStarted(err)
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
@@ -179,6 +180,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 	if err := e.runPhases(ctx, lab.phases(o, spent)); err != nil {
 		return e.unlessFailed(e.withPicks(err))
 	}
+	e.reporter.enter("stopping the nodes and judging", 0)
 	if err := e.close(); err != nil {
 		return e.unlessFailed(fmt.Errorf("close the cluster: %w", err))
 	}

@@ -59,6 +59,7 @@ type engine struct {
 	commits  judging.LeaderMeter
 	watcher  watcher
 	journal  *journalWriter // nil unless Options.Journal is set
+	reporter *reporter      // nil unless the run's context has a watcher
 
 	sweep     *sites.Sweep  // nil before the fault phase
 	cued      bool          // a schedule with cues is being played
@@ -104,6 +105,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	end := p.calm
 	e.h.Ops = make([]history.Op, 0, min(e.o.Rate*int(min(p.end, 3*time.Minute)/time.Second), 1<<17))
 	e.phase, e.loading = history.WarmUp, true
+	e.reporter.enter("warm-up", 0)
 	// Faults must be healed even if the run is interrupted.
 	steady := context.WithoutCancel(ctx)
 	e.startPauses(steady, p)
@@ -120,6 +122,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	}
 	resumeLoad()
 	e.phase = history.Safety
+	e.reporter.enter("fault phase", p.safety-p.warm)
 	if err := e.startJob(ctx); err != nil {
 		return err
 	}
@@ -166,6 +169,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	end = max(end, p.calm)
 	e.h.Healed = e.cluster.Now()
 	e.phase = history.Recovery
+	e.reporter.enter("recovery phase", 0)
 	if w, ok := e.work.(healObserver); ok && len(e.h.Windows) > 0 {
 		w.Healed(e.h.Healed)
 	}
@@ -185,6 +189,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	}
 	if ctx.Err() == nil && !e.tooManyCrashes() && e.o.load.Recovery == 0 {
 		e.phase = history.Final
+		e.reporter.enter("final reads", 0)
 		e.loadEnd = e.cluster.Now()
 		p.end = max(p.end, e.overtime.readsEnd)
 		for _, c := range e.clients {
@@ -405,6 +410,7 @@ func (e *engine) advance(to, end time.Duration) error {
 		if e.o.Tick != nil {
 			e.o.Tick(e.cluster.Now(), max(end, e.cluster.Now()), len(e.h.Ops))
 		}
+		e.reporter.poll()
 		e.journal.poll(e)
 		e.watchMemory()
 		return nil

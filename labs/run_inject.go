@@ -54,6 +54,7 @@ func (e *engine) startFaults(ctx context.Context, began time.Duration) *injector
 		if e.watcher.ended && i >= e.watcher.unreached || e.job.overtakes(i, w, e.healing) {
 			return
 		}
+		e.reporter.ended(w)
 		e.run.Struck[i] = w.Strike.Nodes
 		if len(w.Strike.Types) > 0 {
 			if e.run.hitTypes == nil {

@@ -121,7 +121,7 @@ func (bug savedBug) save(t *testing.T) *project {
 	p.lab(failed, "shrink", "--save", "bug.yaml", folder)
 	t.Logf("bug.yaml:\n%s", p.read("bug.yaml"))
 	if bug.rare {
-		p.lab(passed, "shrink", "--attempts", "0", "--budget", "0", "--save", "plain.yaml")
+		p.lab(failed, "shrink", "--attempts", "0", "--budget", "0", "--save", "plain.yaml")
 		p.lab(failed, "regress", "plain.yaml", "--measure", "--budget", "1m")
 		// Without a hit, the file gets no measurement.
 		if m := p.regression("plain.yaml").Measured; 20*m.Hits >= cmp.Or(m.Runs, 1) {

@@ -73,7 +73,7 @@ func TestComposeASimulationInAContainerGivesTheSameBytes(t *testing.T) {
 		return
 	}
 	p.expectSameInContainer(failed, "replay", runs[0], "--exact")
-	p.with(alwaysContainer).lab(0, "shrink", runs[1], "--attempts", "0", "--save", "regress/lost", "--budget", "0")
+	p.with(alwaysContainer).lab(failed, "shrink", runs[1], "--attempts", "0", "--save", "regress/lost", "--budget", "0")
 	p.expectSameInContainer(failed, "regress", "regress")
 	p.write("server/broken.go", "package main\n\nvar _ = undefined\n")
 	p.expectSameInContainer(254, "run", "compose.yaml")

@@ -49,8 +49,8 @@ page is written after one replay. Ctrl-C prints and keeps what was found so far.
 
 RUN is a run folder; the default is the last run. For a multi-seed run, explain takes the first run
 that failed. The first page is written into RUN, and the shrunk run gets a new run folder. A
-real-time run is not replayed: its explanation comes from what it recorded. A run that did not
-fail gets only the diagram.
+real-time run is not replayed: its explanation comes from what it recorded. For a built-in design,
+lab replay --on sim first takes the failure to the simulator. A run that did not fail gets only the diagram.
 
 The exit status is that of the run: 1 if it failed. It is 0 if the run no longer fails, as on a
 build in which the bug is fixed.`,
@@ -146,6 +146,9 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 	case err != nil:
 		return abortedError(st, runner, err)
 	}
+	if run.Failed() && movesToSimulator(lab, run.Options) {
+		x.Notes = append(x.Notes, "lab replay --on sim repeats its faults in the simulator, where explain can do both.")
+	}
 	folder, err := pages.writeLast(x)
 	if err != nil {
 		if out.HumanReadable() && !out.Quiet {
@@ -162,8 +165,11 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 // nextQuestions returns the commands that look further into an explained run, which is saved in folder.
 func (a *app) nextQuestions(x *explain.Explanation, lab labs.Lab, st store.Store, folder string) (commands []string) {
 	steps, traits := x.Story.Steps, x.Run.Traits()
+	if x.Run.Failed() && movesToSimulator(lab, x.Run.Options) {
+		commands = append(commands, a.replayLine(lab, folder)+" --on "+onSim)
+	}
 	if len(steps) == 0 {
-		return nil
+		return commands
 	}
 	run := []string{folder}
 	if last, err := st.Find(nil); err == nil && st.Dir == store.Default() && sameFile(last, folder) {

@@ -50,7 +50,8 @@ func (a *app) regressCommand() *cobra.Command {
 		Long: `regress runs the regression files that lab shrink --save or lab go test --save wrote, and fails if a
 run violates a guarantee. PATH is a file or a folder of files. Each regression runs with several seeds, because
 another build may make different random choices. The regression of a compose file runs on fresh
-containers, or in the simulator if it says "on: sim".
+containers, or in the simulator if it says "on: sim". --on sim takes a regression of a built-in
+design from containers or processes to the simulator.
 
 A regression is unknown if most of its runs were unknown, as when a fault never took effect
 or the guarantee was not judged, or if its power is below 5%.
@@ -249,6 +250,9 @@ func (a *app) checkedRegression(ctx context.Context, name string, overrides map[
 		"the field package": r.Package != "",
 	})
 	overrides = f.overridesFor(r, overrides)
+	if overrides["on"] == onSim && r.hasUserCode(overrides) && !r.savedInSimulator() {
+		return nil, named(errNotBuiltIn())
+	}
 	if len(r.Compose) > 0 {
 		if err := r.loadCompose(ctx, a, name, overrides, f); err != nil {
 			return nil, named(err)
@@ -304,6 +308,15 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 			out.Say(fmt.Sprintf("%s: at most %s on real containers", name, phrase.Count(f.Seeds, "run")))
 		})
 	}
+	if showsFaults(lab, o) {
+		line := &startProgress{bar: a.bar(out.Quiet)}
+		line.label(name)
+		defer line.clear()
+		if r.system != nil {
+			line = r.system.progress
+		}
+		ctx = a.followSet(ctx, line, out)
+	}
 	st.OmitDisks = lab.Traits(o).Kernel
 	st.Command = func(uint64, ...uint64) string { return again }
 	t = r.newResult(name, again)
@@ -341,7 +354,8 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		return t, err
 	}
 	runs := countRuns(r.File, lab, set, unjudged)
-	runs.Interrupted, runs.Overridden = ctx.Err() != nil, overrides["on"] != "" || overrides["check"] != ""
+	runs.Interrupted = ctx.Err() != nil
+	runs.Overridden = r.confirmation != nil || overrides["on"] == onDocker || overrides["check"] != ""
 	for _, l := range set.Runs {
 		failure, failed := failures[l.Seed]
 		if !failed || !failure.Before(runs.Failure) {

@@ -59,7 +59,7 @@ func (p *startProgress) countRuns(stage string, runs int) {
 // measure is [hitrate.Meter.Measure] with a progress line.
 func (a *app) measure(ctx context.Context, m *hitrate.Meter, lab labs.Lab, o labs.Options,
 	quiet bool) (hitrate.Sample, error) {
-	progress := a.progressOf(o, quiet)
+	ctx, progress := a.progressOf(ctx, lab, o, quiet)
 	defer progress.clear()
 	m.Progress = progress.countRuns
 	return m.Measure(ctx, lab, o)

@@ -61,7 +61,7 @@ func TestInterruptedSaveClaimsNoRate(t *testing.T) {
 	shop(t)
 	typeShop(t, Failed, losingRun)
 	const save = "lab shrink --attempts 0 --budget 1h --save "
-	wantAll(t, typeShop(t, Held, save+"whole"), "power 99")
+	wantAll(t, typeShop(t, Failed, save+"whole"), "power 99")
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	starts := 0
@@ -70,7 +70,7 @@ func TestInterruptedSaveClaimsNoRate(t *testing.T) {
 			interrupt()
 		}
 		return startShop(spec)
-	}, Held, save+"cut")
+	}, Failed, save+"cut")
 	wantAll(t, out, "was not measured")
 	if text := contents(t, "cut.yaml"); strings.Contains(text, "measured") {
 		t.Errorf("the file claims a hit rate:\n%s", text)
@@ -136,7 +136,7 @@ func TestAvailabilityFileNeverExcusesDataLoss(t *testing.T) {
 	for seed := 1; seed <= 20; seed++ {
 		name := fmt.Sprint(seed, ".yaml")
 		expect(t, l, fmt.Sprint("run register --nemesis none --time 1s --seed ", seed), Failed)
-		expect(t, l, "shrink --attempts 0 --save "+name, Held)
+		expect(t, l, "shrink --attempts 0 --save "+name, Failed)
 		text := contents(t, name)
 		if !strings.Contains(text, "promise: 'A1") {
 			continue
@@ -159,7 +159,7 @@ func TestSaveOfProcessRunExecutesNothingByDefault(t *testing.T) {
 	expect(t, l, "run register --nemesis none --time 1s", Failed)
 	const path = "store/latest/run.json"
 	put(t, path, strings.Replace(contents(t, path), `"on": "sim"`, `"on": "process"`, 1))
-	expect(t, l, "shrink --save r", Held, "saved without shrinking", "was not measured")
+	expect(t, l, "shrink --save r", Failed, "saved without shrinking", "was not measured")
 }
 
 func TestStaleReadFileNeverLearnsDataLoss(t *testing.T) {
@@ -187,7 +187,7 @@ faults:
   - {kind: power-loss, nodes: [n1], at: 2s, for: 1s, when: 30 acks}
 `)
 	typeShop(t, Failed, "lab run register --plan plan.yaml --time 3s --bug ack-before-sync --seeds 8")
-	typeShop(t, Held, "lab shrink --attempts 0 --budget 0 --save r")
+	typeShop(t, Failed, "lab shrink --attempts 0 --budget 0 --save r")
 	text := contents(t, "r.yaml")
 	wantAll(t, text, "time: 8s")
 	typeShop(t, Failed, "lab regress r.yaml")

@@ -159,7 +159,10 @@ func (r *regressionRun) options(a *app, name string,
 		}
 		o.Nemesis, o.Plan = []string{"plan"}, *r.Faults
 	}
-	if overrides["on"] != "" && !r.savedOnContainers(lab) {
+	switch on := overrides["on"]; {
+	case on == onSim && !r.savedInSimulator():
+		r.confirmation = dropFaults(lab, &o)
+	case on == onDocker && !r.savedOnContainers(lab):
 		r.confirmation = dropFaults(lab, &o)
 		f.Seeds = min(f.Seeds, confirmSeeds)
 	}

@@ -56,6 +56,9 @@ changed, replay says where the run diverges. --stop-at shows all goroutines at a
 names the faults that have no real counterpart; without them, the replay cannot pass. For
 the script or executable of --bin, use --on process.
 
+--on sim takes a failure of a built-in design from containers or processes to the simulator, which
+runs the same nodes. If the failure recurs there, lab shrink and lab explain can work on the new run.
+
 RUN may also be a folder of lab go test --store, or one of its logs. replay then repeats that failure.
 
 The exit status is that of lab run; with --exact it is 1 unless the bytes are the same. With
@@ -64,7 +67,8 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
   lab replay store/LAB/20260102T150405Z-7 --exact
   lab replay --stop-at 12.5s --node n1
   lab replay --trace
-  lab replay --on docker`,
+  lab replay --on docker
+  lab replay --on sim`,
 		Args:              atMost(1, "one run folder"),
 		ValidArgsFunction: completeFolders,
 		RunE: a.withSavedRun("replay", &out, &st, func(ctx context.Context, dir string) error {
@@ -78,6 +82,9 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
 				}
 			}
 			for _, name := range []string{"exact", "stop-at", "trace"} {
+				if f.on == onSim && c.Flags().Changed(name) {
+					return usage.Errorf("--%s needs a run that was saved in the simulator; omit it or --on", name)
+				}
 				if f.on != "" && c.Flags().Changed(name) {
 					return usage.Errorf("--%s needs the simulator; omit --on", name)
 				}
@@ -168,7 +175,7 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	if err := r.debugger.attach(ctx, &o, &r.checkpoints, cancel); err != nil {
 		return err
 	}
-	run, err := a.do(ctx, lab, o, out.Quiet, !f.debug.stops, st)
+	run, err := a.do(ctx, lab, o, out, !f.debug.stops, st)
 	trace, unwritten := r.debugger.closeTrace()
 	// Any change of timing can hide a bug from a few requests, so only the full load shows a fix.
 	full, restore := r.options.WithFullLoad()
@@ -176,7 +183,7 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	restore = restore && !asSaved && r.saved.Failed()
 	if restore && err == nil && !run.Failed() && !run.Stopped {
 		r.restored = true
-		run, err = a.do(ctx, lab, full, out.Quiet, true, st)
+		run, err = a.do(ctx, lab, full, out, true, st)
 	}
 	stop := r.debugger.reached()
 	switch {
@@ -210,7 +217,11 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	}
 	result := runResult(run, lab, folder, st.Command(o.Seed), notes...)
 	result.Next = a.afterFailure(lab, o, folder)
-	result.Next.Next = "" // the run may be shrunk already, which its folder does not record
+	if r.confirmation != nil && o.On == onSim {
+		result.Command = a.replayLine(lab, folder)
+	} else {
+		result.Next.Next = "" // the run may be shrunk already, which its folder does not record
+	}
 	if trace != "" {
 		result.Notes = append(result.Notes, "system calls: "+trace)
 	}

@@ -270,6 +270,9 @@ func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) output.F
 	if lab.Traits(o).Deterministic { // only then does explain start the system again
 		f.Explain += hostArgument(lab)
 	}
+	if movesToSimulator(lab, o) { // shrinking would start many clusters in real time
+		f.Next = a.replayLine(lab, folder) + " --on " + onSim
+	}
 	if on := realRuntime(lab, o); on != "" {
 		f.Confirm = a.replayLine(lab, folder) + " --on " + on
 	}
@@ -283,14 +286,18 @@ func (a *app) replayLine(lab labs.Lab, folder string) string {
 
 // do performs one run and shows a progress line. A returned error carries an exit status. If saves is true, the
 // caller will save the run, and its history is written to the store while it proceeds.
-func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet, saves bool, st store.Store) (*labs.Run, error) {
-	progress := &startProgress{bar: a.runBar(quiet, o)}
-	if !lab.Traits(o).Services {
+func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, out *output.Writer, saves bool,
+	st store.Store) (*labs.Run, error) {
+	progress := &startProgress{bar: a.runBar(out.Quiet, o)}
+	switch {
+	case showsFaults(lab, o):
+		ctx = progress.follow(ctx, a.eventPrinter(out))
+	case !lab.Traits(o).Services:
 		o.Tick = percentTick(progress.show)
-	} else if !runsCommand(lab) {
-		o.Tick = phaseTick(lab, o, progress.show)
+	case !runsCommand(lab):
+		ctx = progress.follow(ctx, nil)
 	}
-	journal := a.journal(lab, o, quiet, st, progress)
+	journal := a.journal(lab, o, out.Quiet, st, progress)
 	if o.Fits = new(memory.Meter).Fits; saves {
 		o.Journal = &journal.Journal
 	}
@@ -310,7 +317,7 @@ func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet, saves
 
 // doOne performs one run, saves it and prints it.
 func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *output.Writer, st store.Store) error {
-	run, err := a.do(ctx, lab, o, out.Quiet, true, st)
+	run, err := a.do(ctx, lab, o, out, true, st)
 	if err != nil {
 		return err
 	}

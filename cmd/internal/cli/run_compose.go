@@ -246,12 +246,7 @@ func (s *composeSystem) notKnobs(settings, given map[string]string) map[string]s
 }
 
 // use makes the system the subject of o.
-func (s *composeSystem) use(o *labs.Options) {
-	*o = o.With(s)
-	if lab := s.Lab(); o.Real && !runsCommand(lab) { // the output of a command takes the place of the progress line
-		o.Tick = phaseTick(lab, *o, s.progress.show)
-	}
-}
+func (s *composeSystem) use(o *labs.Options) { *o = o.With(s) }
 
 // addHostAccessFlag adds --allow-host-access to a command that runs a saved run or a regression again.
 func addHostAccessFlag(c *cobra.Command, allowed *bool) {

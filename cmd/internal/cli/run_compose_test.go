@@ -197,7 +197,8 @@ func TestAFailedComposeRunFitsOnAScreenAndItsCommandsWork(t *testing.T) {
 	wide := func(line string) bool {
 		return utf8.RuneCountInString(line) > 80 && !strings.HasPrefix(line, "repeat it:")
 	}
-	if len(lines) > screenLines || slices.ContainsFunc(lines, wide) {
+	result := slices.DeleteFunc(slices.Clone(lines), regexp.MustCompile(`^lab: +[\d.]+ s  `).MatchString) // without the progress
+	if len(result) > screenLines || slices.ContainsFunc(lines, wide) {
 		t.Errorf("%d lines:\n%s", len(lines), out)
 	}
 	again := lineAfter(t, out, "repeat it:")
@@ -207,7 +208,7 @@ func TestAFailedComposeRunFitsOnAScreenAndItsCommandsWork(t *testing.T) {
 
 	shrunk := typeShop(t, Failed, lineAfter(t, out, "next:"))
 	wantAll(t, shrunk, "attempt 1:", "with 1 fault (kill)", " to 1, load from 40s", "1 fault: kill")
-	typeShop(t, Held, lineAfter(t, shrunk, "next:"))
+	typeShop(t, Failed, lineAfter(t, shrunk, "next:"))
 	typeShop(t, Failed, "lab regress regress")
 }
 
@@ -252,7 +253,7 @@ func TestASavedComposeRunNeedsOnlyItsFolder(t *testing.T) {
 func TestRunsAndRegressionsOfAComposeFileWorkInAnotherClone(t *testing.T) {
 	shop(t)
 	folder := lineAfter(t, typeShop(t, Failed, losingRun), "run folder:")
-	typeShop(t, Held, "lab shrink --attempts 0 --save app/regress/lost")
+	typeShop(t, Failed, "lab shrink --attempts 0 --save app/regress/lost")
 	here, err := os.Getwd()
 	clone := t.TempDir()
 	if err := errors.Join(err, os.Rename("app", filepath.Join(clone, "app"))); err != nil {
@@ -278,7 +279,7 @@ func TestOnlyTheCommandLineGrantsHostAccess(t *testing.T) {
 	out := typeShop(t, Failed, losingRun+" --allow-host-access")
 	wantAll(t, lineAfter(t, out, "repeat it:"), "--allow-host-access")
 	wantAll(t, lineAfter(t, out, "next:"), "--allow-host-access")
-	typeShop(t, Held, "lab shrink --attempts 0 --save lost")
+	typeShop(t, Failed, "lab shrink --attempts 0 --save lost")
 	for _, line := range []string{"lab replay", "lab shrink", "lab regress lost.yaml"} {
 		wantAll(t, typeShop(t, Usage, line), "privileged", "--allow-host-access")
 	}
@@ -410,19 +411,6 @@ func TestComposeCommandIsShrunkAndRunAsARegression(t *testing.T) {
 	expectOutput(t, Failed, strings.Fields("shrink --attempts 1 --save regress/down --allow-host-access"), "the same violation")
 	expectOutput(t, Usage, []string{"regress", "regress"}, "--allow-host-access")
 	expectOutput(t, Failed, []string{"regress", "regress", "--allow-host-access"}, "exited with status 3")
-}
-
-func TestATerminalShowsThePhaseOfAComposeRun(t *testing.T) {
-	lab := labs.Lab{Defaults: labs.Defaults{WarmUp: 2 * time.Second, Calm: 90 * time.Second}}
-	var lines []string
-	tick := phaseTick(lab, labs.Options{}, func(line func() string) { lines = append(lines, line()) })
-	for _, seconds := range []time.Duration{1, 12, 63} {
-		tick(seconds*time.Second, 152*time.Second, 5)
-	}
-	want := []string{"warm-up, 5 operations", "faults, 10s of 1m, 5 operations", "recovery and final reads, 5 operations"}
-	if !slices.Equal(lines, want) {
-		t.Errorf("got %q", lines)
-	}
 }
 
 func TestValuesOfSetMayHaveCommasAndQuotes(t *testing.T) {

@@ -70,7 +70,7 @@ func testGoCostlyStart(t *testing.T) {
 	if contentOf(t, "store/latest/history.jsonl") != history {
 		t.Errorf("%s gives another history", repeat)
 	}
-	typeWith(t, t.Context(), nil, Held, "lab shrink --attempts 0 --budget 0 --save bug.yaml")
+	typeWith(t, t.Context(), nil, Failed, "lab shrink --attempts 0 --budget 0 --save bug.yaml")
 	put(t, "bug.yaml", contentOf(t, "bug.yaml")+"initialized_disks: true\n") // as earlier versions wrote it
 	typeWith(t, t.Context(), nil, Failed, "lab regress bug.yaml")
 

@@ -2,17 +2,22 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
+	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/runwatch"
 	"faultlab/labs"
 )
 
-// A startProgress is the progress line of the runs of a compose file. It shows the steps of start-up, which may take
+// A startProgress is the progress line of one or more runs. It shows the steps of start-up, which may take
 // minutes, and then how far the run has got. Its methods may be called from any goroutine.
 type startProgress struct {
 	mu      sync.Mutex
@@ -53,26 +58,64 @@ func (p *startProgress) step(text string) { p.locked(func() { p.current = text }
 // label says which of several runs the following lines are about.
 func (p *startProgress) label(text string) { p.locked(func() { p.prefix = text + ": " }) }
 
-// phaseTick returns a labs.Options.Tick callback that passes the run's current phase to the function show. It reports
-// no overall percentage, because the recovery phase of a compose run usually ends long before its time limit.
-func phaseTick(lab labs.Lab, o labs.Options, show func(line func() string)) func(now, end time.Duration, ops int) {
-	warmUp, calm := lab.Defaults.WarmUp, cmp.Or(o.Calm, lab.Defaults.Calm)
-	return func(now, end time.Duration, ops int) {
-		show(func() string {
-			phase := "recovery and final reads"
-			if healed := end - calm; now < warmUp {
-				phase = "warm-up"
-			} else if now < healed {
-				phase = fmt.Sprintf("faults, %s of %s",
-					phrase.Duration((now - warmUp).Truncate(time.Second)), phrase.Duration(healed-warmUp))
-			}
-			if lab.Workload == nil && lab.Assertions != nil { // a harness has no operations
-				return phase
-			}
-			return phase + ", " + phrase.Count(ops, "operation")
-		})
+// follow returns a context whose runs show their phase and their active faults on the progress line. If say is not nil,
+// it prints each event above that line.
+func (p *startProgress) follow(ctx context.Context, say func(at time.Duration, text string)) context.Context {
+	return runwatch.With(ctx, runwatch.Watcher{
+		Event: func(at time.Duration, text string) {
+			p.above(func() { // erasing the line also lets the next status appear at once
+				if say != nil {
+					say(at, text)
+				}
+			})
+		},
+		Status: func(s runwatch.Status) { p.show(func() string { return statusLine(s) }) },
+	})
+}
+
+// statusLine returns a line such as "fault phase, 10s of 1m, 5 operations; active: kill:one". It has no overall percentage,
+// because the length of the recovery phase is not known in advance.
+func statusLine(s runwatch.Status) string {
+	line := s.Phase
+	if elapsed := s.Elapsed.Truncate(time.Second); s.Planned > 0 {
+		line += fmt.Sprintf(", %s of %s", phrase.Duration(min(elapsed, s.Planned)), phrase.Duration(s.Planned))
+	} else if elapsed > 0 {
+		line += ", " + phrase.Duration(elapsed)
+	}
+	if s.Operations > 0 {
+		line += ", " + phrase.Count(s.Operations, "operation")
+	}
+	if len(s.Faults) > 0 {
+		line += "; active: " + strings.Join(s.Faults, ", ")
+	}
+	return line
+}
+
+// eventPrinter returns a function that prints an event of a run on standard error. It returns nil if output is quiet or
+// machine-readable.
+func (a *app) eventPrinter(out *output.Writer) func(at time.Duration, text string) {
+	if out.Quiet || !out.HumanReadable() {
+		return nil
+	}
+	return func(at time.Duration, text string) {
+		prefix := fmt.Sprintf("lab: %5.1f s  ", at.Seconds())
+		for _, line := range terminal.Wrap(escape.Line(text), cmp.Or(a.errWidth, a.screen.Width)-len(prefix)) {
+			fmt.Fprintln(a.err, prefix+line)
+			prefix = strings.Repeat(" ", len(prefix))
+		}
 	}
 }
+
+// followSet is like [startProgress.follow] for several runs in real time. A terminal gets only the progress line.
+func (a *app) followSet(ctx context.Context, p *startProgress, out *output.Writer) context.Context {
+	if a.progress {
+		return p.follow(ctx, nil)
+	}
+	return p.follow(ctx, a.eventPrinter(out))
+}
+
+// showsFaults reports whether a run shows its faults as they occur. The output of a command takes their place.
+func showsFaults(lab labs.Lab, o labs.Options) bool { return o.Real && !runsCommand(lab) }
 
 func (p *startProgress) show(line func() string) {
 	p.locked(func() { p.bar.Show(func() string { return p.prefix + line() }) })

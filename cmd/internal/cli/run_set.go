@@ -54,8 +54,15 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		return fmt.Sprintf("%s, %d failed, %d unknown", of, counts[history.Fail], counts[history.Undetermined])
 	}
 	show, hide := func() { bar.show(progress) }, bar.clear
-	if system := f.compose; system != nil && o.Real { // each run takes long, so its own progress is shown too
-		show, hide = func() { system.progress.label(progress()) }, system.progress.clear
+	if o.Real { // each run takes long, so its own progress is shown too
+		line := bar
+		if f.compose != nil {
+			line = f.compose.progress
+		}
+		show, hide = func() { line.label(progress()) }, line.clear
+		if showsFaults(lab, o) {
+			ctx = a.followSet(ctx, line, &f.output)
+		}
 	} else if isLong(o) {
 		o.Tick = percentTick(func(run func() string) {
 			bar.show(func() string { return progress() + "; a run is at " + strings.TrimSpace(run()) })

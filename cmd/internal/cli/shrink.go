@@ -55,8 +55,8 @@ enough seeds to catch the bug with a probability of 99%, or says that --budget i
 A run that no longer fails is saved without shrinking. So is a real-time run of a built-in lab,
 unless --attempts is given.
 
-The exit status is 1, that of the smallest run. It is 0 if the run no longer fails, as on a build
-in which the bug is fixed.`,
+The exit status is 1, that of the smallest or the saved run. It is 0 if the run no longer fails,
+as on a build in which the bug is fixed.`,
 		Example: `  lab run LAB --bug BUG --nemesis all
   lab shrink
   lab shrink --save regress/lost-ack`,
@@ -130,13 +130,15 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		}
 	}
 	if unshrunk {
+		failure := verdictError(saved.Verdict)
 		if exact && f.saveBudget(saved) > 0 {
 			if has, err := labs.Attempt(ctx, lab, saved.Again(), mainViolation(saved)); err == nil && !has {
 				out.Say("the saved violation does not occur on this build")
 				f.budget.given = true // only an explicit budget is spent on a bug that may be fixed
+				failure = nil
 			}
 		}
-		return a.saveRegression(ctx, f, saved, saved, lab, out, false)
+		return cmp.Or(a.saveRegression(ctx, f, saved, saved, lab, out, false), failure)
 	}
 	if err := st.Open(lab.Name); err != nil {
 		return err
@@ -151,7 +153,8 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		out.Say(fmt.Sprintf("shrinking %s in at most %s; Ctrl-C keeps the smallest run so far",
 			dir, phrase.Count(s.limit, "attempt")))
 	}
-	if err := s.search(ctx, lab, a.progressOf(saved.Options, out.Quiet), out); err != nil {
+	ctx, progress := a.progressOf(ctx, lab, saved.Options, out.Quiet)
+	if err := s.search(ctx, lab, progress, out); err != nil {
 		s.ended = abortedError(st, lab, err)
 	}
 	switch {
@@ -196,15 +199,20 @@ func otherFailure(ctx context.Context, lab labs.Lab, saved *labs.Run, out *outpu
 	return verdictError(run.Verdict)
 }
 
-// progressOf returns the progress line for the runs of a subject. Without a terminal, a long stage prints lines.
-func (a *app) progressOf(o labs.Options, quiet bool) *startProgress {
+// progressOf returns the progress line for the runs of a subject, and the context for those runs. Without a terminal, a
+// long stage prints lines.
+func (a *app) progressOf(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool) (context.Context, *startProgress) {
 	if !quiet && !a.progress {
-		return &startProgress{bar: terminal.NewLog(a.err)}
+		return ctx, &startProgress{bar: terminal.NewLog(a.err)}
 	}
+	p := &startProgress{bar: a.bar(quiet)}
 	if system, ok := o.Subject.(*composeSystem); ok {
-		return system.progress
+		p = system.progress
 	}
-	return &startProgress{bar: a.bar(quiet)}
+	if showsFaults(lab, o) {
+		ctx = p.follow(ctx, nil)
+	}
+	return ctx, p
 }
 
 // announce names the next stage of the work on standard error, if no progress line does so.

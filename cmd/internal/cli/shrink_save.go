@@ -63,7 +63,7 @@ func newDraft(path string, run *labs.Run, lab labs.Lab, id string) (draft, error
 func (a *app) strengthen(ctx context.Context, f shrinkFlags, d *draft, run, original *labs.Run, lab labs.Lab,
 	out *output.Writer) (string, error) {
 	a.announce("searching for faults that hit the bug more often", out.Quiet)
-	progress := a.progressOf(run.Options, out.Quiet)
+	ctx, progress := a.progressOf(ctx, lab, run.Options, out.Quiet)
 	m := &hitrate.Meter{Hit: d.Hit, Seed: run.Options.Seed, Budget: f.saveBudget(run), Progress: progress.countRuns}
 	better, err := m.Improve(ctx, lab, run, original)
 	progress.clear()
@@ -128,7 +128,7 @@ func (a *app) measureDraft(ctx context.Context, f shrinkFlags, d *draft, m *hitr
 	}
 	// The file's own seeds may show further symptoms of the bug, with which an open file would fail at once.
 	o.Brief = true
-	progress := a.progressOf(o, out.Quiet)
+	ctx, progress := a.progressOf(ctx, lab, o, out.Quiet)
 	defer progress.clear()
 	keep := func(run *labs.Run) (string, error) { collect(run); return "", nil }
 	_, err = labs.DoSet(ctx, lab, o, seeds, keep, func(l labs.Line) {

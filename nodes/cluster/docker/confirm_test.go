@@ -46,7 +46,7 @@ const powerLosses = `faults:
 func TestConfirmationRefusesWhatCannotMove(t *testing.T) {
 	lab := labWith(t, map[string]string{"bin.yaml": "format: 1\nlab: register\nrun: {bin: /bin/sh}\nfaults: []\n"})
 	lab("run register --nemesis none --time 2s", cmd.Held)
-	lab("replay --on sim", cmd.Usage, "only docker can replace the saved runtime")
+	lab("replay --on cloud", cmd.Usage, "only docker or sim can replace the saved runtime")
 	lab("replay --on process", cmd.Usage, "use --on docker to replay")
 	lab("replay --on docker --exact", cmd.Usage, "--exact needs the simulator")
 	lab("regress bin.yaml --on docker --note", cmd.Usage, "--note cannot be combined with --on")

@@ -300,7 +300,7 @@ func TestUnrunnableImageIsReported(t *testing.T) {
 			}
 			lab := exec.Command(self, append([]string{"run", "multi-master", "--time", "2s", "--store", t.TempDir()}, c.args...)...)
 			out, _ := lab.CombinedOutput()
-			text := string(out)
+			text := strings.Replace(string(out), "lab:   0.0 s  starting 9 nodes\n", "", 1)
 			if lab.ProcessState.ExitCode() != c.status || !strings.Contains(text, c.want) || strings.Count(text, "\n") > 3 {
 				t.Errorf("status %d: %s", lab.ProcessState.ExitCode(), text)
 			}
