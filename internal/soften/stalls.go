@@ -20,6 +20,9 @@ const (
 	aftereffectMax    = 3 * time.Second
 )
 
+// Overloaded starts the clause that [Judge] adds to the reason of a failure that stalls may have caused.
+const Overloaded = "; the machine was overloaded "
+
 // Judge checks h as if the machine had not stalled, so that no stall turns a failure into a pass. It doubts a failure
 // in two cases: the stalls cover the Delay of each violation, or the failure disappears when check is called again with
 // the stalls, and skips the samples that are [Disturbed]. aftereffects says whether those count towards a Delay.
@@ -40,7 +43,7 @@ func Judge(check func(*history.History) history.Result, h *history.History, stal
 	}
 	if r.Verdict == history.Fail {
 		r.Verdict, r.Doubt = history.Undetermined, true
-		r.Reason += "; the machine was overloaded " + describe(h, r, stalls) + ", which may be the cause"
+		r.Reason += Overloaded + describe(h, r, stalls) + ", which may be the cause"
 	}
 	return r
 }

@@ -112,6 +112,9 @@ func (p *printer) fitted(lines int, verbose bool, print func(*printer, detail)) 
 // explanation prints x. The contrast and the certainty are printed only with every detail.
 func (p *printer) explanation(x *explain.Explanation, d detail) {
 	verbose := d == detail{}
+	if x.Original != nil && tooBusy(x.Original) {
+		p.Paragraph(busyLead + "this run, so the nodes may be correct; " + busyRemedy + ".")
+	}
 	if reduction := page.Reduction(x); reduction != "" {
 		p.Text(reduction)
 	}

@@ -10,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/internal/excerpt"
+	"faultlab/internal/soften"
 	"faultlab/internal/spelling"
 	"faultlab/labs"
 	"faultlab/nemesis"
@@ -36,11 +37,33 @@ type failure struct {
 	name, where     string
 	statement, seen string
 	others          []string // the names of the other violations
+
+	busy bool // see tooBusy
+}
+
+// The texts for a run whose verdict is unknown because of a busy machine.
+const (
+	busyLead   = "The machine was too busy to judge "
+	busyRemedy = "repeat the run when the machine is idle"
+)
+
+// stalled reports whether the reason of a doubted violation blames stalls of the machine.
+func stalled(reason string) bool { return strings.Contains(reason, soften.Overloaded) }
+
+// tooBusy reports whether a busy machine made the verdict unknown: it starved a node, or may have caused each violation.
+func tooBusy(run *labs.Run) bool {
+	otherBreak := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Starved })
+	if run.Verdict != history.Undetermined || otherBreak {
+		return false
+	}
+	all := run.Violations()
+	otherDoubt := slices.ContainsFunc(all, func(j labs.Judged) bool { return !stalled(j.Reason) })
+	return len(all)+len(run.Broken) > 0 && !otherDoubt
 }
 
 // failureOf returns the failure of a single run.
 func failureOf(run *labs.Run) failure {
-	f, all := failure{subject: "The run", diagnostics: run.Diagnostics}, run.Violations()
+	f, all := failure{subject: "The run", diagnostics: run.Diagnostics, busy: tooBusy(run)}, run.Violations()
 	if run.Whole == history.Fail || run.Doubted() && run.Has("") {
 		f.whole, f.stack = run.Reason, stackOf(run)
 	}
@@ -83,8 +106,12 @@ func isManualAction(w history.Window) bool {
 // other violations.
 func (p *printer) failure(f failure, verbose bool) {
 	failed := " failed because "
+	headline, also := f.name+" was violated", "Also violated: "
+	if f.busy {
+		headline, also = busyLead+f.name, "Also unknown: "
+	}
 	if f.name != "" {
-		p.Paragraph(f.name + " was violated" + f.where + ".")
+		p.Paragraph(headline + f.where + ".")
 		p.Prefixed(ruleLabel, phrase.OneLine(f.statement))
 		p.Prefixed(seenLabel, phrase.OneLine(phrase.Sentence(f.seen)))
 		failed = " also" + failed
@@ -96,7 +123,7 @@ func (p *printer) failure(f failure, verbose bool) {
 		p.Paragraph(f.subject + failed + phrase.Sentence(f.whole))
 		p.stack(f.stack, verbose)
 	}
-	p.named("Also violated: ", f.others, verbose)
+	p.named(also, f.others, verbose)
 }
 
 // withoutTraceback returns a reason without its quotation, if that ends with one of the exceptions in d. It keeps the
@@ -151,6 +178,9 @@ func (p *printer) commands(repeat string, f FollowUp, unsupported []string) {
 // whyUnknown prints the first guarantee that makes a run unknown, and the remedy. If the run is unknown as a whole, the
 // verdict has the cause instead.
 func (p *printer) whyUnknown(run *labs.Run, verbose bool) {
+	if tooBusy(run) {
+		p.Paragraph(busyLead + "the run.")
+	}
 	if stack := stackOf(run); stack != "" {
 		p.Line(fmt.Sprintf("The simulator stopped %s here:", run.Broken[0].Node))
 		p.stack(stack, verbose)
@@ -214,7 +244,9 @@ func verdictReason(run *labs.Run, all bool) string {
 	if violations := run.Violations(); len(violations) > 0 {
 		clauses = append(clauses, list(violations)+" violated")
 	}
-	if run.Doubted() {
+	if run.Doubted() && tooBusy(run) {
+		clauses = []string{"the machine was too busy to judge " + list(run.Violations())}
+	} else if run.Doubted() {
 		clauses = []string{strings.Join(clauses, "; ") + ", but the failure is doubted"}
 	}
 	if run.Whole == history.Undetermined && (broke < 0 || !run.Doubted()) {

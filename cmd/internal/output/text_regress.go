@@ -84,7 +84,11 @@ func (p *printer) failedRegression(t regression.Result) {
 	if t.Since != "" {
 		since = " (it had passed since " + t.Since + ")"
 	}
-	p.Text(fmt.Sprintf("%s failed with seed %d: %s%s", t.File, t.Seed, t.Guarantee, since))
+	headline := t.File + " failed"
+	if t.Doubted && stalled(t.Reason) {
+		headline = busyLead + t.File
+	}
+	p.Text(fmt.Sprintf("%s with seed %d: %s%s", headline, t.Seed, t.Guarantee, since))
 	p.Text("  " + t.Reason)
 	for _, op := range t.Operations {
 		p.Text("  " + op)
