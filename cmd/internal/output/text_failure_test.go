@@ -8,7 +8,9 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/internal/excerpt"
+	"faultlab/internal/soften"
 	"faultlab/labs"
+	"faultlab/nodes"
 )
 
 func TestViolationNamesTheActiveFaultAndNoManualAction(t *testing.T) {
@@ -64,6 +66,35 @@ func TestOmittingATracebackKeepsTheRestOfTheReason(t *testing.T) {
 	} {
 		if got := withoutTraceback(reason, d); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestBusyMachineLeadsOnlyIfItMadeTheVerdictUnknown(t *testing.T) {
+	h := &history.History{End: time.Minute, Stalls: []history.Stall{{Start: time.Second, End: 9 * time.Second}}}
+	judged := func(id string, r history.Result) labs.Judged {
+		return labs.Judged{Guarantee: labs.Guarantee{ID: id}, Result: soften.Check(h, func(*history.History) history.Result { return r })}
+	}
+	late := judged("A7", history.Refuted(nil, "no progress").Late(0, 10*time.Second, time.Second))
+	lost := judged("Q1", history.Refuted(nil, "a record was lost"))
+	doubted := judged("Q2", history.Result{Verdict: history.Undetermined, Doubt: true, Reason: "a call is unsupported"})
+	for _, c := range []struct {
+		run         labs.Run
+		first, next string
+	}{
+		{labs.Run{Verdict: history.Undetermined, Judged: []labs.Judged{late}}, busyLead + "A7", busyRemedy},
+		{labs.Run{Verdict: history.Undetermined, Broken: []*nodes.Broken{{Starved: true}}}, busyLead + "the run", busyRemedy},
+		{labs.Run{Verdict: history.Fail, Judged: []labs.Judged{late, lost}}, "Q1", "lab shrink"},
+		{labs.Run{Verdict: history.Undetermined, Judged: []labs.Judged{doubted}}, "Q2", "lab shrink"},
+	} {
+		var out strings.Builder
+		c.run.History = h
+		r := Run{Run: &c.run, Next: FollowUp{Next: "lab shrink"}}
+		p := newPrinter(&out, terminal.Screen{Width: 80})
+		p.cause(r)
+		p.ending(r)
+		if got := out.String(); !strings.HasPrefix(got, c.first) || !strings.HasSuffix(got, c.next+"\n") {
+			t.Errorf("want %q first and %q last:\n%s", c.first, c.next, got)
 		}
 	}
 }

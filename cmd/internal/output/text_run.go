@@ -124,7 +124,9 @@ func (p *printer) ending(r Run) {
 		p.Line("run folder: " + r.Folder)
 	}
 	p.reportPath(r.Folder)
-	if run.Failed() {
+	if tooBusy(run) {
+		p.commands(r.Command, FollowUp{Next: busyRemedy}, nil)
+	} else if run.Failed() {
 		p.commands(r.Command, r.Next, unsupportedOf(run))
 	} else if run.Verdict == history.Undetermined {
 		p.commands("", FollowUp{Next: r.Next.Remedy}, nil)

@@ -202,6 +202,7 @@ func (p *printer) failedRun(r Set, i int, g labs.Group) {
 	}
 	f := failureOfLine(l, r.Set.Guarantees)
 	f.stack, f.diagnostics = details.stack, details.diagnostics
+	f.busy = l.Doubted && stalled(f.seen) && !r.Set.Traits().Deterministic
 	p.failure(f, r.verbose)
 	if g.Runs > 1 {
 		shared := "a similar failure"
@@ -221,7 +222,9 @@ func (p *printer) failedRun(r Set, i int, g labs.Group) {
 		p.Text(fmt.Sprintf("settings of seed %d: %s", l.Seed, strings.Join(l.Knobs, ", ")))
 	}
 	var next FollowUp
-	if l.Folder != "" && r.Next != nil {
+	if f.busy {
+		next.Next = busyRemedy
+	} else if l.Folder != "" && r.Next != nil {
 		next = r.Next(l.Folder)
 		if l.First != "" && len(r.Options.Known.New(l.Signatures)) < len(l.Signatures) { // they may choose a known failure
 			next.Explain += " --check " + l.First
