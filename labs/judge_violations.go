@@ -11,12 +11,32 @@ import (
 )
 
 // Violations returns the failures that count towards the run's verdict, the most basic first: guarantees before
-// implementation checks, then safety before availability and recovery, then in the order of time. Doubted
-// violations come last; see [Run.Doubted].
+// implementation checks, then safety before availability and recovery, then Basic guarantees in the lab's order, and
+// then the others in the order of time. Doubted violations come last; see [Run.Doubted].
 func (run *Run) Violations() []Judged {
+	position := func(j Judged) int {
+		if !j.Basic {
+			return len(run.Judged)
+		}
+		return slices.IndexFunc(run.Judged, func(other Judged) bool { return other.ID == j.ID })
+	}
+	failed := run.violationsByTime()
+	slices.SortStableFunc(failed, func(a, b Judged) int {
+		return cmp.Or(byGravity(a, b), cmp.Compare(position(a), position(b)))
+	})
+	return failed
+}
+
+// byGravity orders violations by their certainty, and then by their rank.
+func byGravity(a, b Judged) int {
+	return cmp.Or(cmp.Compare(b.Verdict, a.Verdict), cmp.Compare(a.rank(), b.rank()))
+}
+
+// violationsByTime is like [Run.Violations], but does not prefer Basic guarantees.
+func (run *Run) violationsByTime() []Judged {
 	failed := slices.DeleteFunc(slices.Clone(run.Judged), func(j Judged) bool { return !j.violated() })
 	slices.SortStableFunc(failed, func(a, b Judged) int {
-		return cmp.Or(cmp.Compare(b.Verdict, a.Verdict), cmp.Compare(a.rank(), b.rank()),
+		return cmp.Or(byGravity(a, b),
 			cmp.Compare(run.evidentAt(a), run.evidentAt(b)), cmp.Compare(a.vagueness(), b.vagueness()))
 	})
 	return failed
@@ -60,7 +80,7 @@ func (run *Run) earliest() (id string, at time.Duration) {
 		crashAt = crash.At
 	}
 	at = math.MaxInt64
-	for i, j := range run.Violations() {
+	for i, j := range run.violationsByTime() {
 		evident := run.evidentAt(j)
 		if len(j.Ops) == 0 && len(j.Times) > 0 && (i == 0 || crashAt < at) {
 			evident = slices.Max(j.Times)

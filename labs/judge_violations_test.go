@@ -89,3 +89,23 @@ func TestShrinkerRejectsNewCrashBeforeViolation(t *testing.T) {
 		}
 	}
 }
+
+func TestBasicViolationsLeadTheirClassAndKeepTheEarliestFailure(t *testing.T) {
+	run := failedRun(nil, history.Result{Ops: []int{1}})
+	add := func(id string, tier Tier, op int) {
+		run.Judged = append(run.Judged, Judged{Guarantee{ID: id, Tier: tier, Basic: true}, history.Refuted([]int{op}, "wrong")})
+	}
+	add("X1", TierImplementation, 2)
+	add("A1", TierGuarantee, 0)
+	add("S2", TierGuarantee, 3)
+	add("S3", TierGuarantee, 2)
+	if got, want := run.Signatures(), []string{"S2", "S3", "S1", "A1", "X1"}; !slices.Equal(got, want) {
+		t.Errorf("the order is %v, want %v", got, want)
+	}
+	if run.Earliest() != "S1" || run.FailedAt() != 2*time.Second {
+		t.Errorf("the earliest failure is %s at %s", run.Earliest(), run.FailedAt())
+	}
+	if !run.Gravest("S1") {
+		t.Error("a regression file about S1 would no longer describe the run")
+	}
+}

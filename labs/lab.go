@@ -257,6 +257,9 @@ type Guarantee struct {
 	// never changes the verdict of a run.
 	Needs []string
 
+	// Basic means that a violation of the guarantee usually explains those of more specialized ones. It is reported before
+	// the other violations of its tier and class, even if their evidence is earlier. It changes no verdict.
+	Basic bool
 	// Inside means that the checker reads the nodes' internal events. The guarantee is not judged for third-party nodes, which
 	// emit none.
 	Inside bool

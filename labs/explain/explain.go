@@ -156,7 +156,8 @@ func (x *Explanation) choose(check, command string) (failed bool, err error) {
 		} else {
 			check = main.ID
 		}
-		if i := slices.IndexFunc(all, func(j labs.Judged) bool { return j.ID == earliest }); i > 0 {
+		i := slices.IndexFunc(all, func(j labs.Judged) bool { return j.ID == earliest })
+		if i > 0 && !(main.Basic && x.Run.Gravest(earliest)) { // a basic violation explains the others of its class
 			x.note("The original run violated %s earlier, which may be the cause"+hint,
 				spelling.Guarantee(earliest, all[i].Name), command, earliest)
 		}

@@ -61,13 +61,13 @@ func (j *judge) safety() []labs.Guarantee {
 	invariants := checker.All{banks, checker.Invariant[ward]{View: wardView, Holds: ward.covered}}
 	return []labs.Guarantee{
 		{
-			ID: "O1", Name: "linearizable-partition", Class: labs.ClassSafety,
+			ID: "O1", Name: "linearizable-partition", Class: labs.ClassSafety, Basic: true,
 			Statement: "Operations on one key range are linearizable.",
 			Checker: checker.Linearizable[linear.CellState]{
 				Model: linear.Cell(), View: cellView, Pure: true, Lists: j.lists, Effects: touchesRegister,
 			},
 		}, {
-			ID: "O2", Name: "strict-serializable", Class: labs.ClassSafety,
+			ID: "O2", Name: "strict-serializable", Class: labs.ClassSafety, Basic: true,
 			Statement: "Committed transactions have a serial order that respects real time.",
 			Checker:   alsoRefutedBy(checker.All{checker.Isolation{Of: j.lists}, checker.Func(balances)}, invariants),
 		}, {

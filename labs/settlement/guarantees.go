@@ -44,7 +44,7 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 				"or none is. No payment is posted after it expires, give or take the clocks' error.",
 			Checker: check(j.atomic),
 		}, {
-			ID: "L3", Name: "idempotent-write", Class: labs.ClassSafety,
+			ID: "L3", Name: "idempotent-write", Class: labs.ClassSafety, Basic: true,
 			Statement: fmt.Sprintf("Until %s after a payment ends, a retry with its idempotency key returns the same "+
 				"payment. A different request with that key is rejected as a conflict. A clock that runs fast "+
 				"shortens that time by its drift, but no jump does.",
