@@ -8,6 +8,7 @@ import (
 // The known bugs. Each is one branch in the code of this package, of replicated or of raftlog.
 const (
 	readLocal          = replicated.ReadLocal
+	readLocalOnTimeout = "read-local-on-timeout"
 	readPastLocks      = "read-past-locks"
 	iteratesMap        = "apply-iterates-map"
 	blindRetry         = "blind-retry-on-conflict"
@@ -55,16 +56,18 @@ var bugs = []nodes.Bug{
 		About:   "a router that gets no reply retries the transaction under a new id (MongoDB SERVER-48307, TiDB #26359)",
 		Refutes: []string{"O7"}, Seeds: 1,
 	}, {
-		Name:    dedupInMemory,
-		About:   "only the leader's memory records a transaction's id, so the next leader applies a retry again (Midaz #1974)",
+		Name: dedupInMemory,
+		About: "a leader recognizes a retry only while the transaction waits in its memory, so a retry after the " +
+			"reply or at the next leader is applied again (Midaz #1974)",
 		Refutes: []string{"O7"}, Seeds: 1,
 	}, {
 		Name:    decideBeforeLog,
 		About:   "a coordinator announces its decision before logging it, so the next leader may decide differently",
 		Refutes: []string{"O3", "O5", "O7"}, Nemesis: "steps", Seeds: 3,
 	}, {
-		Name:    voteNotPersisted,
-		About:   "a participant votes before its prepare is logged, so the next leader does not know of the vote (TigerBeetle #2996)",
+		Name: voteNotPersisted,
+		About: "a participant votes before its prepare is logged, so its keys are not locked yet, and the next " +
+			"leader does not know of the vote (TigerBeetle #2996)",
 		Refutes: []string{"O3", "O5"}, Seeds: 2,
 	}, {
 		Name:    noGlobalOrder,
@@ -93,12 +96,14 @@ var bugs = []nodes.Bug{
 			"ordered after a split is acknowledged and lost",
 		Refutes: []string{"O1", "O2", "O5"}, Seeds: 2,
 	}, {
-		Name:    noWriteFence,
-		About:   "a fence is kept in the leader's memory and not logged, so the next leader continues under the old epoch (GitHub, October 2018)",
+		Name: noWriteFence,
+		About: "a fence or the handover of a range is kept in the leader's memory and not logged, so the next leader " +
+			"continues under the old epoch (GitHub, October 2018)",
 		Refutes: []string{"O8"}, Seeds: 2,
 	}, {
-		Name:    leaseOnWallClock,
-		About:   "a leader serves reads without a quorum under a lease that it measures by its wall clock (YugabyteDB #975)",
+		Name: leaseOnWallClock,
+		About: "a leader serves reads without a quorum under a lease that it measures by its wall clock, and keeps " +
+			"the lease when it steps down (YugabyteDB #975)",
 		Refutes: []string{"O1", "O2"}, Seeds: 1,
 	}, {
 		Name:    visibleOnArrival,
@@ -137,4 +142,9 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"O14"}, Seeds: 1,
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 1, "O1", "O2", "O3", "O4", "O5"),
+	{
+		Name:    readLocalOnTimeout,
+		About:   "a node that gets no reply from the leader answers a read from its own replica, which may be stale",
+		Refutes: []string{"O1", "O2"}, Nemesis: "partition", Seeds: 2,
+	},
 }

@@ -14,6 +14,10 @@ type node struct {
 	layout  *Layout  // as far as this node knows
 	own     []string // the groups that it is a member of
 	replica *replica // nil unless this node is an analytics replica
+
+	// Only the bug readLocalOnTimeout uses these fields.
+	reads     int                        `inspect:"-"` // numbers the timers
+	fallbacks map[string]func(nodes.Env) `inspect:"-"` // of the pending reads, by timer
 }
 
 // Boot reads the knobs and notes the node's groups, before any log is replayed.
@@ -90,9 +94,11 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// Wake handles the timers of an analytics replica.
+// Wake handles the timers of an analytics replica, and those of withFallback.
 func (n *node) Wake(env nodes.Env, timer string) {
-	if timer == reading {
+	if fallBack := n.fallbacks[timer]; fallBack != nil {
+		fallBack(env)
+	} else if timer == reading {
 		n.resumeQuery(env)
 	} else {
 		n.pull(env)

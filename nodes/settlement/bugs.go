@@ -107,8 +107,8 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"L9"}, Seeds: 2,
 	}, {
 		Name: indexSkips,
-		About: "after a restart, the statement index resumes at the end of the log and lacks the entries since " +
-			"its last save (Radix archive)",
+		About: "after a restart, the statement index lacks the entries of the segment that was not yet full at the " +
+			"last snapshot (Radix archive)",
 		Refutes: []string{"L9"}, Seeds: 5,
 	}, {
 		Name:    fxLegSeparate,
@@ -119,8 +119,9 @@ var bugs = []nodes.Bug{
 		About:   "a quote is not marked as used, so a client's next payment can use it again",
 		Refutes: []string{"L10"}, Seeds: 2,
 	}, {
-		Name:    failOpen,
-		About:   "a payment is allowed if the compliance service does not reply in time",
+		Name: failOpen,
+		About: "a payment is allowed if it has no compliance verdict in time, even if its screening still waits for " +
+			"a quote",
 		Refutes: []string{"L12"}, Seeds: 3,
 	}, {
 		Name:    syncBreaksChain,
@@ -128,17 +129,19 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"L4"}, Seeds: 5,
 	}, {
 		Name: misdirectedOK,
-		About: "an unreadable segment is silently replaced with the first peer's copy, which is not verified " +
+		About: "a damaged segment is silently replaced with the first peer's copy, which is not verified " +
 			"(TigerBeetle #2711)",
 		Refutes: []string{"L6", "L25"}, Seeds: 6, Nemesis: "disk",
 		Unobservable: "peers send correct copies, so only the report of the damage is missing",
 	}, {
-		Name:    decideBeforeLog,
-		About:   "the coordinator sends its decision before it logs it, so the next leader may decide differently",
+		Name: decideBeforeLog,
+		About: "the coordinator sends its decision to post before it logs it, so the payment may still expire, or " +
+			"the next leader may decide differently",
 		Refutes: []string{"L2"}, Seeds: 2,
 	}, {
-		Name:    ackInOneCloud,
-		About:   "the leader acknowledges a payment before a second cloud has it",
+		Name: ackInOneCloud,
+		About: "the leader acknowledges a payment before it is logged in any cloud, under an id that another payment " +
+			"may get",
 		Refutes: []string{"L7"}, Seeds: 2,
 	}, {
 		Name:    balanceFromReplica,
@@ -171,8 +174,9 @@ var bugs = []nodes.Bug{
 		About:   "both regions screen a cross-border payment by the rules of the payer's region",
 		Refutes: []string{"L12", "L29"}, Seeds: 2,
 	}, {
-		Name:    sourceLimitsOnly,
-		About:   "only the source amount is screened, so a payment from another currency evades a region's limit",
+		Name: sourceLimitsOnly,
+		About: "only the source amount is screened, so a cross-border payment evades a region's limit on the " +
+			"destination amount",
 		Refutes: []string{"L12", "L29"}, Seeds: 2,
 	}, {
 		Name:    compactUnexported,
@@ -180,8 +184,8 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"L28"}, Seeds: 4,
 	}, {
 		Name: wallClockPeriods,
-		About: "periods are measured by the leader's wall clock, so a jump forward ends them early, and a retry is " +
-			"paid again",
+		About: "periods are measured by the leader's wall clock, so after a jump forward a shard forgets idempotency " +
+			"keys early, and a retry is paid again",
 		Refutes: []string{"L3"}, Seeds: 2, Nemesis: "clock:jump:offset=15m",
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 1, "L4", "L7", "L9"),
