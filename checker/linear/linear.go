@@ -76,6 +76,9 @@ type Model[S comparable] struct {
 	named    bool // Say and Step name the key
 	distinct bool // no two operations are equal
 
+	// brief replaces Say in the reason of a failure. It is set if the errors of Step name the wrong part of the output.
+	brief func(in any) string
+
 	// part returns the index of the object that an operation acts on. It is set only if the model combines several
 	// objects: see [joint].
 	part func(in any) int

@@ -64,6 +64,14 @@ func who(o *Op) string {
 	return caller + ", " + clock(o.over())
 }
 
+// cite names an operation and its client in the reason of a failure.
+func (m *Model[S]) cite(o *Op) string {
+	if m.brief != nil {
+		return m.brief(o.In) + " (" + who(o) + ")"
+	}
+	return m.say(o.In, o.Out) + " (" + who(o) + ")"
+}
+
 // spent returns the reason for a search that ran out of budget.
 func spent(what string, budget, stage, stages int) string {
 	return fmt.Sprintf("the search gave up after %d %s; it had linearized %d of %d completed operations",
@@ -93,7 +101,7 @@ func around[S comparable](ops []Op, f found[S]) []int {
 func (m *Model[S]) words(ops []Op, f found[S]) (reason string, named []int) {
 	named = []int{f.stuck}
 	o := &ops[f.stuck]
-	said := m.say(o.In, o.Out) + " (" + who(o) + ")"
+	said := m.cite(o)
 	var ways []string
 	for _, w := range f.ways {
 		var err error
@@ -109,7 +117,7 @@ func (m *Model[S]) words(ops []Op, f found[S]) (reason string, named []int) {
 		if w.last >= 0 {
 			l := &ops[w.last]
 			named = append(named, w.last)
-			way += " after " + m.say(l.In, l.Out) + " (" + who(l) + ")"
+			way += " after " + m.cite(l)
 		}
 		ways = append(ways, way)
 	}

@@ -66,6 +66,7 @@ func Table(names ...string) Model[TableState] {
 			return t.rows(t.find(s, TableStep{To: len(t), Low: math.MinInt64, High: math.MaxInt64}))
 		},
 		Binds: t.binds,
+		brief: tableOperation,
 	}
 }
 
@@ -95,14 +96,47 @@ func (t tableNames) step(s TableState, in, out any) (TableState, error) {
 			s[step.Row] = step.Value
 		case i >= len(results):
 		case step.Do == ReadRow && !slices.Equal(results[i], []TableRow{{t[step.Row], s[step.Row]}}):
-			return s, fmt.Errorf("%s is %d", t[step.Row], s[step.Row])
+			return s, t.difference(s, results[i], []TableRow{{t[step.Row], s[step.Row]}})
 		case step.Do == FindRows:
 			if found := t.find(s, step); !slices.Equal(results[i], found) {
-				return s, fmt.Errorf("the result should be %s", t.rows(found))
+				return s, t.difference(s, results[i], found)
 			}
 		}
 	}
 	return s, nil
+}
+
+// difference names one row in which a result differs from the correct one. The two must not be equal.
+func (t tableNames) difference(s TableState, got, want []TableRow) error {
+	for _, r := range got {
+		if row := slices.Index(t, r.Name); row >= 0 && s[row] != r.Value {
+			return fmt.Errorf("it returns %d for row %s, which holds %d", r.Value, r.Name, s[row])
+		}
+	}
+	for _, r := range want {
+		if !slices.Contains(got, r) {
+			return fmt.Errorf("it omits the matching row %s, which holds %d", r.Name, r.Value)
+		}
+	}
+	at := 0
+	for at < len(want) && got[at] == want[at] {
+		at++
+	}
+	return fmt.Errorf("row %s does not belong at position %d of its result", got[at].Name, at+1)
+}
+
+// tableOperation names an operation without its steps, most of which are irrelevant to the row that differs.
+func tableOperation(in any) string {
+	has := func(do TableDo) bool {
+		return slices.ContainsFunc(in.(TableIn).Steps, func(step TableStep) bool { return step.Do == do })
+	}
+	switch {
+	case has(WriteRow):
+		return "an update"
+	case has(FindRows):
+		return "a predicate read"
+	}
+	return "a read"
 }
 
 func (t tableNames) rows(rows []TableRow) string {

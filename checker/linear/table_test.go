@@ -75,12 +75,13 @@ func TestTableModelJudgesSmallHistories(t *testing.T) {
 		{"a row that is being written is found or not", []Op{
 			at(0, "c1", 0, 90, a, done), at(1, "c2", 10, 20, find(-9, 9, 0, 0), done), at(2, "c2", 30, 40, find(-9, 9, 0, 0), found(TableRow{"a", -5}))}, "", nil},
 		{"a row that was written is missed", []Op{
-			at(0, "c1", 0, 10, a, done), at(1, "c2", 11, 20, find(-9, 9, 0, 0), done)}, "k: select values -9 to 9 = [] (client c2, 0.020 s) cannot happen: the result should be [a=-5]", []int{0, 1}},
+			at(0, "c1", 0, 10, a, done), at(1, "c2", 11, 20, find(-9, 9, 0, 0), done)},
+			"k: a predicate read (client c2, 0.020 s) cannot happen: it omits the matching row a, which holds -5 after an update", []int{0, 1}},
 		{"a page lacks its last row", []Op{
-			at(0, "c1", 0, 10, a, done), at(1, "c1", 11, 20, b, done), at(2, "c2", 21, 30, find(-9, 9, 0, 1), done)}, "limit 1 = []", []int{0, 1, 2}},
+			at(0, "c1", 0, 10, a, done), at(1, "c1", 11, 20, b, done), at(2, "c2", 21, 30, find(-9, 9, 0, 1), done)}, "omits the matching row a", []int{0, 1, 2}},
 		{"a row that was seen is gone again", []Op{
 			at(0, "c1", 0, 90, a, done), at(1, "c2", 10, 20, find(-9, 9, 0, 0), found(TableRow{"a", -5})), at(2, "c2", 30, 40, find(-9, 9, 0, 0), done)},
-			"select values -9 to 9 = []", []int{0, 1, 2}},
+			"omits the matching row a", []int{0, 1, 2}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			r := Check(threeRows, tc.ops, Budget{})
@@ -88,6 +89,23 @@ func TestTableModelJudgesSmallHistories(t *testing.T) {
 				t.Errorf("%s: %s %v", r.Verdict, r.Reason, r.Ops)
 			}
 		})
+	}
+}
+
+func TestTableNamesOnlyTheRowThatDiffers(t *testing.T) {
+	search := TableIn{"k", []TableStep{{Do: FindRows, To: 3, Low: 1, High: 2}}}
+	a, b, c := TableRow{"a", 1}, TableRow{"b", 2}, TableRow{"c", 3}
+	for want, rows := range map[string][]TableRow{
+		"it returns 1 for row b, which holds 2":             {a, {"b", 1}},
+		"it omits the matching row b, which holds 2":        {a},
+		"row b does not belong at position 1 of its result": {b, a},
+		"row b does not belong at position 3 of its result": {a, b, b},
+		"row c does not belong at position 3 of its result": {a, b, c},
+		"row z does not belong at position 2 of its result": {a, {"z", 1}, b},
+	} {
+		if _, err := threeRows.Step(TableState{1, 2, 3}, search, [][]TableRow{rows}); fmt.Sprint(err) != want {
+			t.Errorf("%v: got %v, want %s", rows, err, want)
+		}
 	}
 }
 
