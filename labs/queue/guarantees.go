@@ -51,7 +51,7 @@ func (j *judge) safety() []labs.Guarantee {
 				checker.Func(j.complete),
 			},
 		}, {
-			ID: "Q2", Name: "position-agreement",
+			ID: "Q2", Name: "position-agreement", Basic: true,
 			Statement: "An offset of a shard holds the same record for every producer, consumer and region, at all times.",
 			Checker:   withShardLogs(checker.Func(j.agreement)),
 		}, {
@@ -68,7 +68,7 @@ func (j *judge) safety() []labs.Guarantee {
 					checker.DuplicateValue, checker.InconsistentOffsets),
 			},
 		}, {
-			ID: "Q6", Name: "no-phantom",
+			ID: "Q6", Name: "no-phantom", Basic: true,
 			Statement: "Every record in the log was sent by a client before it was polled. A rejected send never " +
 				"appears in the log.",
 			Checker: checker.NonVacuous{
