@@ -54,6 +54,10 @@ func (a *adversary) call(operations []*source, id nodes.ID) {
 // longer.
 func (a *adversary) operateOnAbsent(operations []*source) {
 	leader, absent := a.group[0], a.group[1]
+	deposals := 60 // percent
+	if len(operations) > 0 && !slices.ContainsFunc(operations, func(x *source) bool { return a.g.hasUndo(x.form) }) {
+		deposals = 85 // a long absence matters mainly to a node that misses a lasting change
+	}
 	a.assume(Leader)
 	a.hit(a.kind(partition.Name, a.kind(outages...)), absent)
 	a.sleep(a.duration(time.Second, 6*time.Second))
@@ -63,7 +67,7 @@ func (a *adversary) operateOnAbsent(operations []*source) {
 		operations = only(operations, func(x *source) bool { return !a.g.hasUndo(x.form) })
 	}
 	a.sleep(a.short() / 2)
-	if a.chance(60) {
+	if a.chance(deposals) {
 		a.hit(a.kind(partition.Name, clog.Name), leader)
 		a.sleep(a.duration(time.Second, 3*time.Second))
 		a.stop(a.active...)

@@ -46,7 +46,7 @@ func Families() []Family {
 		{Simple, "repeated crashes, or outages of the leader", "adversary", 1, 4, 7},
 		{Tactics, "around elections and catch-up", "adversary", 2, 9, 5},
 		{Sweep, "at the least tried call sites", "sweep", 0, 3, 4},
-		{Operations, "around administrative operations", "adversary", 0, 0, 7},
+		{Operations, "around administrative operations", "adversary", 0, 0, 12},
 		{Corruption, "damaged files on one node", "adversary", 0, 0, 7},
 		{Dependencies, "HTTP faults, and restarts of services that must drain", "adversary", 0, 0, 9},
 		{Silence, "connections to dependencies that stay silent", "adversary", 0, 0, 2},
