@@ -110,7 +110,7 @@ func TestRefusalWithinTheQuotaViolatesAnInvariant(t *testing.T) {
 	for range recountEvery {
 		w.c.Call(client("A"), "a1", anonymous("cat", 1, "v"), time.Second, func(any, bool) {})
 	}
-	if err := w.c.Run(w.c.Now()+time.Second); !strings.Contains(fmt.Sprint(err), "backlog has only 0") {
+	if err := w.c.Run(w.c.Now() + time.Second); !strings.Contains(fmt.Sprint(err), "backlog has only 0") {
 		t.Errorf("the run ended with %v", err)
 	}
 }

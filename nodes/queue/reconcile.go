@@ -86,8 +86,11 @@ type differing struct {
 	want      *SumAt // the origin's checksum at end; nil before the first reply
 }
 
-// finished reports whether no difference is left in the mirror s.
+// finished reports whether no difference is left in the mirror s, which is nil if it has been removed.
 func (d *differing) finished(s *shard) bool {
+	if s == nil {
+		return true
+	}
 	sum, here := s.sumAt(d.end)
 	return !here || d.low >= d.end || d.want != nil && d.want.There && d.want.Sum == sum
 }
@@ -168,7 +171,7 @@ func (l *leader) narrow(env nodes.Env, c *comparison) {
 	l.n.groups.Ask(env, name(c.Region, l.Number), q, func(env nodes.Env, answer any) {
 		switch s, ok := answer.(Sums); {
 		case l.m.lead != l:
-		case !ok:
+		case !ok, len(q.Fetch) > 0 && len(s.Fetched) == 0: // an origin of an earlier release ignores Fetch
 			l.compared(env, c.Home, NotYet{Why: "who serves the keyspace does not answer"})
 		case l.m.regime(c.Home).Generation != c.Generation:
 			l.compared(env, c.Home, NotYet{Why: "promoted meanwhile"})
@@ -183,11 +186,11 @@ func (l *leader) sums(env nodes.Env, c *comparison, a Sums) {
 	var corrections []Update
 	for _, d := range c.differ {
 		i := slices.IndexFunc(a.Sums, func(s SumAt) bool { return s.Shard == d.shard })
-		if i < 0 { // the origin lacks the shard
+		s := l.m.shards[d.shard]
+		if i < 0 || s == nil { // one of the regions lacks the shard
 			d.low = d.end
 			continue
 		}
-		s := l.m.shards[d.shard]
 		d.advance(s, a.Sums[i])
 		i = slices.IndexFunc(a.Fetched, func(r Records) bool { return r.Shard == d.shard })
 		if i < 0 {
@@ -267,8 +270,11 @@ func (c *rewrite) apply(env nodes.Env, m *machine) any {
 		return nil
 	}
 	for _, u := range c.Shards {
-		env.Reached("queue: a copy was repaired")
 		s := m.shards[u.Shard]
+		if s == nil {
+			continue
+		}
+		env.Reached("queue: a copy was repaired")
 		if removes(u) {
 			s.cut(u.After)
 			r.known = 0 // the mirror may have missed a seal at that offset
