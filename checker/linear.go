@@ -91,9 +91,6 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 		report = linear.Check(c.Model, slices.Collect(ops), c.Budget)
 	}
 	r := report.Result()
-	if r.Verdict == history.Fail {
-		r.Picture = report.Picture
-	}
 	for _, i := range r.Ops { // include the read that proves that an unknown operation took effect
 		if end, appended := ends[i]; appended && end.by >= 0 {
 			r.Ops = append(r.Ops, c.Lists.all(h)[end.by].Index)

@@ -167,7 +167,6 @@ func (o *objects) answer() (a Judgement) {
 		a.Result = history.Doubted("%s cannot be checked: no read returned a value, "+
 			"and no other reply shows the state of the %s", plural(len(o.ops), "operation"), o.name)
 	case a.Verdict == history.Fail:
-		a.Picture = report.Picture
 		o.q.Confirm = nil // the checks for a hint decide no verdict
 		o.suggestInitial(starts, original)
 	case a.Verdict == history.Undetermined && o.q.over() == nil:
