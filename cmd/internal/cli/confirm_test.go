@@ -20,7 +20,7 @@ func TestRealTimeFailureMovesToTheSimulator(t *testing.T) {
 	expect(t, l, "shrink --save r", Failed, "saved without shrinking")
 	expect(t, l, "regress r.yaml --on sim", Failed, "r.yaml --on sim")
 	expect(t, l, "regress r.yaml --on sim --bug none", Held, "did not recur in the simulator")
-	expect(t, l, "replay --on sim --exact", Usage, "saved in the simulator")
+	expect(t, l, "replay --on sim --exact", Usage, "omit --on")
 	expect(t, l, "replay --on sim", Failed, "confirmed in the simulator", "next: ./lab shrink")
 	expect(t, l, "replay --exact", Failed, "the same bytes")
 

@@ -320,6 +320,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	st.OmitDisks = lab.Traits(o).Kernel
 	st.Command = func(uint64, ...uint64) string { return again }
 	t = r.newResult(name, again)
+	t.RealTime = o.Real
 	t.Lab = lab.Name
 	var mu sync.Mutex
 	var first store.KeepFirst

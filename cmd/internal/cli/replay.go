@@ -82,11 +82,8 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
 				}
 			}
 			for _, name := range []string{"exact", "stop-at", "trace"} {
-				if f.on == onSim && c.Flags().Changed(name) {
-					return usage.Errorf("--%s needs a run that was saved in the simulator; omit it or --on", name)
-				}
 				if f.on != "" && c.Flags().Changed(name) {
-					return usage.Errorf("--%s needs the simulator; omit --on", name)
+					return usage.Errorf("--%s needs the simulator as the saved runtime; omit --on", name)
 				}
 			}
 			if f.on == onProcess {

@@ -55,7 +55,7 @@ enough seeds to catch the bug with a probability of 99%, or says that --budget i
 A run that no longer fails is saved without shrinking. So is a real-time run of a built-in lab,
 unless --attempts is given.
 
-The exit status is 1, that of the smallest or the saved run. It is 0 if the run no longer fails,
+The exit status is 1, that of the smallest or the saved run. It is 0 if a replay no longer fails,
 as on a build in which the bug is fixed.`,
 		Example: `  lab run LAB --bug BUG --nemesis all
   lab shrink

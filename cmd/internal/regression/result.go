@@ -37,7 +37,8 @@ type Result struct {
 	// Reason then has it in words.
 	Power *float64 `json:"power,omitempty"`
 
-	Took time.Duration `json:"-"`
+	Took     time.Duration `json:"-"`
+	RealTime bool          `json:"-"`
 }
 
 // Failed reports whether the regression has a failure, doubted or not, that its file does not expect.
