@@ -53,7 +53,10 @@ func (j *judge) answers(h *history.History) (result history.Result) {
 				continue
 			}
 		}
-		if requests++; op.Out == nil {
+		requests++
+		// A client that has turned to another node ignores the first node's reply, even if it arrives in time.
+		ignored := op.Late != nil && op.Late.At <= op.Return
+		if op.Out == nil && !ignored {
 			return history.Refuted([]int{i}, "%s got no reply from node %s, although no fault was active", describe(op), op.Node)
 		}
 	}
