@@ -34,7 +34,9 @@ func (s *slice) losses(in incident) (first []observation) {
 	if first != nil || len(lost) == 0 {
 		return first
 	}
-	e := slices.MaxFunc(lost, func(a, b *trace.Event) int { return cmp.Compare(s.weights[a.ID], s.weights[b.ID]) })
+	e := slices.MaxFunc(lost, func(a, b *trace.Event) int { // among equals, the earliest write is the source of the others
+		return cmp.Or(cmp.Compare(s.weights[a.ID], s.weights[b.ID]), cmp.Compare(b.Cause, a.Cause))
+	})
 	lost = slices.DeleteFunc(lost, func(o *trace.Event) bool { return !s.sameLoss(e, o) })
 	text := fmt.Sprintf("At %s, %s lost a write to %s, because %s: %s",
 		moment(e.At), s.list(lanesOf(lost, nodeOf)), fileName(e.Name), lossReason(e),
