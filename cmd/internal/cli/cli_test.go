@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -208,7 +209,8 @@ func TestExitStatuses(t *testing.T) {
 			if status != test.want || !strings.Contains(err, test.err) || (err == "") != (test.err == "") {
 				t.Errorf("status %d, %q; want %d, %q\n%s", status, err, test.want, test.err, out)
 			}
-			if strings.Count(err, "\n") > 1 || strings.Contains(err, "goroutine") {
+			message := slices.DeleteFunc(slices.Collect(strings.Lines(err)), isProgressLine)
+			if len(message) > 1 || strings.Contains(err, "goroutine") {
 				t.Errorf("more than a sentence on standard error: %s", err)
 			}
 			filepath.WalkDir(".", func(path string, _ fs.DirEntry, _ error) error {
@@ -584,4 +586,9 @@ func main() { os.Exit(cmd.Main(register.Lab())) }
 	if status, ok := err.(*exec.ExitError); !ok || status.ExitCode() != Usage {
 		t.Errorf("an unknown lab: %v\n%s", err, out)
 	}
+}
+
+// isProgressLine reports whether a line announces a phase or a fault of a run in real time.
+func isProgressLine(line string) bool {
+	return regexp.MustCompile(`^lab: +[\d.]+ s  `).MatchString(line)
 }

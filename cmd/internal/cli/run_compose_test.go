@@ -197,7 +197,7 @@ func TestAFailedComposeRunFitsOnAScreenAndItsCommandsWork(t *testing.T) {
 	wide := func(line string) bool {
 		return utf8.RuneCountInString(line) > 80 && !strings.HasPrefix(line, "repeat it:")
 	}
-	result := slices.DeleteFunc(slices.Clone(lines), regexp.MustCompile(`^lab: +[\d.]+ s  `).MatchString) // without the progress
+	result := slices.DeleteFunc(slices.Clone(lines), isProgressLine)
 	if len(result) > screenLines || slices.ContainsFunc(lines, wide) {
 		t.Errorf("%d lines:\n%s", len(lines), out)
 	}
