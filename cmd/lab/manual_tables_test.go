@@ -138,6 +138,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 var explained = []string{
 	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
 	"variable | effect",
+	"design | guarantee | object | model",
 	"line | content",
 	"task | mistakes that it exposes | stages",
 	"property | values | fixed by",
