@@ -8,6 +8,7 @@ import (
 // The known bugs. Each is one branch in the code, at the place of the real bug.
 const (
 	unlockBeforeRead   = "unlock-before-read"
+	fundsUnchecked     = "funds-unchecked"
 	idemCheckThenAct   = "idem-check-then-act"
 	idemInMemory       = "idem-in-memory"
 	idemIgnoresBody    = "idem-ignores-body"
@@ -189,4 +190,9 @@ var bugs = []nodes.Bug{
 		Refutes: []string{"L3"}, Seeds: 2, Nemesis: "clock:jump:offset=15m",
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 1, "L4", "L7", "L9"),
+	{
+		Name:    fundsUnchecked,
+		About:   "a shard does not check the payer's funds, so a single payment can overdraw an account",
+		Refutes: []string{"L8"}, Seeds: 2,
+	},
 }

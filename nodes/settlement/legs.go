@@ -89,7 +89,7 @@ func (m *machine) short(o *Order, legs []Leg) string {
 // obstacle returns the reason why this shard cannot post its part of an order, or "".
 func (m *machine) obstacle(o *Order) string {
 	legs := legsOf(o, m.Name)
-	if why := m.short(o, legs); why != "" && m.bug != unlockBeforeRead {
+	if why := m.short(o, legs); why != "" && m.bug != unlockBeforeRead && m.bug != fundsUnchecked {
 		return why
 	}
 	if m.strict {
