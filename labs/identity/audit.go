@@ -10,17 +10,18 @@ import (
 )
 
 var (
-	seedHead = []byte{0x58, ed25519.SeedSize} // of 32 bytes in CBOR
-	// What stands in PKCS #8 before a private key of RSA, and nowhere else.
+	seedHead = []byte{0x58, ed25519.SeedSize} // the CBOR header of a 32-byte string
+	// rsaHead is the byte sequence that precedes an RSA private key in PKCS #8, and occurs nowhere else on a disk.
 	rsaHead = []byte("\x02\x01\x00\x30\x0d\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01\x05\x00\x04\x82")
 )
 
-// keysStay is the proof that no organisation can sign for another: all 32 bytes on each disk are tried as a private key.
+// keysStay returns the audit F1, which checks that no group can sign for another. It searches every disk for RSA
+// private keys, and tries every 32-byte CBOR string as an Ed25519 seed.
 func keysStay() labs.Audit {
 	return labs.Audit{
 		ID: "F1", Name: "keys-stay-home", Statement: "No organisation's private key is on another organisation's disk.",
 		Check: func(run *labs.Run, disks []labs.Disk) history.Result {
-			owner := map[string]string{} // by public key
+			owner := map[string]string{} // group names, by public key
 			for i := range run.History.Events {
 				if b, ok := run.History.Events[i].Event.(identity.Signs); ok && len(b.X) > 0 {
 					owner[string(b.X)] = b.Org
@@ -48,7 +49,7 @@ func keysStay() labs.Audit {
 	}
 }
 
-// keysIn names those whose private keys are in some bytes.
+// keysIn returns the groups whose private keys occur in data. owner maps Ed25519 public keys to their groups.
 func keysIn(data []byte, owner map[string]string) (whose []string) {
 	if bytes.Contains(data, rsaHead) {
 		whose = append(whose, identity.SAMLOrg)

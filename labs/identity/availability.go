@@ -70,7 +70,7 @@ func unreachable(o standard.Outage) labs.Guarantee {
 	return g
 }
 
-// askedOf is the group that decides an operation.
+// askedOf returns the name of the group that decides an operation.
 func askedOf(op *history.Op) string {
 	switch in := op.In.(type) {
 	case identity.Authorize:

@@ -20,40 +20,41 @@ import (
 
 const (
 	lives   = identity.TokenLifetime
-	surely  = lives - time.Second // because a token's dates are in whole seconds
+	surely  = lives - time.Second // minimum lifetime, because a token's dates are in whole seconds
 	endless = time.Duration(math.MaxInt64)
 )
 
-// Facts are what the promises need to know of a history: who was given what, and when it ended.
+// facts is the data that the checkers derive from a history: the credentials that were issued, and the operations that
+// may have ended each session.
 type facts struct {
 	h         *history.History
 	t         nodes.Topology    // for the knobs
-	tokens    map[string]*issue // by their text
+	tokens    map[string]*issue // issued tokens and SAML responses, by their text
 	sessions  map[string]*login
-	codes     map[string]int           // the operations that they were given in
-	refreshes map[string]string        // refresh tokens that somebody was given, with the client
-	missing   map[int]string           // what operations lack, so that they are refused and change nothing
-	buys      map[string][]purchase    // by code, or by the ID of an assertion
-	asked     map[string]time.Duration // when a request was asked for first, by its name
+	codes     map[string]int           // by authorization code, the index of the operation that returned it
+	refreshes map[string]string        // by issued refresh token, the client that received it
+	missing   map[int]string           // by operation index, the requirement that an invalid request fails
+	buys      map[string][]purchase    // attempts to redeem, by code, refresh token or SAML assertion
+	asked     map[string]time.Duration // by request name, the time of the first attempt
 	signs     []signing
-	said      map[string]said // tokens that were read
-	clocks    bool            // a clock was wrong, so that nothing is known of dates
+	said      map[string]said // cache of decoded tokens
+	clocks    bool            // a clock was skewed, so lifetimes cannot be judged
 }
 
-// An issue is a token or a SAML response that somebody was given, and what it must say.
+// An issue is a token or SAML response that a client received, together with its expected contents.
 type issue struct {
 	op       int
 	session  string
-	sub, org string // whose it is, and for whom
+	sub, org string // the user, and the audience
 	scope    string
 	act      []string
 	kid      string
 	claims   identity.Claims
-	from, to time.Duration // it surely lives from when it was told to then
-	dead     time.Duration // and surely does not from then on
+	from, to time.Duration // the token is definitely valid in this interval, which starts at the reply
+	dead     time.Duration // the token has definitely expired after this time
 }
 
-// A login is a session, and what may have ended it.
+// A login is a session, with the operations that may have ended it.
 type login struct {
 	sub, scope, nonce string
 	ends              []end
@@ -61,14 +62,14 @@ type login struct {
 
 type end struct {
 	op         int
-	from, done time.Duration // when it was asked for, and when its client was told; endless if it was not
-	revokes    bool          // and is no punishment for a theft
+	from, done time.Duration // when the request was sent and acknowledged; done is endless without an acknowledgement
+	revokes    bool          // true for Revoke and Disable, false for the reuse of a credential
 }
 
-// A purchase is a request that something was spent for.
+// A purchase is an attempt to redeem an authorization code, a refresh token or a SAML assertion.
 type purchase struct {
 	op int
-	id string // its name
+	id string // the request's name, which its retries share
 }
 
 type signing struct {
@@ -118,7 +119,7 @@ func factsOf(h *history.History) *facts {
 	return f
 }
 
-// token notes what a login or a refresh has given.
+// token records operation i, a code redemption or a refresh, and the session and tokens that it returned.
 func (f *facts) token(i int, in identity.Token) {
 	name := f.named(in.ClientAssertion)
 	var a identity.Authorize
@@ -146,7 +147,8 @@ func (f *facts) token(i int, in identity.Token) {
 	}
 }
 
-// exchanged notes what the authority has given for something that was issued. For anything else there is nothing to note.
+// exchanged records operation i, a token exchange, and the token that it returned. It ignores an exchange whose subject
+// token was never issued.
 func (f *facts) exchanged(i int, in identity.Exchange) {
 	subject := f.tokens[plain(in.SubjectToken)]
 	if subject == nil {
@@ -165,7 +167,8 @@ func (f *facts) exchanged(i int, in identity.Exchange) {
 	}
 }
 
-// issue notes a token, once.
+// issue records a token that operation i returned, and the bounds of its lifetime. It ignores a token that is already
+// recorded.
 func (f *facts) issue(i int, text string, x issue) {
 	op := &f.h.Ops[i]
 	if f.tokens[text] != nil || text == "" {
@@ -180,7 +183,8 @@ func (f *facts) issue(i int, text string, x issue) {
 	f.tokens[text] = &x
 }
 
-// ended notes all that may have ended sessions: clients that leave, users that are disabled, and whatever was spent twice.
+// ended records every operation that may have ended a session: a revocation, the disabling of a user, or the reuse of a
+// credential.
 func (f *facts) ended() {
 	note := func(id string, x end) {
 		if s := f.sessions[id]; s != nil {
@@ -195,7 +199,7 @@ func (f *facts) ended() {
 		}
 		switch in := op.In.(type) {
 		case identity.Revoke:
-			if f.refreshes[in.Token] != "" { // whoever guesses one ends nothing
+			if f.refreshes[in.Token] != "" { // a guessed token ends no session
 				note(sessionOf(in.Token), x)
 			}
 		case identity.Disable:
@@ -215,7 +219,8 @@ func (f *facts) ended() {
 	}
 }
 
-// cameOf is the session that came of what was bought, or that it is of.
+// cameOf returns the session of a credential, which is a key of f.buys. For an authorization code, that is the session
+// that redeeming the code opened.
 func (f *facts) cameOf(what string) string {
 	for _, p := range f.buys[what] {
 		if out, ok := f.h.Ops[p.op].Out.(identity.Tokens); ok && out.RefreshToken != "" {
@@ -227,19 +232,20 @@ func (f *facts) cameOf(what string) string {
 	return sessionOf(what)
 }
 
-// mayHaveEnded says whether something may have ended a session by a time.
+// mayHaveEnded reports whether a request that may end a session was sent no later than by. It returns true for an
+// unknown session.
 func (f *facts) mayHaveEnded(id string, by time.Duration) bool {
 	s := f.sessions[id]
 	return s == nil || slices.ContainsFunc(s.ends, func(x end) bool { return x.from <= by })
 }
 
-// A said is what a token says, and which key has signed it.
+// A said is a decoded token: its claims, and the id of its signing key.
 type said struct {
 	identity.Claims
 	kid string
 }
 
-// read is the function of that name, which reads each token once.
+// read is like the function read, but caches the result.
 func (f *facts) read(token string) (identity.Claims, string) {
 	x, known := f.said[token]
 	if !known {
@@ -249,7 +255,8 @@ func (f *facts) read(token string) (identity.Claims, string) {
 	return x.Claims, x.kid
 }
 
-// read returns what a token says, and which key has signed it.
+// read returns a JWT's claims and key id, without verifying the signature. It returns zero values for a malformed
+// token.
 func read(token string) (c identity.Claims, kid string) {
 	parts := strings.Split(token, ".")
 	if len(parts) != 3 {
@@ -264,7 +271,7 @@ func read(token string) (c identity.Claims, kid string) {
 	return c, header.Kid
 }
 
-// nameOf is the name of a request, under which it is done once.
+// nameOf returns the name under which an operation's request is applied at most once, or "" if the request has no name.
 func (f *facts) nameOf(op *history.Op) string {
 	switch in := op.In.(type) {
 	case identity.Token:
@@ -277,13 +284,14 @@ func (f *facts) nameOf(op *history.Op) string {
 	return ""
 }
 
-// named is the name that a client has given its request.
+// named returns the name of the request that a client assertion belongs to: the client and the jti, separated by a
+// space.
 func (f *facts) named(assertion string) string {
 	c, _ := f.read(assertion)
 	return c.Issuer + " " + c.ID
 }
 
-// sessionOf is the session of a refresh token, and numberOf which of its tokens it is.
+// sessionOf returns the session id of a refresh token, which has the form "session.number.secret".
 func sessionOf(refresh string) string {
 	id, _, _ := strings.Cut(refresh, ".")
 	return id
@@ -296,7 +304,7 @@ func numberOf(refresh string) int {
 	return n
 }
 
-// plain is a Response without comments, which change nothing of what it says.
+// plain removes the forger's XML comments from a SAML response. Comments do not change the signed contents.
 func plain(response string) string { return strings.ReplaceAll(response, "<!---->", "") }
 
 func within(text, from, to string) string {
@@ -305,13 +313,13 @@ func within(text, from, to string) string {
 	return text
 }
 
-// common are those scopes of the first that are among the second.
+// common returns the scopes in asked that are also in had.
 func common(asked, had string) string {
 	all := strings.Fields(had)
 	return strings.Join(slices.DeleteFunc(strings.Fields(asked), func(s string) bool { return !slices.Contains(all, s) }), " ")
 }
 
-// of are the sessions of a user, in the order of their names.
+// of returns the sorted ids of a user's sessions.
 func (f *facts) of(sub string) (all []string) {
 	for id, s := range f.sessions {
 		if s.sub == sub {
@@ -322,7 +330,7 @@ func (f *facts) of(sub string) (all []string) {
 	return all
 }
 
-// describe names an operation for a reason: "c3's access to A at 12.345 s".
+// describe names an operation in the reason of a verdict, as in "client c3's access to organisation A at 12.345 s".
 func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {

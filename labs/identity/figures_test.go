@@ -18,7 +18,7 @@ func TestFigures(t *testing.T) {
 	trial := labstest.Trial{Lab: Lab(), Start: func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }}
 	f := factsOf(trial.Do(t, labs.Options{Seed: 1, Nemesis: []string{"none"}}).History)
 	took, size := map[string][]time.Duration{}, map[string]int{}
-	held := time.Duration(0) // how long after its revocation a token was taken
+	held := time.Duration(0) // the longest time after a revocation at which a token was still accepted
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if op.Outcome != history.OK {

@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes/identity"
 )
 
-// This file is a forger: it makes tokens that nobody has issued. Each kind is of an attack that has worked somewhere.
+// Kinds of forged credentials. Each is modelled on an attack that has succeeded against a real system.
 const (
 	algNone      = "algorithm none"
 	hmacPublic   = "HMAC with a public key"
@@ -26,7 +26,8 @@ const (
 
 var forgeries = []string{algNone, hmacPublic, otherKey, otherUsers, wrongFor, expired, wrappedXML, unsignedXML, commentedXML}
 
-// forged returns a token that says what a real one says of its user, but that the user is another one.
+// forged returns a forgery of the given kind that has the claims of a real access token, but names another user. public
+// is the issuer's public key.
 func forged(kind, token, user string, public identity.JWK) string {
 	parts := strings.Split(token, ".")
 	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
@@ -57,16 +58,17 @@ func forged(kind, token, user string, public identity.JWK) string {
 			panic(err)
 		}
 		return text
-	case otherUsers: // the key is good for its issuer, who does not speak for them
+	case otherUsers: // the stolen key is valid for B, but B may not issue tokens for this user
 		c.Issuer = "B"
 	}
 	kid, private := identity.Stolen()
 	return identity.SignAccessToken(kid, private, c)
 }
 
-// forgedXML returns a Response made of a real one. A commented one says the same as that, for whoever reads all of it.
+// forgedXML returns a forgery of the given kind, made from a real SAML response. The kind commentedXML only inserts a
+// comment, so a correct parser still reads the original user.
 func forgedXML(kind, response, user string) string {
-	if kind == commentedXML { // C/u17 is C/u1 for whoever reads up to the comment
+	if kind == commentedXML { // a parser that stops at the comment reads C/u17 as C/u1
 		end := strings.Index(response, "</saml:NameID>") - 1
 		return response[:end] + "<!---->" + response[end:]
 	}

@@ -24,8 +24,8 @@ const (
 	askedIn = 2 * identity.KeyLeadTime // from a rotation request until the new key signs, with one change of leader
 )
 
-// keysTakeTurns judges by what groups say when they begin to sign with a key. A leader counts from its beginning, and whatever is
-// wrong in its group may hold it up.
+// keysTakeTurns returns the checker of I10, which uses the Signs events of the groups. A rotation may be late after an
+// election, because a new leader restarts its count, and during any fault that affects the group.
 func keysTakeTurns(groups []replicated.Group) func(*facts) history.Result {
 	return func(f *facts) history.Result {
 		judged := 0
@@ -41,7 +41,7 @@ func keysTakeTurns(groups []replicated.Group) func(*facts) history.Result {
 }
 
 func (f *facts) turns(g replicated.Group) (r history.Result, judged int) {
-	var busy []history.Window // times in which something may hold the group up, or makes it count anew
+	var busy []history.Window // faults that may delay the group, and elections, which restart the count
 	for _, w := range f.h.Windows {
 		if touches(w, g.Voters) {
 			busy = append(busy, history.Window{Start: w.Start, End: w.End})
@@ -58,13 +58,13 @@ func (f *facts) turns(g replicated.Group) (r history.Result, judged int) {
 	rotations := slices.DeleteFunc(slices.Clone(f.h.Windows), func(w history.Window) bool {
 		return w.Kind != "ops" || w.Form != "rotate" || len(w.Nodes) == 0 || !slices.Contains(g.Voters, nodes.ID(w.Nodes[0]))
 	})
-	var at []time.Duration // when each key began to sign
+	var at []time.Duration // when each key started to sign
 	for _, s := range f.signs {
 		if s.Org == g.Name {
 			at = append(at, s.at)
 		}
 	}
-	if len(rotations) > 0 { // a later one may have the ID of the first, and is then done already
+	if len(rotations) > 0 { // only the first is judged: a later request may repeat its ID, and then has no effect
 		if w := rotations[0]; w.Took && !slices.ContainsFunc(at, func(t time.Duration) bool { return w.Start <= t && t <= w.End }) {
 			return history.Refuted(nil,
 				"group %s acknowledged the key rotation that was requested at %s, but kept its key",
@@ -96,7 +96,8 @@ func (f *facts) turns(g replicated.Group) (r history.Result, judged int) {
 	return r, judged
 }
 
-// keptTooLong finds a key that a group publishes though no token lives that it has signed. at is when each began to sign.
+// keptTooLong returns an operation whose reply lists a key of the group after its retention has ended, and the id of
+// that key. kid is "" if there is no such operation. at has the time at which each key started to sign.
 func (f *facts) keptTooLong(group string, at []time.Duration, quiet func(from, to time.Duration) bool) (op int, kid string) {
 	for i := range f.h.Ops {
 		out, _ := f.h.Ops[i].Out.(identity.KeysOk)
@@ -110,7 +111,7 @@ func (f *facts) keptTooLong(group string, at []time.Duration, quiet func(from, t
 	return 0, ""
 }
 
-// touches says that a fault may hold up what these members do together.
+// touches reports whether a fault may delay the Raft group that has the given members.
 func touches(w history.Window, members []nodes.ID) bool {
 	ours := func(id string) bool { return slices.Contains(members, nodes.ID(id)) }
 	return judging.SkewsClocks.Has(w.Kind) || (judging.Harmful|judging.Reorders).Has(w.Kind) &&

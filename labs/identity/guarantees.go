@@ -85,7 +85,7 @@ func sameTokens(first, again *history.Op, sent time.Duration) bool {
 }
 
 func spentOnce(f *facts) history.Result {
-	told := map[string]int{} // the first operation of a name that got tokens
+	told := map[string]int{} // by request name, the latest operation that got tokens
 	sent := map[string]time.Duration{}
 	twice, together := 0, 0
 	for _, what := range slices.Sorted(maps.Keys(f.buys)) {
@@ -148,7 +148,8 @@ func isRefresh(op *history.Op) bool {
 	return ok && in.RefreshToken != ""
 }
 
-// issuedAfter is an operation by which an organisation gave tokens of a session that was asked for after some time; -1: none.
+// issuedAfter returns the index of an operation that was sent after the given time and got a refresh token of the
+// session id. It returns -1 if there is none.
 func (f *facts) issuedAfter(id string, after time.Duration) int {
 	for i := range f.h.Ops {
 		out, ok := f.h.Ops[i].Out.(identity.Tokens)
@@ -159,6 +160,7 @@ func (f *facts) issuedAfter(id string, after time.Duration) int {
 	return -1
 }
 
+// noForgery checks I3.
 func noForgery(f *facts) history.Result {
 	tried := map[string]int{}
 	granted, misused := 0, 0
@@ -167,6 +169,8 @@ func noForgery(f *facts) history.Result {
 		switch in := op.In.(type) {
 		case identity.Access:
 			x := f.tokens[in.Token]
+			// A granted access needs a token that was issued for this organisation, with these rights, and has not
+			// expired.
 			tried[f.kind(op, in.Token, in.Org)]++
 			out, ok := op.Out.(identity.Granted)
 			switch {
@@ -184,6 +188,8 @@ func noForgery(f *facts) history.Result {
 				granted++
 			}
 		case identity.Exchange:
+			// A forged subject token must not yield a real token. Comments are removed before the lookup, because a
+			// commented SAML response is still valid for its original user.
 			tried[f.kind(op, in.SubjectToken, "")]++
 			if out, ok := op.Out.(identity.Tokens); ok {
 				c, _ := f.read(out.AccessToken)
@@ -195,6 +201,7 @@ func noForgery(f *facts) history.Result {
 			}
 		case identity.Token:
 			at, fresh := f.codes[in.Code]
+			// A code is late only if the first attempt was late, because a retry may get the stored tokens afterwards.
 			late := fresh && !f.clocks && f.asked[f.nameOf(op)] > f.h.Ops[at].Return+codeLives
 			if late || f.missing[i] != "" {
 				misused++
@@ -221,12 +228,13 @@ func noForgery(f *facts) history.Result {
 	return r
 }
 
-// grant describes whom an access is for: `user A/u1 (scope "files", actors "portal")`.
+// grant describes the rights of an access, as in `user A/u1 (scope "files", delegation chain "portal")`.
 func grant(user, scope string, actors []string) string {
 	return fmt.Sprintf("user %s (scope %q, delegation chain %q)", user, scope, strings.Join(actors, " "))
 }
 
-// kind says which forgery a token is when it is shown to an organisation, or to the authority; "": none.
+// kind returns the kind of forgery that a token is when op presents it to org, or "" if the token is genuine and valid
+// there. org is "" for the authority.
 func (f *facts) kind(op *history.Op, token, org string) string {
 	x := f.tokens[token]
 	switch {
@@ -307,8 +315,8 @@ func (f *facts) replacedKeys() map[string]time.Duration {
 }
 
 func revokedMeansOut(f *facts) history.Result {
-	over := map[string]end{} // sessions, by the revocation that was confirmed first
-	out := map[string]end{}  // and users
+	over := map[string]end{} // by session, the revocation that was acknowledged first
+	out := map[string]end{}  // by user, the first acknowledged Disable
 	for id, s := range f.sessions {
 		for _, x := range s.ends {
 			if was, known := over[id]; x.revokes && x.done < endless && (!known || x.done < was.done) {

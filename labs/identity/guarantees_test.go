@@ -17,11 +17,11 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A story is a history that a test tells, one operation after another, each 10 ms long.
+// A story builds a test history of sequential operations, each 10 ms long.
 type story struct {
 	h   history.History
 	now time.Duration
-	n   int // names, for requests and sessions
+	n   int // counter for the names of requests and sessions
 }
 
 func (s *story) ask(in, out any) {
@@ -31,7 +31,7 @@ func (s *story) ask(in, out any) {
 	})
 }
 
-// together moves the last operation back, so that it ran together with the one before it.
+// together moves the start of the last operation back, so that it overlaps the previous operation.
 func (s *story) together() {
 	last := &s.h.Ops[len(s.h.Ops)-1]
 	last.Client, last.Call = "c2", last.Call-15*time.Millisecond
@@ -44,13 +44,14 @@ func (s *story) name() string {
 
 var private = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 
-// token is one that lives for 10 s, as all do.
+// token signs the claims with the standard lifetime of 10 s.
 func token(c identity.Claims) string {
 	c.IssuedAt, c.Expiry = jwt.NewNumericDate(time.Unix(100, 0)), jwt.NewNumericDate(time.Unix(110, 0))
 	return identity.Sign("A1", private, c)
 }
 
-// login has a user log in, and returns the purchase with what it has bought.
+// login appends a user's Authorize operation. It returns the request that redeems the code and the correct reply to it,
+// but does not append them.
 func (s *story) login(user string) (identity.Token, identity.Tokens) {
 	session := fmt.Sprint("A", s.name()[1:])
 	s.ask(identity.Authorize{
@@ -64,7 +65,8 @@ func (s *story) given(sub, session string, number int) identity.Tokens {
 	return given(sub, session, number, s.name())
 }
 
-// given is what a request of that name is given.
+// given returns the correct tokens for the portal's request with the given name. number is the number of the refresh
+// token.
 func given(sub, session string, number int, name string) identity.Tokens {
 	access := identity.Claims{Claims: jwt.Claims{Issuer: "A", Subject: sub, Audience: jwt.Audience{"A"}, ID: "portal " + name}, Scope: "openid files", Sid: session, Client: "portal"}
 	id := access
@@ -151,7 +153,9 @@ func TestASessionHasOneLiveRefreshToken(t *testing.T) {
 	repeated.ask(refresh(session, 2, "d"), spent)
 	repeated.judge(t, "a repeated request that ends the session", oneLiveRefresh, history.Fail)
 
-	theft := *s // of a repeated request, the first of which is why it is none
+	// A retry is rejected as a theft. The counterexample must include the first attempt, which shows that it is a
+	// retry.
+	theft := *s
 	first := len(theft.h.Ops) - 1
 	theft.ask(refresh(session, 1, "c"), spent)
 	if r := oneLiveRefresh(factsOf(&theft.h)); r.Verdict != history.Fail || !slices.Contains(r.Ops, first) || !slices.Contains(r.Ops, first+1) {
@@ -380,7 +384,7 @@ func TestSigningKeysMustRotateOnSchedule(t *testing.T) {
 	}
 	judge := keysTakeTurns(identity.Groups(topology))
 	for name, c := range map[string]struct {
-		at      []int // s
+		at      []int // when each key starts to sign, in seconds
 		end     int
 		windows []history.Window
 		want    history.Verdict
@@ -434,7 +438,8 @@ func TestPrivateKeysAreFound(t *testing.T) {
 	}
 }
 
-// What the forger makes must be taken by whoever makes the mistake that it is for, or it tries nothing.
+// Each forgery must have the exact shape that a vulnerable implementation accepts. Otherwise the forgery would test
+// nothing.
 func TestForgedSAMLResponsesHaveIntendedShape(t *testing.T) {
 	const response = `<samlp:Response><saml:Assertion ID="a1"><saml:Issuer>C</saml:Issuer><ds:Signature><x/></ds:Signature><saml:NameID Format="persistent">C/u17</saml:NameID></saml:Assertion></samlp:Response>`
 	const evil = `<saml:Issuer>C</saml:Issuer><saml:NameID Format="persistent">C/u1</saml:NameID></saml:Assertion>`

@@ -1,5 +1,5 @@
 // Package identity is the lab of the identity federation in nodes/identity: its topology, the requests of users,
-// clients, thieves and forgers, and its guarantees and implementation checks I1 to I13, A1 to A3 and R1 to R3.
+// clients, thieves and forgers, and its guarantees and implementation checks I1 to I13, A1 to A3 and R1 to R4.
 // README.md explains the design, and REFERENCE.md lists the guarantees.
 package identity
 
@@ -23,7 +23,7 @@ var readme string
 //go:embed REFERENCE.md
 var reference string
 
-// Lab returns the lab.
+// Lab returns the lab of the identity federation.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "identity",
@@ -33,18 +33,18 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  4, // 4 judges R1 by kind
+		Edition:  4, // edition 4 judges R1 for each kind of request
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
-		FailureIsFinal: true, // what gives tokens has a name, under which it is done once; an access changes nothing
+		FailureIsFinal: true, // a request for tokens is applied at most once per name, and an access changes nothing
 
 		Operations: operations,
 		Resolve:    authority.Resolve,
 		Guarantees: guarantees,
 		Audits:     []labs.Audit{keysStay()},
-		// What some promises speak of has turns of its own.
+		// The added faults give extra weight to the scenarios that particular guarantees need.
 		Faults: append(slices.Clone(labs.SafetyFaults),
 			"partition:region", "partition:region:for=9s", "partition:region:for=10s", "partition:region:for=11s", "partition:region:for=12s", "partition:one-node",
 			"kill:role:for=7s", "kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s", "ops:rotate",
@@ -55,7 +55,8 @@ func Lab() labs.Lab {
 	})
 }
 
-// topology is the three nodes of an organisation in each region, and one of the authority, which is a zone of its own.
+// topology returns 12 nodes in three regions. Each region has three nodes of its organisation and one node of the
+// authority. The authority's nodes form a zone of their own.
 func topology(n int) (nodes.Topology, error) {
 	if n != 0 && n != 12 {
 		return nodes.Topology{}, errors.New("identity needs exactly 12 nodes: " +
@@ -70,7 +71,8 @@ func topology(n int) (nodes.Topology, error) {
 	return t, err
 }
 
-// authority is all nodes of the authority. Most of what strikes at a role takes all of them.
+// authority is the role that consists of all nodes of the authority. Most faults that target a role pick this one, and
+// so affect all of its nodes at once.
 var authority = labs.Crew{Role: "the authority", Has: func(id nodes.ID) bool { return id[1:] == "4" }}
 
 func ground(t nodes.Topology) nemesis.Ground { return authority.Ground(t, identity.Groups(t), 6) }

@@ -18,7 +18,7 @@ const (
 	abroadMost = 400 * time.Millisecond
 )
 
-// Messages between nodes.
+// Numbers of messages between nodes, per step and per request.
 const (
 	forwarding = 2                    // a request to another node, and its reply
 	round      = 4                    // a leader's message to both followers, and their replies
@@ -51,7 +51,7 @@ func latencyBounds(t nodes.Topology) labs.Guarantee {
 	}
 }
 
-// sends returns the most messages that an operation takes.
+// sends returns the maximum number of messages between nodes that an operation needs.
 func sends(op *history.Op) int {
 	switch op.In.(type) {
 	case identity.Access:

@@ -13,7 +13,7 @@ const codeLives = identity.CodeLifetime
 
 // validLoginsAccepted checks I8. Without it, a system that rejects every login would pass.
 func validLoginsAccepted(f *facts) history.Result {
-	disabled := map[string]time.Duration{} // from when that may have been so
+	disabled := map[string]time.Duration{} // by user, when the first Disable was sent
 	logins := 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
@@ -57,7 +57,8 @@ func validLoginsAccepted(f *facts) history.Result {
 	return judging.Enough(r, logins, 50, "login requests succeeded")
 }
 
-// first says that no other request with the same code or assertion was asked before the end of this one.
+// first reports whether op is the only request for a code or SAML assertion that was sent before op returned. Retries
+// of op do not count.
 func (f *facts) first(what string, op *history.Op) bool {
 	return !slices.ContainsFunc(f.buys[what], func(p purchase) bool { return p.id != f.nameOf(op) && f.h.Ops[p.op].Call <= op.Return })
 }

@@ -10,7 +10,7 @@ const protocolIntro = "## Overview\n\n" +
 	"Fields have the names that the standards give them. HTTP and browser redirects are left out, and links between nodes count as\n" +
 	"authenticated. The field `why` of `refused` starts with the OAuth error code."
 
-// protocol declares the requests that external nodes get.
+// protocol returns the requests that an external implementation of a node must serve.
 func protocol() []labs.Endpoint {
 	return append([]labs.Endpoint{
 		standard.Endpoint("Logs a user in at an OpenID Connect organisation.",

@@ -9,9 +9,9 @@ import (
 	"faultlab/nodes/identity"
 )
 
-const drawn = 5 // rotations of each group that the nemesis can draw
+const drawn = 5 // number of distinct rotation ids per group that the nemesis picks from
 
-// operations are what an administrator may ask, beside what every group of consensus can be asked for.
+// operations lists the admin operations: those of every Raft group, and key rotation.
 var operations = append(labs.Administered(identity.Groups), labs.Operation{
 	Kind: "ops", Name: "rotate", About: "rotate the signing key of an organisation or of the authority",
 	Takes: askedIn + 2*slack,

@@ -12,11 +12,10 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Requests that lack what it takes: what strangers and careless clients try, and how it is told from the request alone that it is
-// good for nothing.
+// This file generates invalid requests, as attackers and careless clients send them, and checks that they are rejected.
 
-// lacks says what a request lacks that is refused whatever else is so; "" if it may be good. Of a refresh token that nobody was
-// given somebody has guessed.
+// lacks returns the requirement that an operation's request fails, or "" if the request may be valid. A request that
+// fails a requirement must be rejected at any time, whatever the state of its session.
 func (f *facts) lacks(op *history.Op) string {
 	switch in := op.In.(type) {
 	case identity.Authorize:
@@ -47,10 +46,12 @@ func (f *facts) lacks(op *history.Op) string {
 		switch {
 		case why != "":
 			return why
+		// A refresh token that no earlier operation returned was guessed.
 		case in.RefreshToken != "" && f.refreshes[in.RefreshToken] == "":
 			return "a refresh token that was issued"
 		case in.RefreshToken != "" && f.refreshes[in.RefreshToken] != client:
 			return "a refresh token that was issued to its client"
+		// An intercepted code is useless to another client, and to a caller without the login's PKCE verifier.
 		case fresh && f.h.Ops[at].In.(identity.Authorize).ClientID != client:
 			return "a code that was issued to its client"
 		case fresh && f.h.Ops[at].In.(identity.Authorize).CodeChallenge != identity.Challenge(in.CodeVerifier):
@@ -58,6 +59,8 @@ func (f *facts) lacks(op *history.Op) string {
 		}
 	case identity.Exchange:
 		client, why := f.shown(in.ClientAssertion, identity.Authority)
+		// A client may exchange a token whose audience is the client itself or its organisation, such as A for mail-A.
+		// A SAML response must be addressed to the authority. An unknown subject token is a forgery, which I3 judges.
 		_, home, _ := strings.Cut(client, "-")
 		whose := []string{client, home}
 		if in.SubjectTokenType == "saml2" {
@@ -82,7 +85,7 @@ func (f *facts) lacks(op *history.Op) string {
 	return ""
 }
 
-// shown returns the client that an assertion is of, or what it lacks.
+// shown returns the client that a client assertion authenticates, or the requirement that the assertion fails.
 func (f *facts) shown(assertion, audience string) (client, lacks string) {
 	c, kid := f.read(assertion)
 	switch {
@@ -98,7 +101,7 @@ func (f *facts) shown(assertion, audience string) (client, lacks string) {
 	return c.Issuer, ""
 }
 
-// codes are those of OAuth that a refusal may begin with, by what was asked for.
+// codes returns the OAuth error codes with which a request may be rejected.
 func codes(in any) []string {
 	all := []string{"invalid_request"}
 	switch in.(type) {
@@ -140,8 +143,8 @@ func invalidRequestsRejected(f *facts) history.Result {
 	return judging.Enough(r, len(sorts), 5, "kinds of invalid request were sent")
 }
 
-// poses makes assertions of a client that are not good for what it asks: in another one's name, without a signature, for somebody
-// else, or without a name for the request.
+// poses returns a client assertion with one random defect: another client's signature, no signature, the wrong
+// audience, an unknown client, or no jti.
 func poses(c *labs.Client, client, audience, name string) string {
 	key := identity.ClientKey(client)
 	switch c.Rand.IntN(5) {
@@ -159,7 +162,7 @@ func poses(c *labs.Client, client, audience, name string) string {
 	return identity.Assertion(client, key, audience, "")
 }
 
-// mislead asks for something that is refused, or does nothing.
+// mislead returns a random invalid request, which must be rejected or have no effect.
 func (w *workload) mislead(c *labs.Client, p *person, name string) any {
 	org := identity.Orgs[c.Rand.IntN(2)]
 	login := identity.Authorize{Org: org, User: "guest", Password: identity.Password(org, "guest"), ClientID: "portal", Nonce: name, Scope: "openid files", CodeChallenge: identity.Challenge("v")}
@@ -216,7 +219,7 @@ func (w *workload) mislead(c *labs.Client, p *person, name string) any {
 	return login
 }
 
-// guessed is a refresh token that nobody was given: the next one of its session, or one with another secret.
+// guessed returns a refresh token that was never issued. It changes either the number or the secret of a real token.
 func guessed(c *labs.Client, token string) string {
 	if c.Rand.IntN(2) == 0 {
 		return strings.Replace(token, fmt.Sprintf(".%d.", numberOf(token)), fmt.Sprintf(".%d.", numberOf(token)+1), 1)

@@ -12,20 +12,22 @@ import (
 	"faultlab/nodes/identity"
 )
 
-// A family is a session as its clients know it, by its refresh tokens.
+// A family is the model's state of one session, which clients observe through its refresh tokens.
 type family struct {
-	live  int    // the number of the refresh token that is good; 0: the code has not been spent
-	ended bool   // by whoever may
-	done  string // the requests that were given tokens, each with their number
+	live  int    // the number of the valid refresh token; 0 until the code is redeemed
+	ended bool   // the session was revoked, or one of its credentials was reused
+	done  string // the requests that got tokens, each with the number of its refresh token
 }
 
-// A renewal is a request with one of the refresh tokens; the code is number 0. An empty one ends the session.
+// A renewal is the model's input: a request that presents a refresh token. The field with is the token's number, or 0
+// for the authorization code. If the field request is empty, the renewal is a revocation.
 type renewal struct {
 	session, request string
 	with             int
 }
 
-// The answers that the model tells apart, beside the number of the refresh token that was given.
+// denied is the model's output for a rejected request. The output of a successful request is the number of its new
+// refresh token.
 type denied struct{}
 
 func (denied) String() string { return "rejected" }
@@ -47,7 +49,8 @@ var model = linear.Model[family]{
 		}
 		return fmt.Sprintf("request %q with refresh token %d: %v", r.request, r.with, out)
 	},
-	// A token is given for the one before it, and what is refused may be so for all that came before.
+	// Each refresh token depends on the previous one. A rejection may depend on any other operation that changes the
+	// session.
 	Binds: func(in, out any) (gives, needs []string) {
 		r := in.(renewal)
 		if r.request == "" {
@@ -99,8 +102,8 @@ func renew(s family, in, out any) (family, error) {
 	return s, nil
 }
 
-// oneLiveRefresh judges each session by the model. That a request was refused says nothing of its earlier tries, one of which may
-// have been done: that is an operation of its own, of which nothing is known.
+// oneLiveRefresh checks I2: the history of each session must be linearizable. A rejection does not show that earlier
+// attempts of the request had no effect. A rejected request therefore also adds an operation with an unknown outcome.
 func oneLiveRefresh(f *facts) history.Result {
 	repeated, stolen := 0, 0
 	seen := map[string]bool{}
@@ -108,7 +111,7 @@ func oneLiveRefresh(f *facts) history.Result {
 		switch in := op.In.(type) {
 		case identity.Revoke:
 			if f.refreshes[in.Token] == "" {
-				return nil // guessed
+				return nil // a guessed token ends no session
 			}
 			return []linear.Op{linear.From(op, renewal{session: sessionOf(in.Token)}, nil)}
 		case identity.Disable:
@@ -118,7 +121,7 @@ func oneLiveRefresh(f *facts) history.Result {
 			return all
 		case identity.Token:
 			if f.missing[op.Index] != "" {
-				return nil // who is refused, and changes nothing
+				return nil // an invalid request is rejected, and changes nothing
 			}
 			r := renewal{f.cameOf(in.Code + in.RefreshToken), f.named(in.ClientAssertion), numberOf(in.RefreshToken)}
 			if f.sessions[r.session] == nil {

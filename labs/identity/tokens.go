@@ -52,10 +52,10 @@ func (f *facts) misprint(op *history.Op) string {
 			if out.IDToken+out.RefreshToken != "" {
 				return "an ID token or a refresh token"
 			}
-			c := subject.claims // of a SAML response it has none
+			c := subject.claims // empty if the subject token is a SAML response
 			return differs("an access token", x.claims, identity.Claims{
 				Claims: jwt.Claims{Issuer: identity.Authority, Subject: x.sub, Audience: jwt.Audience{in.Audience}, ID: f.named(in.ClientAssertion)},
-				Scope:  x.scope, Sid: x.session, Client: f.clientOf(in.ClientAssertion), Act: x.claims.Act, // which I6 judges
+				Scope:  x.scope, Sid: x.session, Client: f.clientOf(in.ClientAssertion), Act: x.claims.Act, // I6 judges Act
 			}, c.Expiry, out.ExpiresIn)
 		}
 	}
@@ -67,7 +67,7 @@ func (f *facts) misprint(op *history.Op) string {
 func differs(token string, c, want identity.Claims, until *jwt.NumericDate, expiresIn int) string {
 	want.IssuedAt, want.Expiry = c.IssuedAt, c.Expiry
 	if !reflect.DeepEqual(c, want) {
-		got, _ := json.Marshal(c) // claims were read from JSON
+		got, _ := json.Marshal(c) // cannot fail: the claims were read from JSON
 		right, _ := json.Marshal(want)
 		return fmt.Sprintf("%s with the claims %s instead of %s", token, got, right)
 	}
@@ -90,10 +90,11 @@ func (f *facts) clientOf(assertion string) string {
 	return c.Issuer
 }
 
-// asker is the service that an AuthnRequest is of.
+// asker returns the issuer of an AuthnRequest, which is the requesting service.
 func asker(request string) string { return within(request, "<saml:Issuer>", "<") }
 
-// misprinted is misprint for a SAML response, whose text is known but for the session, the time, the certificate and the signature.
+// misprinted is like misprint, for a SAML response. The request determines all of its text except the session, the
+// times, the certificate and the signature.
 func misprinted(in identity.Saml, response string) string {
 	const instant = "2006-01-02T15:04:05.000Z"
 	id, session := within(in.Request, ` ID="`, `"`), within(response, `SessionIndex="`, `"`)

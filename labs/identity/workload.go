@@ -13,17 +13,17 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// How often in a hundred requests of a person who has logged in.
+// Probabilities of the workload's actions, in percent. leaves and forges refer to the requests of a logged-in user.
 const (
-	leaves    = 1 // a session is ended
+	leaves    = 1 // the user's session is ended
 	forges    = 8
-	repeats   = 30 // of a hundred refreshes
-	steals    = 22 // of a hundred refreshes
-	sharesOne = 35 // of a hundred codes, which another client has too
-	snoops    = 20 // of a hundred codes, which somebody tries first who did not begin the login
-	delays    = 8  // of a hundred codes, which are spent too late
-	disables  = 5  // of a hundred codes, whose user is disabled before they are spent
-	misleads  = 4  // of a hundred requests, which lack something
+	repeats   = 30 // of refreshes: retried after they succeeded
+	steals    = 22 // of refreshes: sent with the previous, spent refresh token
+	sharesOne = 35 // of codes: also redeemed by a second request
+	snoops    = 20 // of codes: first tried with the wrong verifier or client assertion
+	delays    = 8  // of codes: redeemed after they have expired
+	disables  = 5  // of codes: the user is disabled before the code is redeemed
+	misleads  = 4  // of all requests: invalid
 )
 
 const (
@@ -31,48 +31,49 @@ const (
 	usable     = lives * 4 / 5 // a client presents a token until this age
 )
 
-// A workload has each client act for one user after another: it logs in, at home or abroad, goes to what is there and elsewhere,
-// keeps its session alive, and ends it. Some codes and tokens are used by two, and some are forged.
+// A workload makes each client act for one user after another. The user logs in from the home region or another region,
+// accesses local and remote services, refreshes the session, and ends it. Some codes and tokens are reused, and some
+// are forged.
 type workload struct {
 	t      nodes.Topology
 	now    time.Duration // when the last operation returned
 	people map[nodes.ID]*person
-	shared []purchased             // purchases that another client makes
-	served map[string]int          // requests of each organisation's service, which numbers them
-	public map[string]identity.JWK // a key of each organisation
-	left   []identity.Token        // refreshes with what was revoked
-	dead   []held                  // tokens of sessions that were ended
-	old    []held                  // tokens that will have expired
-	forged map[string]int          // how often each kind was tried
+	shared []purchased             // code redemptions that any client may send once they are due
+	served map[string]int          // number of exchanges by each organisation's service, for its request ids
+	public map[string]identity.JWK // one public key of each organisation, for forgeries
+	left   []identity.Token        // refresh requests of ended sessions, yet to be sent
+	dead   []held                  // access tokens of ended sessions
+	old    []held                  // exchanged tokens, kept to be presented after they expire
+	forged map[string]int          // number of forgeries so far, by kind
 	final  map[nodes.ID]int
 }
 
-// A person is the user that a client acts for now, with all that it has for that.
+// A person is the user that a client currently acts for, with the credentials that the client holds for that user.
 type person struct {
 	logins    int
 	org, user string
 	code      string
 	verifier  string
-	snooped   bool   // the code was tried by somebody else
-	response  string // of SAML, not yet exchanged
-	entered   any    // the request that it answers, which others may have seen
-	tried     int    // forgeries that were made of it
+	snooped   bool   // the code has been tried with the wrong verifier or client assertion
+	response  string // a SAML response that has not been exchanged yet
+	entered   any    // the login that returned response, which an eavesdropper may replay
+	tried     int    // number of exchanges that were made from response
 	id        held
-	own       held // the access token for home
+	own       held // the access token for the user's own organisation
 	refresh   string
-	spent     string // the refresh token before it
-	abroad    []held // exchanged tokens
-	again     any    // a request that is made again
-	misled    bool   // nothing comes of the request under way
+	spent     string // the previous refresh token
+	abroad    []held // access tokens from token exchanges
+	again     any    // the request to send next, usually a retry
+	misled    bool   // the request in flight is invalid, so Done ignores its result
 }
 
-// held is a token that somebody has.
+// held is a token that a client holds.
 type held struct {
-	token, org string // it is for that organisation
+	token, org string // org is the token's audience
 	at         time.Duration
 }
 
-// purchased is a purchase that is made from some time on.
+// purchased is a code redemption that becomes due at the time from.
 type purchased struct {
 	identity.Token
 	from time.Duration
@@ -84,10 +85,11 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	}
 }
 
-// Roles returns the number of clients that give every region a user.
+// Roles returns the minimum number of clients, which is one per region.
 func (w *workload) Roles() int { return len(w.t.Regions()) }
 
-// Next has a client go on with what its user does.
+// Next returns a client's next request. In the final phase, each client fetches the keys of the three organisations,
+// and stops.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final {
 		w.final[c.ID]++
@@ -107,6 +109,7 @@ func (w *workload) next(c *labs.Client, p *person) any {
 	n := c.Rand.IntN(100)
 	due := slices.IndexFunc(w.shared, func(b purchased) bool { return b.from <= w.now })
 	switch {
+	// Retries and shared codes come first, so that they closely follow or overlap the original request (I1, I2).
 	case p.again != nil:
 		again := p.again
 		p.again = nil
@@ -122,8 +125,10 @@ func (w *workload) next(c *labs.Client, p *person) any {
 			return w.mistyped(c, p, name)
 		}
 		return w.mislead(c, p, name)
+	// Forgeries need a public key, so keys are fetched often until each organisation's key is known.
 	case len(w.public) < 3 && n < 20 || n == 99:
 		return identity.Keys{Org: identity.Orgs[c.Rand.IntN(3)]}
+	// A login has two steps: the user gets a code or a SAML response, and the client redeems it.
 	case p.org == "":
 		return w.login(c, p, name)
 	case p.code != "":
@@ -136,6 +141,7 @@ func (w *workload) next(c *labs.Client, p *person) any {
 		}
 	case n < forges+leaves:
 		return w.leave(c, p, name)
+	// The refresh tokens and access tokens of ended sessions are still presented, to test revocation (I5).
 	case n < forges+leaves+2 && len(w.left) > 0:
 		b := w.left[0]
 		w.left = w.left[1:]
@@ -147,12 +153,14 @@ func (w *workload) next(c *labs.Client, p *person) any {
 	}
 	w.forget()
 	switch {
+	// Tokens are refreshed well before they expire. Some refreshes present the spent token, as a thief would (I2).
 	case p.refresh != "" && w.now-p.id.at > renewAfter:
 		token := p.refresh
 		if p.spent != "" && c.Rand.IntN(100) < steals {
 			token = p.spent
 		}
 		return identity.Token{Org: p.org, GrantType: "refresh_token", RefreshToken: token, ClientAssertion: asserted("portal", p.org, name)}
+	// A user without a refresh token, as after a SAML login, is replaced once no exchanged token is left.
 	case p.refresh == "" && len(p.abroad) == 0:
 		p.reset()
 		return w.login(c, p, name)
@@ -165,12 +173,12 @@ func (w *workload) next(c *labs.Client, p *person) any {
 	return identity.Access{Org: x.org, Token: x.token}
 }
 
-// asserted is the assertion of a client, with a name for its request.
+// asserted returns a valid client assertion whose jti is name.
 func asserted(client, audience, name string) string {
 	return identity.Assertion(client, identity.ClientKey(client), audience, name)
 }
 
-// login begins a session of another user, mostly one of the region where the client is.
+// login returns the login of a new user, who usually belongs to the organisation in the client's region.
 func (w *workload) login(c *labs.Client, p *person, name string) any {
 	p.logins++
 	p.org = c.Region
@@ -181,8 +189,8 @@ func (w *workload) login(c *labs.Client, p *person, name string) any {
 	return w.enter(c, p, name)
 }
 
-// enter has a user show the password, which is wrong now and then. One SAML response of eight is for another service than the
-// authority, which is then shown it too.
+// enter returns a login request for the current user. 2% of logins have the wrong password. One SAML login in eight is
+// for a service other than the authority, and its response is later presented to the authority anyway.
 func (w *workload) enter(c *labs.Client, p *person, name string) any {
 	password := identity.Password(p.org, p.user)
 	if c.Rand.IntN(50) == 0 {
@@ -205,7 +213,9 @@ func (w *workload) enter(c *labs.Client, p *person, name string) any {
 	}
 }
 
-// buy spends a code, mostly at once. Before, somebody else may come with it, who lacks the verifier or is another client.
+// buy returns the next request of a user who has an authorization code, which usually redeems the code. Sometimes the
+// code is first tried with the wrong verifier or client assertion, is left to expire, or is redeemed after its user is
+// disabled.
 func (w *workload) buy(c *labs.Client, p *person, name string) any {
 	b := identity.Token{Org: p.org, GrantType: "authorization_code", Code: p.code, CodeVerifier: p.verifier, ClientAssertion: asserted("portal", p.org, name)}
 	if !p.snooped && c.Rand.IntN(100) < snoops {
@@ -235,8 +245,9 @@ func (w *workload) buy(c *labs.Client, p *person, name string) any {
 	return b
 }
 
-// respond tries forgeries of a SAML response, and then takes it to the authority. Before, somebody else may ask again what it
-// answers, without the password, or as another user.
+// respond returns the next request of a user who has a SAML response. The client presents two forgeries to the
+// authority, and then the real response, usually with an XML comment inserted. Before that, an eavesdropper may replay
+// the AuthnRequest, with the wrong password or as another user.
 func (w *workload) respond(c *labs.Client, p *person, name string) any {
 	if seen, ok := p.entered.(identity.Saml); ok && c.Rand.IntN(3) == 0 {
 		p.entered, p.misled = nil, true
@@ -258,7 +269,7 @@ func (w *workload) respond(c *labs.Client, p *person, name string) any {
 		b.SubjectToken = forgedXML(kind, p.response, "")
 	}
 	p.response = ""
-	if c.Rand.IntN(4) == 0 { // somebody else has it too
+	if c.Rand.IntN(4) == 0 { // a second request reuses the response
 		other := b
 		other.ClientAssertion = asserted("portal", identity.Authority, name+"b")
 		p.again = other
@@ -270,7 +281,8 @@ func (w *workload) elsewhere(c *labs.Client, org string) string {
 	return identity.Orgs[(slices.Index(identity.Orgs, org)+1+c.Rand.IntN(2))%3]
 }
 
-// exchange asks for a token for another organisation; now and then a service there goes on with what it was given.
+// exchange returns a request to exchange a token for one that another organisation accepts. Either the portal exchanges
+// the user's ID token, or a service exchanges an already exchanged token.
 func (w *workload) exchange(c *labs.Client, p *person, name string) any {
 	scope := []string{"files", "files mail", "files mail admin"}[c.Rand.IntN(3)]
 	if len(p.abroad) > 0 && (p.refresh == "" || c.Rand.IntN(2) == 0) {
@@ -286,7 +298,8 @@ func (w *workload) exchange(c *labs.Client, p *person, name string) any {
 	}
 }
 
-// leave ends a session, whose tokens are still tried for a while. Who is disabled tries to log in again.
+// leave returns a request that revokes the user's session or disables the user. The session's tokens are kept, to be
+// presented later. A disabled user tries to log in again.
 func (w *workload) leave(c *labs.Client, p *person, name string) any {
 	for _, x := range append(p.abroad, p.own) {
 		if x.token != "" {
@@ -306,7 +319,8 @@ func (w *workload) leave(c *labs.Client, p *person, name string) any {
 	return identity.Revoke{Org: was.org, Token: was.refresh}
 }
 
-// forge makes one of the forgeries that were tried least, if there is what it takes.
+// forge returns an access with the least used kind of forged JWT that the client has the tokens for, or nil if there is
+// none.
 func (w *workload) forge(c *labs.Client, p *person) any {
 	kinds := slices.Clone(forgeries[:6])
 	slices.SortStableFunc(kinds, func(a, b string) int { return w.forged[a] - w.forged[b] })
@@ -346,7 +360,7 @@ func (w *workload) forgery(c *labs.Client, p *person, kind string) any {
 	return b
 }
 
-// forget lets go of tokens that are of no use any more.
+// forget discards the tokens that are too old to be presented.
 func (w *workload) forget() {
 	over := func(than time.Duration) func(held) bool {
 		return func(x held) bool { return w.now-x.at > than }
@@ -363,21 +377,23 @@ func (w *workload) forget() {
 
 func (p *person) reset() { *p = person{logins: p.logins} }
 
-// near is a request to the nodes of the client's region, each client to another one first.
+// near addresses a request to the organisation's nodes in the client's region. The clients of a region start at
+// different nodes.
 func (w *workload) near(c *labs.Client, body any) labs.Request {
 	all := w.t.In(c.Region)[:3]
 	first := c.Place() / 3 % 3
 	r := labs.Request{Body: body, To: slices.Concat(all[first:], all[:first]), Wait: 500 * time.Millisecond, Deadline: deadline}
 	switch body.(type) {
 	case identity.Revoke, identity.Disable:
-		r.Wait = time.Second // whoever leaves waits until the node itself gives up
+		r.Wait = time.Second // long enough for the node's own timeout to expire first
 	}
 	return r
 }
 
 const deadline = 1200 * time.Millisecond
 
-// Done notes what a client was given.
+// Done records the credentials that an operation returned. If the user's login or session is rejected, the client
+// starts over with a new user.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	w.now = max(w.now, op.Return)
 	p := w.people[c.ID]
@@ -423,7 +439,8 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
-// since is when a token was given that is exchanged now: what comes of it lives no longer.
+// since returns when the user obtained a token, or the current time if the token is unknown. A token from an exchange
+// inherits this time, because it expires no later than its subject token.
 func (w *workload) since(p *person, token string) time.Duration {
 	for _, x := range append(p.abroad, p.id) {
 		if x.token == token {
@@ -433,7 +450,7 @@ func (w *workload) since(p *person, token string) time.Duration {
 	return w.now
 }
 
-// got takes the tokens of a login or a refresh. What has no answer is asked again.
+// got stores the tokens from the user's code redemption or refresh. If the outcome is unknown, it schedules a retry.
 func (w *workload) got(c *labs.Client, p *person, op *history.Op, in identity.Token) {
 	out, ok := op.Out.(identity.Tokens)
 	mine := in.Code == "" && (in.RefreshToken == p.refresh || in.RefreshToken == p.spent) || in.Code != "" && in.Code != p.code && in.CodeVerifier == p.verifier

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// BenchmarkLogin is what a leader checks and signs for a login.
+// BenchmarkLogin measures the signatures that a leader verifies and creates for one login.
 func BenchmarkLogin(b *testing.B) {
 	b.Run("openid", func(b *testing.B) {
 		k := newKey("A", 7, []byte(strings.Repeat("k", 32)))

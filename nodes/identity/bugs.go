@@ -2,7 +2,7 @@ package identity
 
 import "faultlab/nodes"
 
-// The known mistakes. The last two are our own.
+// Names of the known bugs. All but the last two are modelled on bugs of real systems.
 const (
 	checkThenSpend = "check-then-spend"
 	retryIsTheft   = "retry-is-theft"

@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes/internal/describe"
 )
 
-// description is [replicated.Design.Describe].
+// description describes a value for a trace. It implements [replicated.Design.Describe].
 func description(v any) (d nodes.Description) {
 	switch v := v.(type) {
 	case Keys:
@@ -20,7 +20,7 @@ func description(v any) (d nodes.Description) {
 		d.Text, d.Routine = fmt.Sprintf("version %d, signing keys %v, ended sessions %s",
 			v.Version, ids, describe.List(v.Ended)), true
 	case order:
-		v.At, v.Dice = 0, 0 // the body has them
+		v.At, v.Dice = 0, 0 // omitted from the text; the full body still has them
 		d.Text = describe.Fields(v)
 	case Access:
 		d.Text, d.Keys = tokenText(v.Token)+", at "+v.Org, tokenKeys(v.Token)

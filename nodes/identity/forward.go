@@ -9,18 +9,20 @@ import (
 )
 
 const (
-	passFor = 300 * time.Millisecond // after which another node is asked
+	passFor = 300 * time.Millisecond // timeout after which an access is forwarded to another node
 	passes  = 3
 )
 
-// A passing is what a server knows of accesses that others decide.
+// passing is a server's state for the access requests that it forwards to other organisations.
 type passing struct {
-	next   uint64           // number of the last access; it starts at random, so that a late reply from before a restart matches none
-	passed map[string]*pass // by the timer that ends the patience with a node
-	turn   int              // of the nodes that can decide them
+	// next is the number of the last forwarded access. It starts at a random value, so that a late reply from before a
+	// restart matches no new access.
+	next   uint64
+	passed map[string]*pass // accesses that await a decision, by the name of their timer
+	turn   int              // selects the node of an organisation that a new access is sent to first
 }
 
-// A pass is an access on its way to a node of the organisation that it is for.
+// A pass is an access request that has been forwarded to its target organisation, and awaits a decision.
 type pass struct {
 	Forward
 	client nodes.ID
@@ -31,7 +33,7 @@ type pass struct {
 
 func passTimer(number uint64) string { return fmt.Sprint("pass ", number) }
 
-// pass has an access decided by a node of the organisation that it is for.
+// pass forwards a client's access request to a node of the target organisation.
 func (s *server) pass(env nodes.Env, client nodes.ID, b Access) {
 	s.next++
 	s.forward(env, &pass{Forward: Forward{s.next, b.Token}, client: client, org: b.Org, turn: s.turn})
@@ -46,7 +48,8 @@ func (s *server) forward(env nodes.Env, p *pass) {
 	env.After(passFor, passTimer(p.Number))
 }
 
-// silent passes an access to another node, whose turn it then is for all, and gives up what nobody waits for any more.
+// silent handles the timeout of a forwarded access. It retries at the organisation's next node, which also becomes the
+// first choice for later accesses. After the last attempt it drops the access, because the client has stopped waiting.
 func (s *server) silent(env nodes.Env, p *pass) {
 	env.Reached("identity: an access was passed to another node after silence")
 	delete(s.passed, passTimer(p.Number))
@@ -57,7 +60,8 @@ func (s *server) silent(env nodes.Env, p *pass) {
 	}
 }
 
-// decided tells a client what a node has decided. From anybody else nothing is heard.
+// decided relays a node's decision on a forwarded access to the client. It refuses a decision whose sender is not a
+// node of the cluster.
 func (s *server) decided(env nodes.Env, from nodes.ID, b Decided) {
 	timer := passTimer(b.Number)
 	if _, member := env.Topology().Member(from); !member {

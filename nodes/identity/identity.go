@@ -16,16 +16,17 @@ import (
 )
 
 const (
-	// Authority is the name of the group that signs what all organisations accept.
+	// Authority is the name of the group that issues tokens that every organisation accepts.
 	Authority = "authority"
-	// SAMLOrg is the organisation that speaks SAML, and no OpenID Connect.
+	// SAMLOrg is the organisation that supports SAML instead of OpenID Connect.
 	SAMLOrg = "C"
 )
 
-// Orgs are the organisations. Each stands in the region of its name.
+// Orgs lists the organisations. Each runs in the region of the same name.
 var Orgs = []string{"A", "B", "C"}
 
-// Groups are one for each organisation, with three nodes of its region, and the authority, with the fourth of each.
+// Groups returns the Raft groups. Each organisation has the first three nodes of its region, and the authority has the
+// fourth node of every region.
 func Groups(t nodes.Topology) (all []replicated.Group) {
 	authority := replicated.Group{Name: Authority}
 	for _, org := range Orgs {
@@ -36,7 +37,7 @@ func Groups(t nodes.Topology) (all []replicated.Group) {
 	return append(all, authority)
 }
 
-// OrgOf names the group that a node is of.
+// OrgOf returns the name of the group that a node belongs to: an organisation, or [Authority].
 func OrgOf(t nodes.Topology, id nodes.ID) string {
 	m, _ := t.Member(id)
 	if slices.Index(t.In(m.Region), id) == 3 {
@@ -47,7 +48,7 @@ func OrgOf(t nodes.Topology, id nodes.ID) string {
 
 func membersOf(t nodes.Topology, org string) []nodes.ID { return t.In(org)[:3] }
 
-// group names the group that a request is for.
+// group returns the Raft group that serves a request, or "" if the node's server handles the request.
 func group(request any) string {
 	switch b := request.(type) {
 	case Authorize:
@@ -66,7 +67,8 @@ func group(request any) string {
 	return ""
 }
 
-// patience lets a gateway wait for a rotation, which is acknowledged only when the new key signs.
+// patience returns a gateway's timeouts for a request; 0 selects the default. A rotation gets more time, because it is
+// acknowledged only when the new key starts to sign.
 func patience(request any) (silence, whole time.Duration) {
 	if _, rotates := request.(Rotate); rotates {
 		return 0, KeyLeadTime + time.Second
@@ -74,7 +76,7 @@ func patience(request any) (silence, whole time.Duration) {
 	return 0, 0
 }
 
-// System is the federation, with its known mistakes.
+// System returns the identity federation, including its known bugs.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
 		Name:     "identity",
@@ -90,7 +92,7 @@ func System() nodes.System {
 		Bugs:        bugs,
 		Probes:      probes,
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return newServer(bug, n) },
-		DigestEvery: 32, // a state holds some thousand requests
+		DigestEvery: 32, // a checksum is expensive, because a state holds thousands of stored replies
 
 		Describe: description,
 

@@ -6,13 +6,14 @@ import (
 	"strings"
 )
 
-// What always holds. Each step checks what it has just changed; Holds looks at all of a state now and then. A breach is a mistake
-// of ours and never of the world, so it panics, and says what should hold. With a known mistake nothing is checked: that is for
-// the lab to find by what clients see.
+// This file has the invariants. Each step checks the data that it has just changed, and Holds periodically checks all
+// sessions. A violation is always a bug in this package, never the effect of a fault, so it panics. Most checks are off
+// while a known bug is enabled, because the lab must find that bug in the clients' history.
 
-const holdsEvery = 64 // entries
+const holdsEvery = 64 // log entries between two checks by Holds
 
-// Holds looks at all sessions now and then.
+// Holds checks all sessions once per holdsEvery entries. It panics if an active session has ended, belongs to a
+// disabled user, or never got tokens.
 func (s *state) Holds() {
 	if s.entries++; s.entries%holdsEvery > 0 {
 		return
@@ -44,7 +45,7 @@ func (s *state) checkCode(name string) {
 	}
 }
 
-// checkReply panics if what comes of a request is not what the state has.
+// checkReply panics if r, the outcome of the order o, is inconsistent with the state after o was applied.
 func (s *state) checkReply(o order, r reply) {
 	if s.bug != "" {
 		return
@@ -53,15 +54,19 @@ func (s *state) checkReply(o order, r reply) {
 	id, number, _ := s.holder(r.Refresh)
 	switch {
 	case strings.HasSuffix(r.Why, spentBefore):
+		// A reused code, assertion or refresh token may have been stolen, so its session must have ended.
 		if of := s.spentBy(o); !s.ended(of) {
 			panic("identity: session " + of + " is still active after one of its credentials was reused")
 		}
+	// Any other rejection issues no tokens, so there is nothing to check.
 	case r.Why != "":
 	case o.Spend != "" && s.ended(r.Session):
 		panic("identity: assertion " + o.Spend + " was redeemed for a session that has ended")
 	case r.At == 0 || r.Until <= r.At || r.Until > r.At+tokenLives:
 		panic(fmt.Sprintf("identity: a token has an invalid lifetime, from %d ms to %d ms", r.At, r.Until))
 	case s.org == Authority:
+		// The authority only exchanges tokens. The session is stored at the user's organisation, so only the form of
+		// the reply can be checked here.
 		if len(r.Act) == 0 || r.Act[len(r.Act)-1] != o.Client || r.Client != o.Client || r.Scope == "" || r.Session == "" || r.Refresh != "" || r.Assertion {
 			panic(fmt.Sprintf("identity: an exchanged token must be an access token that names its client, "+
 				"session and scope: %+v", r))
@@ -74,7 +79,7 @@ func (s *state) checkReply(o order, r reply) {
 	}
 }
 
-// spentBy is the session of what a request came with.
+// spentBy returns the id of the session that the order's subject token, authorization code or refresh token belongs to.
 func (s *state) spentBy(o order) string {
 	if o.Act != nil {
 		return o.Act.Session
@@ -88,7 +93,7 @@ func (s *state) spentBy(o order) string {
 	return id
 }
 
-// checkTurn panics if what becomes of a key is not what is next.
+// checkTurn panics if an order publishes, activates or drops a signing key out of sequence.
 func (s *state) checkTurn(o order) {
 	last := 0
 	if len(s.Eras) > 0 {
@@ -111,14 +116,15 @@ func (s *state) checkEras() {
 	}
 }
 
-// checkPublished panics if what is published is not what there is.
+// checkPublished panics if the cached reply to Keys differs from the state in its version, or in its number of keys or
+// ended sessions.
 func (s *state) checkPublished() {
 	p, keys, ended := s.published, len(s.Eras), 0
 	if s.Next != nil {
 		keys++
 	}
 	if s.org == "B" {
-		keys++ // the one that was stolen
+		keys++ // B also publishes the stolen key
 	}
 	for _, e := range s.Eras {
 		ended += len(e.Ended)
@@ -130,7 +136,8 @@ func (s *state) checkPublished() {
 	}
 }
 
-// checkHeard panics if a server decides without a word of the organisation whose session it is.
+// checkHeard panics if the server is about to judge a token, but has never fetched the ended sessions of the user's
+// organisation.
 func (s *server) checkHeard(c Claims) {
 	if s.bug == "" && s.trusts[c.home()].version == 0 {
 		panic("identity: a server judged a token before it had fetched the ended sessions of " + c.home())

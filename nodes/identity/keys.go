@@ -14,17 +14,18 @@ import (
 	"sync"
 )
 
-// A key is one that a group signs with. Its private half is in the group's log, and so on the disks of its members alone.
+// A key is a group's signing key. Its private half is stored in the group's Raft log, and therefore only on the disks
+// of that group's members.
 type key struct {
 	_       struct{} `cbor:",toarray"`
 	Number  int
-	Private []byte // the seed of Ed25519, or PKCS #8
-	Public  []byte // the public key of Ed25519, or an X.509 certificate
+	Private []byte // an Ed25519 seed, or an RSA key in PKCS #8 form
+	Public  []byte // an Ed25519 public key, or an X.509 certificate
 }
 
 func (k key) kid(org string) string { return fmt.Sprint(org, k.Number) }
 
-// A JWK is a public key as organisations publish it, after RFC 7517.
+// A JWK is a JSON Web Key (RFC 7517), the form in which groups publish their public keys.
 type JWK struct {
 	Kid string   `json:"kid" doc:"The id of the key."`
 	Kty string   `json:"kty" doc:"The type of the key."`
@@ -35,7 +36,8 @@ type JWK struct {
 	X5c []string `json:"x5c,omitempty" doc:"The certificate of a SAML key."`
 }
 
-// newKey makes a key. The dice are 32 bytes that nobody else knows.
+// newKey returns a group's signing key with the given number. dice is the Ed25519 seed, 32 secret random bytes. SAMLOrg
+// ignores it, and uses a pregenerated RSA key.
 func newKey(org string, number int, dice []byte) key {
 	if org == SAMLOrg {
 		k := rsaKeys()[number%len(rsaKeys())]
@@ -57,7 +59,7 @@ func (k key) signer() crypto.Signer {
 	return signer.(crypto.Signer)
 }
 
-// okp is the JWK of a key of Ed25519.
+// okp returns the JWK of an Ed25519 public key.
 func okp(kid string, public []byte) JWK {
 	return JWK{Kid: kid, Kty: "OKP", Crv: "Ed25519", X: base64.RawURLEncoding.EncodeToString(public)}
 }
@@ -77,7 +79,8 @@ func (k key) jwk(org string) JWK {
 	}
 }
 
-// name is how what a key has signed names it: by its kid, or, in SAML, by its certificate.
+// name returns the string by which a signed credential refers to the key: the certificate for SAML, and the kid
+// otherwise.
 func (j JWK) name() string {
 	if len(j.X5c) > 0 {
 		return j.X5c[0]
@@ -85,7 +88,7 @@ func (j JWK) name() string {
 	return j.Kid
 }
 
-// public returns the key of a JWK: an ed25519.PublicKey or an *x509.Certificate; nil if it is neither.
+// public returns the key as an ed25519.PublicKey or an *x509.Certificate, or nil if the JWK is malformed.
 func (j JWK) public() any {
 	if len(j.X5c) == 0 {
 		if x, _ := base64.RawURLEncoding.DecodeString(j.X); len(x) == ed25519.PublicKeySize {
@@ -101,7 +104,8 @@ func (j JWK) public() any {
 	return c
 }
 
-// Making a key of RSA takes long, and Go makes none from a seed. So these are kept ready, and used again after the last.
+// readyMade holds pregenerated RSA keys and their certificates, which SAMLOrg uses in a cycle. Generating an RSA key is
+// slow, and Go cannot generate one deterministically from a seed.
 //
 //go:embed keys.pem
 var readyMade []byte
@@ -117,8 +121,9 @@ var rsaKeys = sync.OnceValue(func() (all []key) {
 	}
 })
 
-// Stolen is a key that organisation B has not signed with for long, still publishes, and does not know to be stolen: as one of
-// Microsoft's for consumers was in 2023. It is good for B's users, and for nobody else's.
+// Stolen returns a key that was stolen from organisation B. B stopped signing with the key long ago, but still
+// publishes it and is unaware of the theft, as happened to a Microsoft consumer key in 2023. The key is valid only for
+// B's users.
 func Stolen() (kid string, private ed25519.PrivateKey) {
 	seed := sha256.Sum256([]byte("a key of B that was stolen"))
 	return "B-old", ed25519.NewKeyFromSeed(seed[:])

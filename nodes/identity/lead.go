@@ -16,9 +16,9 @@ import (
 // The phases of a signing key. A leader counts them in its own ticks, and a new leader starts again from 0, so a phase
 // may become longer but never shorter.
 const (
-	KeyLeadTime  = 3 * time.Second               // published before it signs; longer than PollInterval
-	KeySignTime  = 15 * time.Second              // signs; includes the lead time of the next key
-	KeyRetention = TokenLifetime + 2*time.Second // published after it has signed
+	KeyLeadTime  = 3 * time.Second               // published before its first use; longer than PollInterval
+	KeySignTime  = 15 * time.Second              // used for signing; includes the lead time of the next key
+	KeyRetention = TokenLifetime + 2*time.Second // still published after its last use
 )
 
 const (
@@ -28,29 +28,30 @@ const (
 	keepTicks    = int(KeyRetention / tick)
 )
 
-// A leader looks at requests before they are put in the log, and signs what comes of them.
+// A leader validates requests before it proposes them, signs the resulting tokens, and rotates the group's keys.
 type leader struct {
 	s       *state
 	l       *replicated.Lead
-	private map[int]crypto.Signer // keys, by number, as they are needed to sign
+	private map[int]crypto.Signer // cache of parsed private keys, by key number
 
 	ticks   int
-	since   map[doing]int  // when it first saw that
-	rotated map[string]int // rotations that were asked for, with the key that was to be replaced
+	since   map[doing]int  // the tick at which this leader first saw a key's phase, or proposed its step
+	rotated map[string]int // by the id of a Rotate request, the number of the key that it must replace
 }
 
-// A doing is what a key does, by its number: it is published, signs, or goes.
+// A doing identifies a phase or a step in the life of one key. The phases are "published" and "signs". The steps that a
+// leader proposes are "published", "to sign" and "to go".
 type doing struct {
 	does   string
 	number int
 }
 
-// Lead implements what package replicated asks of a state whose leader does more than its log says.
+// Lead returns the [replicated.Leader] that runs while this member leads the group.
 func (s *state) Lead(_ nodes.Env, l *replicated.Lead) replicated.Leader {
 	return &leader{s: s, l: l, private: map[int]crypto.Signer{}, since: map[doing]int{}, rotated: map[string]int{}}
 }
 
-// serves says whether a group does what is asked for at all.
+// serves reports whether this group supports the type of the request.
 func (s *state) serves(request any) bool {
 	switch request.(type) {
 	case Exchange:
@@ -67,7 +68,8 @@ func (s *state) serves(request any) bool {
 	return false
 }
 
-// Asked begins a request, if this group does such a thing.
+// Asked starts to process a request. It refuses a request that the group does not support, and replies NotNow until the
+// group has its first signing key.
 func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	switch {
 	case !d.s.serves(request):
@@ -119,7 +121,8 @@ func (d *leader) token(env nodes.Env, client, id string, o order, b Token) {
 	d.l.Propose(env, replicated.Asker{}, o)
 }
 
-// saml logs a user in. The ID of an AuthnRequest is no secret: so it names the request of this user alone, with the password.
+// saml logs a user in with SAML. The ID of an AuthnRequest is not secret, so saml checks the password first, and
+// includes the user in the request's name. Otherwise, replaying the ID would return another user's stored response.
 func (d *leader) saml(env nodes.Env, a replicated.Asker, o order, b Saml) {
 	r := readAuthnRequest(b.Request)
 	why := d.s.barred(b.User, b.Password)
@@ -135,7 +138,8 @@ func (d *leader) saml(env nodes.Env, a replicated.Asker, o order, b Saml) {
 	}
 }
 
-// revoke ends a session. Of a token that is not valid anyway RFC 7009 wants the same answer.
+// revoke ends the session of a refresh token. It also acknowledges the revocation of an invalid token, as RFC 7009
+// requires.
 func (d *leader) revoke(env nodes.Env, a replicated.Asker, o order, b Revoke) {
 	if id, n, _ := d.s.holder(b.Token); n > 0 {
 		o.End = id
@@ -153,7 +157,8 @@ func (d *leader) rotate(env nodes.Env, a replicated.Asker, b Rotate) {
 	d.settle(env)
 }
 
-// named has a request done that a client has signed.
+// named authenticates a request by its client assertion, and executes it at most once by calling do. The request's
+// name, id, consists of the client and the assertion's jti.
 func (d *leader) named(env nodes.Env, a replicated.Asker, request any, assertion string, do func(client, id string)) {
 	if client, id := asserts(assertion, d.s.org, env.Now()); client != "" {
 		id = client + " " + id
@@ -163,7 +168,9 @@ func (d *leader) named(env nodes.Env, a replicated.Asker, request any, assertion
 	}
 }
 
-// once has a request done, and whoever asks wait for what comes of it. If it was done before, that is all there is to say.
+// once executes the request named id at most once. It calls do for the first attempt, and later attempts wait for the
+// same outcome. If the outcome is already stored, once replies with it. It refuses a request that reuses the name with
+// other parameters.
 func (d *leader) once(env nodes.Env, a replicated.Asker, id string, request any, do func()) {
 	b, _ := request.(Token)
 	first, e := d.s.reply(id)
@@ -182,7 +189,8 @@ func (d *leader) once(env nodes.Env, a replicated.Asker, id string, request any,
 	}
 }
 
-// came is the answer to a request that was done; nil if it was not, or long ago.
+// came returns the signed reply to the request named id. It returns nil if the request has not been applied, or if its
+// stored reply has been deleted.
 func (d *leader) came(id string) any {
 	if r, e := d.s.reply(id); e != nil {
 		return d.signed(id, r, e.Key)
@@ -190,12 +198,14 @@ func (d *leader) came(id string) any {
 	return nil
 }
 
-// reply answers those who wait for what comes of a request that is not put in the log.
+// reply sends an answer to all waiting attempts of the request named id. It is for requests that fail before they are
+// proposed.
 func (d *leader) reply(env nodes.Env, id string, answer any) {
 	d.l.Reply(env, id, func(*replicated.Waiter) any { return answer })
 }
 
-// exchange has the authority look at a token, and then sign what all accept in its place. A SAML response is good for one.
+// exchange validates the subject token at the authority, and proposes to issue an access token for the requested
+// organisation. A SAML response can be exchanged only once.
 func (d *leader) exchange(env nodes.Env, client, id string, b Exchange) {
 	subjectType := strings.TrimPrefix(b.SubjectTokenType, tokenTypeURN)
 	then := func(env nodes.Env, c Claims, x Decided) {
@@ -227,7 +237,8 @@ func (d *leader) exchange(env nodes.Env, client, id string, b Exchange) {
 	}
 }
 
-// exchanged is what a client gets for a token that says this, or why it gets nothing.
+// exchanged returns the contents of the token that a client gets in exchange for a subject token with the claims c, or
+// an OAuth error code. The new token expires no later than the subject token.
 func (d *leader) exchanged(now time.Time, client string, b Exchange, c Claims) (r *reply, why string) {
 	scope := within(b.Scope, c.Scope)
 	if d.s.bug == scopeAsAsked {
@@ -249,7 +260,7 @@ func (d *leader) exchanged(now time.Time, client string, b Exchange, c Claims) (
 	}, ""
 }
 
-// settle answers those whose requests were done.
+// settle answers the waiting requests that have been applied, and the waiting rotations whose new key now signs.
 func (d *leader) settle(env nodes.Env) {
 	d.l.Late(env, 0, func(name string, w *replicated.Waiter) any {
 		if b, rotates := w.Request.(Rotate); rotates {
@@ -262,7 +273,8 @@ func (d *leader) settle(env nodes.Env) {
 	})
 }
 
-// signed is an answer, signed by the key of its time: so it is the same whenever it is given.
+// signed converts a stored reply to the message for the client. k is the key that was current when the request was
+// applied, so every retry gets the same tokens, unless the session has ended since.
 func (d *leader) signed(name string, r reply, k key) any {
 	private := d.private[k.Number]
 	if private == nil {
@@ -303,17 +315,18 @@ func (d *leader) signed(name string, r reply, k key) any {
 	return t
 }
 
-// Told hears nothing: nobody tells it anything.
+// Told does nothing, because this design sends no messages to leaders.
 func (d *leader) Told(nodes.Env, any) {}
 
-// Applied answers those who wait for what was in an entry.
+// Applied answers the waiting requests after a log entry has been applied.
 func (d *leader) Applied(env nodes.Env) { d.settle(env) }
 
-// Tick has keys take turns.
+// Tick rotates the signing keys. It proposes each step once the step is due: to publish the next key, to start signing
+// with that key, and to drop the oldest key.
 func (d *leader) Tick(env nodes.Env) {
 	d.ticks++
 	s, last, age := d.s, 0, signTicks
-	for _, e := range s.Eras { // it counts from its beginning for all that it finds, and not for one after another
+	for _, e := range s.Eras { // a new leader starts counting for all keys at once, not one after another
 		last = e.Key.Number
 		age = d.age("signs", last)
 	}
@@ -332,7 +345,8 @@ func (d *leader) Tick(env nodes.Env) {
 	}
 }
 
-// step puts what becomes of a key in the log, once: nothing is lost that a leader proposes while it leads.
+// step proposes a step of a key rotation, unless this leader has already proposed it. No retry is needed, because a
+// proposal can be lost only if the leader changes.
 func (d *leader) step(env nodes.Env, does string, number int, that func() order) {
 	what := doing{does, number}
 	if _, done := d.since[what]; !done {
@@ -341,7 +355,7 @@ func (d *leader) step(env nodes.Env, does string, number int, that func() order)
 	}
 }
 
-// age is for how many ticks this leader has known that a key does something.
+// age returns the number of ticks since this leader first saw a key in the given phase.
 func (d *leader) age(does string, number int) int {
 	what := doing{does, number}
 	if _, known := d.since[what]; !known {
@@ -350,7 +364,7 @@ func (d *leader) age(does string, number int) int {
 	return d.ticks - d.since[what]
 }
 
-// wanted says whether somebody has asked for a key after the last one.
+// wanted reports whether this leader has received a Rotate request to replace the key with the number last.
 func (d *leader) wanted(last int) bool {
 	for _, number := range d.rotated {
 		if number == last {
@@ -360,13 +374,13 @@ func (d *leader) wanted(last int) bool {
 	return false
 }
 
-// Busy has the leader count ticks.
+// Busy always returns true, because the leader needs every tick to time the phases of keys.
 func (d *leader) Busy() bool { return true }
 
-// Resign forgets what it knew.
+// Resign does nothing, because all of the leader's state is discarded with it.
 func (d *leader) Resign(nodes.Env) {}
 
-// dice are 32 bytes of this node's own chance.
+// dice returns 32 bytes from the node's random source.
 func dice(env nodes.Env) (b []byte) {
 	for range 4 {
 		b = binary.LittleEndian.AppendUint64(b, env.Rand().Uint64())

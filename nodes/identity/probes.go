@@ -1,6 +1,6 @@
 package identity
 
-// probes are all that a node can reach, beside those of package replicated.
+// probes lists the probes that a node can reach, in addition to those of package replicated.
 var probes = []string{
 	"identity: a code was spent twice",
 	"identity: a key was not known, and could not be asked for",

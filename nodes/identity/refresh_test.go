@@ -13,7 +13,7 @@ func (noProbes) Reached(string) {}
 func TestDelayedAttemptOfAnOldRefreshIsNoTheft(t *testing.T) {
 	for request, wantEnded := range map[string]bool{"first": false, "stolen": true} {
 		s := newState("A", "")
-		s.Eras = []era{{Ended: map[string]bool{}}} // it has no replies, as after a rotation
+		s.Eras = []era{{Ended: map[string]bool{}}} // no stored replies, as after their key was dropped
 		s.Sessions["A1"] = session{Refreshed: 1}
 		refresh := func(id, token string) string {
 			return s.refresh(noProbes{}, order{ID: id, Token: &Token{RefreshToken: token}}).Refresh

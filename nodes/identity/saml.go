@@ -13,14 +13,15 @@ import (
 	dsig "github.com/russellhaering/goxmldsig"
 )
 
-// An authnRequest is what is read of a SAML AuthnRequest: who asks, and under which ID.
+// An authnRequest holds the fields of a SAML AuthnRequest that the leader uses: the request's ID and the requesting
+// service.
 type authnRequest struct {
 	XMLName xml.Name `xml:"urn:oasis:names:tc:SAML:2.0:protocol AuthnRequest"`
 	ID      string   `xml:"ID,attr"`
 	Issuer  string   `xml:"urn:oasis:names:tc:SAML:2.0:assertion Issuer"`
 }
 
-// readAuthnRequest reads one. What is none has no ID.
+// readAuthnRequest parses an AuthnRequest. It returns the zero value if the text is malformed.
 func readAuthnRequest(text string) (a authnRequest) {
 	if xml.Unmarshal([]byte(text), &a) != nil {
 		return authnRequest{}
@@ -28,24 +29,24 @@ func readAuthnRequest(text string) (a authnRequest) {
 	return a
 }
 
-// AuthnRequest is that of a service, under an ID that is a name in XML.
+// AuthnRequest returns the XML of an AuthnRequest from the service issuer. id must be a valid XML name.
 func AuthnRequest(issuer, id string) string {
 	return fmt.Sprintf(`<samlp:AuthnRequest xmlns:samlp="urn:oasis:names:tc:SAML:2.0:protocol" xmlns:saml="urn:oasis:names:tc:SAML:2.0:assertion" `+
 		`ID="%s" Version="2.0" IssueInstant="2026-01-01T00:00:00Z"><saml:Issuer>%s</saml:Issuer></samlp:AuthnRequest>`, escaped(id), escaped(issuer))
 }
 
-// Consumer is where a service takes responses.
+// Consumer returns the URL at which a service receives SAML responses.
 func Consumer(service string) string { return "https://" + service + "/saml" }
 
 const instant = "2006-01-02T15:04:05.000Z"
 
-// An assertion is what a SAML assertion says.
+// An assertion holds the contents of a SAML assertion.
 type assertion struct {
 	ID, Request, Issuer, Subject, Audience, Session, Scope string
 	At, Until                                              time.Time
 }
 
-// respond writes a Response with an assertion that is signed.
+// respond returns the XML of a SAML Response that contains one signed assertion.
 func respond(a assertion, private crypto.Signer, certificate []byte) string {
 	at, until := a.At.Format(instant), a.Until.Format(instant)
 	text := fmt.Sprintf(`<saml:Assertion xmlns:saml="urn:oasis:names:tc:SAML:2.0:assertion" ID="%[1]s" Version="2.0" IssueInstant="%[2]s"><saml:Issuer>%[3]s</saml:Issuer>`+
@@ -68,7 +69,7 @@ func respond(a assertion, private crypto.Signer, certificate []byte) string {
 	if err != nil {
 		panic(err)
 	}
-	doc.Root().InsertChildAt(1, signature) // after the issuer, where the schema wants it
+	doc.Root().InsertChildAt(1, signature) // the schema requires the signature to follow the issuer
 	signed, err := doc.WriteToString()
 	if err != nil {
 		panic(err)
@@ -78,15 +79,15 @@ func respond(a assertion, private crypto.Signer, certificate []byte) string {
 		escaped(a.ID), at, Consumer(escaped(a.Audience)), escaped(a.Request), escaped(a.Issuer), signed)
 }
 
-// certifiedBy is the certificate that a Response brings, as its text: "" if there is none.
+// certifiedBy returns the base64 text of the first certificate in a SAML Response, or "" if there is none.
 func certifiedBy(response string) string {
 	_, text, _ := strings.Cut(response, "<ds:X509Certificate>")
 	text, _, _ = strings.Cut(text, "<")
 	return text
 }
 
-// readResponse returns what a Response says that a certificate has signed. What is read is what was signed, and nothing else of the
-// document.
+// readResponse verifies the assertion of a SAML Response against a trusted certificate, and returns its contents. It
+// reads only the signed element, so the unsigned parts of the document cannot affect the result.
 func readResponse(text string, trusted *x509.Certificate, now time.Time, bug string) (a assertion, err error) {
 	doc := etree.NewDocument()
 	if err := doc.ReadFromString(text); err != nil {
@@ -106,7 +107,7 @@ func readResponse(text string, trusted *x509.Certificate, now time.Time, bug str
 		signed = all[0]
 	}
 	date := func(name string) time.Time {
-		at, _ := time.Parse(instant, attribute(signed, "Conditions", name)) // one that is none is long ago
+		at, _ := time.Parse(instant, attribute(signed, "Conditions", name)) // the zero time if missing or malformed
 		return at
 	}
 	if now.Before(date("NotBefore")) {
@@ -119,7 +120,7 @@ func readResponse(text string, trusted *x509.Certificate, now time.Time, bug str
 	}, nil
 }
 
-// attribute is that of an element, by the path to it; "" if there is none.
+// attribute returns the named attribute of the element at path, or "" if the element or the attribute is missing.
 func attribute(e *etree.Element, path, name string) string {
 	if e = e.FindElement(path); e == nil {
 		return ""
@@ -127,7 +128,8 @@ func attribute(e *etree.Element, path, name string) string {
 	return e.SelectAttrValue(name, "")
 }
 
-// said is all text of an element, by the path to it: a comment within does not end it.
+// said returns the whole text of the element at path, or "" if there is no such element. An XML comment inside the
+// element does not truncate the text.
 func said(e *etree.Element, path string) string {
 	if e = e.FindElement(path); e == nil {
 		return ""

@@ -12,14 +12,14 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A server decides who is let in. It has copies of what all organisations publish, and asks for them again every second. What is
-// for another organisation it passes on: see forward.go.
+// A server makes access decisions. It caches the keys and ended sessions of all groups, and fetches them again every
+// PollInterval. If an access is for another organisation, the server forwards it there (see forward.go).
 type server struct {
 	bug    string
 	n      *replicated.Node
-	org    string // it is of that group
+	org    string // the group that this node belongs to
 	trusts map[string]*trust
-	seen   map[string]verified // tokens whose signature was checked
+	seen   map[string]verified // cache of the tokens whose signature has been verified
 	passing
 }
 
@@ -28,10 +28,10 @@ const PollInterval = time.Second
 
 var everybody = append(slices.Clone(Orgs), Authority)
 
-// A trust is a copy of what a group publishes.
+// A trust is a server's cached copy of one group's public keys and ended sessions.
 type trust struct {
-	version int            // 0: there is none yet
-	keys    map[string]any // by what tokens name them with: see JWK
+	version int            // 0 until the first successful fetch
+	keys    map[string]any // public keys, by JWK.name
 	ended   map[string]bool
 }
 
@@ -43,13 +43,13 @@ func newServer(bug string, n *replicated.Node) *server {
 	return s
 }
 
-// Start begins to follow what is published, at a moment of this node's own.
+// Start schedules the first poll of all groups. The delay is random, so that the nodes do not poll at the same time.
 func (s *server) Start(env nodes.Env) {
 	s.org, s.next = OrgOf(env.Topology(), env.ID()), env.Rand().Uint64()>>16
 	env.After(time.Duration(env.Rand().Int64N(int64(PollInterval))), "follow")
 }
 
-// Wake handles a timer: that of an access which nobody has decided, or the one by which this server follows.
+// Wake handles the timeout of a forwarded access, or the poll timer.
 func (s *server) Wake(env nodes.Env, timer string) {
 	if p := s.passed[timer]; p != nil {
 		s.silent(env, p)
@@ -58,7 +58,7 @@ func (s *server) Wake(env nodes.Env, timer string) {
 	}
 }
 
-// follow asks for all that is published, and forgets tokens that have expired.
+// follow polls every group for its keys and ended sessions, and removes expired tokens from the cache.
 func (s *server) follow(env nodes.Env, timer string) {
 	env.After(PollInterval, timer)
 	for _, org := range everybody {
@@ -71,8 +71,9 @@ func (s *server) follow(env nodes.Env, timer string) {
 	}
 }
 
-// fetch asks for what a group publishes, and calls then once that has been heard, or could not be. Nobody waits for what another
-// has asked: that may have begun when the group was out of reach.
+// fetch requests a group's keys and ended sessions, caches them, and calls then. heard is false if the request failed.
+// Each call sends its own request instead of joining one in flight, which may have been sent while the group was
+// unreachable.
 func (s *server) fetch(env nodes.Env, org string, then func(env nodes.Env, heard bool)) {
 	s.n.Ask(env, org, Keys{org}, func(env nodes.Env, answer any) {
 		b, heard := answer.(KeysOk)
@@ -83,7 +84,7 @@ func (s *server) fetch(env nodes.Env, org string, then func(env nodes.Env, heard
 	})
 }
 
-// learn takes what is published, unless something newer came before it.
+// learn replaces the cached copy with a reply to Keys, unless the copy is at least as recent.
 func (t *trust) learn(b KeysOk, bug string) {
 	if b.Version <= t.version {
 		return
@@ -93,7 +94,7 @@ func (t *trust) learn(b KeysOk, bug string) {
 		keys, b.Keys = t.keys, nil
 	}
 	for _, j := range b.Keys {
-		if keys[j.name()] = t.keys[j.name()]; keys[j.name()] == nil { // a name is that of one key for ever
+		if keys[j.name()] = t.keys[j.name()]; keys[j.name()] == nil { // a name never changes its key, so parse it once
 			keys[j.name()] = j.public()
 		}
 	}
@@ -103,7 +104,7 @@ func (t *trust) learn(b KeysOk, bug string) {
 	}
 }
 
-// Receive decides an access, or has it decided.
+// Receive decides or forwards access requests, and relays Revoke and Disable requests to their organisation.
 func (s *server) Receive(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
 	case Access:
@@ -131,7 +132,8 @@ func (s *server) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// end has an organisation end sessions. Where it does not say that it has, there is nothing to tell.
+// end sends a Revoke or Disable request to an organisation's group, and relays the reply to the client. If the outcome
+// is unknown after a timeout, the client gets no reply.
 func (s *server) end(env nodes.Env, client nodes.ID, org string, request any) {
 	s.n.Ask(env, org, request, func(env nodes.Env, answer any) {
 		if _, failed := answer.(replicated.NotNow); s.bug == revokeSaysDone && (failed || answer == nil) {
@@ -143,7 +145,7 @@ func (s *server) end(env nodes.Env, client nodes.ID, org string, request any) {
 	})
 }
 
-// admit decides whether a token lets somebody in here.
+// admit decides whether a token grants access to this node's organisation, and passes the decision to tell.
 func (s *server) admit(env nodes.Env, token string, tell func(nodes.Env, Decided)) {
 	s.check(env, token, accessJWT, []string{s.org}, func(env nodes.Env, c Claims, d Decided) {
 		if d.Refused+d.NotNow == "" {
@@ -153,17 +155,20 @@ func (s *server) admit(env nodes.Env, token string, tell func(nodes.Env, Decided
 	})
 }
 
-// check calls then with what a token says, or with why it is not taken by somebody for whom it may be.
+// check validates a JWT, which must have the given type and one of the given audiences. It calls then with the token's
+// claims and the decision, which is empty if the token is valid.
 func (s *server) check(env nodes.Env, token string, typ tokenType, audience []string, then func(nodes.Env, Claims, Decided)) {
 	s.decide(env, nil, func(now time.Time) (Claims, string, string) { return s.verify(now, token, typ, audience) }, then)
 }
 
-// consume is check for a SAML response that is for the authority.
+// consume is like check, for a SAML response whose audience must be the authority.
 func (s *server) consume(env nodes.Env, response string, then func(nodes.Env, Claims, Decided)) {
 	s.decide(env, nil, func(now time.Time) (Claims, string, string) { return s.verifySAML(now, response) }, then)
 }
 
-// decide calls then with what verify says. Groups are asked once for what is lacking to decide.
+// decide runs verify, and calls then with the result. If verify lacks a group's data, decide fetches the data and runs
+// verify again. asked lists the groups already fetched: a key that is still unknown after a fetch makes the token
+// invalid.
 func (s *server) decide(env nodes.Env, asked []string, verify func(now time.Time) (c Claims, lacks, why string), then func(nodes.Env, Claims, Decided)) {
 	c, lacks, why := verify(env.Now())
 	switch {
@@ -183,8 +188,8 @@ func (s *server) decide(env nodes.Env, asked []string, verify func(now time.Time
 	}
 }
 
-// verify says why a token is not taken. If that cannot be said yet, lacks names the group that has to be asked for what it
-// publishes.
+// verify returns a JWT's claims and the reason to reject it, or "" if it is valid. If the cache does not suffice for a
+// decision, lacks names the group whose keys and ended sessions must be fetched first.
 func (s *server) verify(now time.Time, token string, typ tokenType, audience []string) (c Claims, lacks, why string) {
 	v, seen := s.seen[token]
 	signed := func(ed25519.PublicKey) bool { return true }
@@ -221,7 +226,7 @@ func (s *server) verify(now time.Time, token string, typ tokenType, audience []s
 	return v.Claims, "", ""
 }
 
-// verifySAML is verify for a SAML response that is for the authority.
+// verifySAML is like verify, for a SAML response whose audience must be the authority.
 func (s *server) verifySAML(now time.Time, response string) (c Claims, lacks, why string) {
 	certificate, known := s.trusts[SAMLOrg].keys[certifiedBy(response)].(*x509.Certificate)
 	if !known {
@@ -241,7 +246,8 @@ func (s *server) verifySAML(now time.Time, response string) (c Claims, lacks, wh
 	return c, "", s.valid(now, c, []string{Authority})
 }
 
-// valid says why a token that is what it seems to be is not taken now, or not here.
+// valid checks a token's audience, expiry and session, but not its signature. It returns the reason to reject the
+// token, or "" if these checks pass.
 func (s *server) valid(now time.Time, c Claims, audience []string) string {
 	s.checkHeard(c)
 	switch {

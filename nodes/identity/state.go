@@ -25,54 +25,56 @@ const (
 	codeLives  = int64(CodeLifetime / time.Millisecond)
 	tokenLives = int64(TokenLifetime / time.Millisecond)
 
-	scopes = "openid files mail" // that there are
+	scopes = "openid files mail" // all known scopes
 )
 
-// A state is what a group replicates: that of an organisation, or of the authority.
+// A state is the replicated state of one group: an organisation, or the authority.
 type state struct {
 	org string
 	bug string
 
-	Eras     []era // the key of the last one signs
-	Next     *key  // it is published, and will sign soon
+	Eras     []era // oldest first; the key of the last era signs
+	Next     *key  // the key that is published but does not sign yet, or nil
 	Disabled map[string]bool
-	Sessions map[string]session // that have not ended
-	Count    int                // of all sessions that there were
-	Version  int                // of what is published
+	Sessions map[string]session // active sessions, by id
+	Count    int                // number of sessions ever opened
+	Version  int                // version of the published keys and ended sessions
 
-	published *KeysOk // as it is; nil: it has changed
-	entries   int     // that this replica has applied: see Holds
+	published *KeysOk // cached reply to Keys; nil after a change
+	entries   int     // number of entries that this replica has applied, for Holds
 }
 
-// An era is the time in which one key signs. What has to be known for as long as the tokens of that time live is filed there, and
-// goes with the key: 12 s at least after it has last signed. Only the code of an active session moves on to the next era.
+// An era is the period in which one key signs. It holds the records that are needed while tokens of that period may be
+// valid. The records are deleted with the key, at least KeyRetention after the key was replaced. Only the redeemed
+// codes of active sessions move to the next era.
 type era struct {
 	Key     key
 	Codes   map[string]code
-	Replies map[string]reply // by the names of requests
-	Spent   map[string]bool  // assertions of SAML
-	Ended   map[string]bool  // sessions
+	Replies map[string]reply // outcomes of requests, by request name
+	Spent   map[string]bool  // IDs of redeemed SAML assertions
+	Ended   map[string]bool  // ids of ended sessions
 }
 
-// A code is what a browser was given to carry to its client.
+// A code is the record of an authorization code, which the user's browser carries to the client.
 type code struct {
 	User, Client, Scope, Nonce, Challenge string
 	At                                    int64
-	Session                               string // that came of it; "": it is not spent
+	Session                               string // the session that redeeming the code opened; "" until then
 }
 
-// A session is a user's login at home, and all that comes of it: a family of tokens.
+// A session is one login of a user at the user's own organisation. Every token that derives from the login belongs to
+// it.
 type session struct {
 	User, Client, Scope, Nonce string
 	Secret                     uint64
-	Refreshed                  int    // how often it was given tokens: the last refresh token has that number
-	Asked                      string // the request that it was given for
-	Earlier                    string // the requests before that one, each in quotes
+	Refreshed                  int    // how often tokens were issued, which is the number of the valid refresh token
+	Asked                      string // name of the request that got the latest tokens
+	Earlier                    string // quoted names of all earlier requests that got tokens
 }
 
-// A reply says what came of a request, in all that its tokens are made of.
+// A reply is the stored outcome of a request. It has all the data that is needed to sign the same tokens again.
 type reply struct {
-	Why       string // "": it was done
+	Why       string // the reason for a rejection; "" on success
 	At        int64
 	Session   string
 	Sub       string
@@ -83,32 +85,32 @@ type reply struct {
 	Audience  string
 	Act       []string
 	Until     int64
-	Assertion bool // it is a SAML response
+	Assertion bool // the client gets a SAML response instead of JWTs
 
-	Digest intake.Digest `cbor:",omitempty"` // of the request
+	Digest intake.Digest `cbor:",omitempty"` // hash of the request's parameters, to detect a reused name
 }
 
-// An order is what the leader puts in the log: a request that it has looked at, with what members must not find out by
-// themselves.
+// An order is a command in the Raft log: a validated request, or a step of a key rotation. The leader adds the time and
+// the random values, so that all replicas apply the order deterministically.
 type order struct {
-	At     int64  `cbor:",omitempty"` // ms since 1970
-	Dice   uint64 `cbor:",omitempty"` // that nobody can guess
-	ID     string `cbor:",omitempty"` // the name of the request
-	Client string `cbor:",omitempty"` // who asks
+	At     int64  `cbor:",omitempty"` // the leader's time, in Unix milliseconds
+	Dice   uint64 `cbor:",omitempty"` // random value for an authorization code or a session's secret
+	ID     string `cbor:",omitempty"` // the request's name, which its retries share
+	Client string `cbor:",omitempty"` // the requesting client
 
-	Digest intake.Digest `cbor:",omitempty"` // of a named request
+	Digest intake.Digest `cbor:",omitempty"` // hash of a named request's parameters
 
 	Authorize *Authorize `cbor:",omitempty"`
 	Token     *Token     `cbor:",omitempty"`
-	Login     string     `cbor:",omitempty"` // a user, by an AuthnRequest of that client
-	Act       *reply     `cbor:",omitempty"` // an exchange, with what is to come of it
-	Spend     string     `cbor:",omitempty"` // and the assertion that is spent for it
-	End       string     `cbor:",omitempty"` // a session
-	Disable   string     `cbor:",omitempty"` // a user
+	Login     string     `cbor:",omitempty"` // SAML login: the user; Client is the issuer of the AuthnRequest
+	Act       *reply     `cbor:",omitempty"` // token exchange: the contents of the new token
+	Spend     string     `cbor:",omitempty"` // token exchange: the ID of the SAML assertion to redeem, if any
+	End       string     `cbor:",omitempty"` // the session to end
+	Disable   string     `cbor:",omitempty"` // the user to disable
 
-	Key  *key `cbor:",omitempty"` // is published
-	Turn int  `cbor:",omitempty"` // the key of this number signs from now on
-	Drop int  `cbor:",omitempty"` // and that of this one goes
+	Key  *key `cbor:",omitempty"` // the key to publish
+	Turn int  `cbor:",omitempty"` // the number of the key that starts to sign
+	Drop int  `cbor:",omitempty"` // the number of the key to drop
 
 	// KeepCodes makes Drop keep the redeemed codes of active sessions. Old entries lack it, and so replay unchanged.
 	KeepCodes bool `cbor:",omitempty"`
@@ -118,10 +120,11 @@ func newState(org, bug string) *state {
 	return &state{org: org, bug: bug, Disabled: map[string]bool{}, Sessions: map[string]session{}}
 }
 
-// now is the era whose key signs.
+// now returns the current era, whose key signs new tokens.
 func (s *state) now() *era { return &s.Eras[len(s.Eras)-1] }
 
-// reply returns what came of a request, and the era whose key signs that.
+// reply returns the stored outcome of the request named id, and the era that holds it. e is nil if no outcome is
+// stored.
 func (s *state) reply(id string) (r reply, e *era) {
 	for i := range s.Eras {
 		if r, known := s.Eras[i].Replies[id]; known {
@@ -131,12 +134,13 @@ func (s *state) reply(id string) (r reply, e *era) {
 	return r, nil
 }
 
-// ended says that a session has, as far as this group knows.
+// ended reports whether this group has a record that a session has ended.
 func (s *state) ended(id string) bool {
 	return slices.ContainsFunc(s.Eras, func(e era) bool { return e.Ended[id] })
 }
 
-// Do does what an order says.
+// Do applies an order. It stores the outcome of a named request, unless one is already stored. The leader later sends
+// that outcome to the client.
 func (s *state) Do(env nodes.Env, request any) any {
 	o := request.(order)
 	switch {
@@ -165,7 +169,8 @@ func (s *state) Do(env nodes.Env, request any) any {
 	return replicated.Done{}
 }
 
-// answer is what comes of a request that has not been done before.
+// answer executes a refresh, a code redemption, a SAML login or a token exchange that has no stored outcome, and
+// returns the outcome.
 func (s *state) answer(env nodes.Env, o order) reply {
 	switch {
 	case o.Token != nil && o.Token.RefreshToken != "":
@@ -205,7 +210,7 @@ func (s *state) barred(user, password string) string {
 	return ""
 }
 
-// Password is that of a user. Here it follows from the name, so that each member knows it.
+// Password returns a user's password. It is derived from the name, so that the nodes need no user database.
 func Password(org, user string) string {
 	sum := sha256.Sum256([]byte("password of " + org + "/" + user))
 	return hex.EncodeToString(sum[:4])
@@ -221,7 +226,8 @@ func (s *state) authorize(o order, b *Authorize) any {
 	return Authorized{Code: name}
 }
 
-// buy gives tokens for a code, once.
+// buy redeems an authorization code: it opens a session and returns the first tokens. If another request has already
+// redeemed the code, buy ends that request's session.
 func (s *state) buy(env nodes.Env, o order) reply {
 	for _, e := range s.Eras {
 		c, known := e.Codes[o.Token.Code]
@@ -248,12 +254,13 @@ func (s *state) buy(env nodes.Env, o order) reply {
 	return reply{Why: "invalid_grant: there is no such code"}
 }
 
-// spent says whether a code was.
+// spent reports whether an authorization code has been redeemed.
 func (s *state) spent(name string) bool {
 	return slices.ContainsFunc(s.Eras, func(e era) bool { return e.Codes[name].Session != "" })
 }
 
-// refresh replaces the refresh token of a session. Whoever comes with an older one has stolen it, or was stolen from.
+// refresh issues new tokens for a session, and replaces its refresh token. A new request with an already replaced token
+// ends the session, because either that request or the earlier one came from a thief.
 func (s *state) refresh(env nodes.Env, o order) reply {
 	id, n, x := s.holder(o.Token.RefreshToken)
 	switch {
@@ -286,7 +293,8 @@ func (s *state) lateRetry(o order, id string, n int) (r reply, retried bool) {
 	return reply{}, false
 }
 
-// holder returns the session of a refresh token, and which one of its tokens it is; n is 0 if there is no such one.
+// holder returns the session of a refresh token, and the token's number within the session. n is 0 if the token was not
+// issued for an active session.
 func (s *state) holder(token string) (id string, n int, x session) {
 	id, rest, _ := strings.Cut(token, ".")
 	number, _, _ := strings.Cut(rest, ".")
@@ -299,7 +307,8 @@ func (s *state) holder(token string) (id string, n int, x session) {
 	return id, n, x
 }
 
-// token is the refresh token of a number. It cannot be guessed from others, and need not be remembered.
+// token returns the session's n-th refresh token. It is derived from the session's secret, so it need not be stored,
+// and cannot be guessed from the other tokens.
 func (x session) token(id string, n int) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s.%d.%x", id, n, x.Secret))
 	return fmt.Sprintf("%s.%d.%x", id, n, sum[:8])
@@ -313,7 +322,7 @@ func (s *state) open(x session) (id string) {
 	return id
 }
 
-// tokens are the next ones of a session.
+// tokens advances a session to its next refresh token, and returns the contents of the new tokens.
 func (s *state) tokens(o order, id string) reply {
 	x := s.Sessions[id]
 	x.Refreshed++
@@ -332,7 +341,8 @@ func (s *state) tokens(o order, id string) reply {
 	return r
 }
 
-// end has a session issue no more tokens, and tells of that for as long as there may be some.
+// end ends a session, so that it gets no more tokens. The group publishes the session's id for as long as its tokens
+// may be unexpired.
 func (s *state) end(id string) {
 	delete(s.Sessions, id)
 	if !s.ended(id) {
@@ -341,13 +351,14 @@ func (s *state) end(id string) {
 	}
 }
 
-// changed has what is published made anew.
+// changed increments the version of the published data, and invalidates the cached reply to Keys.
 func (s *state) changed() {
 	s.Version++
 	s.published = nil
 }
 
-// turn goes on with keys.
+// turn applies one step of a key rotation: it publishes the next key, starts an era with that key, or drops the oldest
+// era.
 func (s *state) turn(env nodes.Env, o order) {
 	s.checkTurn(o)
 	s.changed()
@@ -373,7 +384,7 @@ func (s *state) turn(env nodes.Env, o order) {
 	s.checkEras()
 }
 
-// Read answers who asks for keys.
+// Read answers a Keys request with the group's public keys and ended sessions. No other request is read-only.
 func (s *state) Read(request any) (answer any, reads bool) {
 	if _, reads := request.(Keys); !reads {
 		return nil, false
@@ -401,5 +412,5 @@ func (s *state) Read(request any) (answer any, reads bool) {
 	return *s.published, true
 }
 
-// spentBefore ends the rejection of a code, assertion or refresh token that is used a second time.
+// spentBefore is the suffix of the reason for rejecting a code, assertion or refresh token that is used a second time.
 const spentBefore = "spent before"

@@ -36,8 +36,8 @@ func TestOldEntriesForTheEmptyUserReplayWithoutEffect(t *testing.T) {
 	s.Eras = []era{{Replies: map[string]reply{}, Codes: map[string]code{
 		"A.1": {Client: "portal", Scope: "openid", Challenge: Challenge(""), At: 1},
 	}}}
-	s.Do(nil, order{At: 1})                              // disable
-	s.Do(nil, order{At: 1, ID: " 1", Client: Authority}) // saml
+	s.Do(nil, order{At: 1})                              // Disable for the empty user
+	s.Do(nil, order{At: 1, ID: " 1", Client: Authority}) // SAML login of the empty user
 	s.Do(nil, order{At: 1, ID: "portal 1", Client: "portal", Token: &Token{Code: "A.1"}})
 	if len(s.Sessions)+len(s.Disabled) > 0 {
 		t.Errorf("the state has changed: %+v", s)
@@ -45,7 +45,7 @@ func TestOldEntriesForTheEmptyUserReplayWithoutEffect(t *testing.T) {
 }
 
 func TestDroppingAKeyKeepsOnlyCodesOfActiveSessions(t *testing.T) {
-	for keep, want := range map[bool]int{true: 1, false: 0} { // an old entry keeps no code
+	for keep, want := range map[bool]int{true: 1, false: 0} { // an old log entry lacks KeepCodes, and keeps no code
 		s := newState("A", "")
 		s.Sessions["A1"] = session{}
 		s.Eras = []era{

@@ -17,7 +17,8 @@ import (
 	dsig "github.com/russellhaering/goxmldsig"
 )
 
-// Other people's libraries take what organisations publish and sign, for whom it is and while it lives.
+// These tests check that third-party libraries accept the published keys and the signed credentials, but only for the
+// right recipient and before they expire.
 
 var issued = time.Date(2026, 1, 1, 0, 0, 5, 0, time.UTC)
 

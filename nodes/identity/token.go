@@ -18,32 +18,33 @@ import (
 	"faultlab/nodes/identity/proofs"
 )
 
-// proven are the signatures that need not be looked at again.
+// proven caches the tokens that this process has signed, whose signatures need no verification.
 var proven = proofs.New()
 
-// Claims are what a token says. Those of an ID token are of OpenID Connect, and all others of RFC 9068 and RFC 8693.
+// Claims are the claims of a JWT. ID tokens follow OpenID Connect, and access tokens follow RFC 9068 and RFC 8693.
 type Claims struct {
 	jwt.Claims
 	Scope  string `json:"scope,omitempty"`
 	Nonce  string `json:"nonce,omitempty"`
-	Sid    string `json:"sid,omitempty"` // the session at home that it came of
+	Sid    string `json:"sid,omitempty"` // the session that the token derives from
 	Client string `json:"client_id,omitempty"`
 	Act    *Actor `json:"act,omitempty"`
 }
 
-// home is the organisation of the subject.
+// home returns the organisation of the token's user.
 func (c Claims) home() string {
 	org, _, _ := strings.Cut(c.Subject, "/")
 	return org
 }
 
-// An Actor acts for the subject, and before it did whoever it had the token from.
+// An Actor is a client that acts on behalf of a token's user (RFC 8693). Act is the previous actor in the delegation
+// chain.
 type Actor struct {
 	Act *Actor `json:"act,omitempty"`
 	Sub string `json:"sub"`
 }
 
-// Names are all that act, in the order in which they came to.
+// Names returns the clients of the delegation chain, from the first to the most recent.
 func (a *Actor) Names() (all []string) {
 	for ; a != nil; a = a.Act {
 		all = append(all, a.Sub)
@@ -114,13 +115,13 @@ func sign(typ tokenType, kid string, private crypto.Signer, c Claims) string {
 	return token
 }
 
-// signed says whether the owner of a key has signed a token.
+// signed reports whether a token has a valid signature by the given key. t is the parsed form of token.
 func signed(t *jwt.JSONWebToken, token string, key ed25519.PublicKey) bool {
 	return proven.Has(key, token) || t.Claims(key) == nil
 }
 
-// Clients are the programs that are known to all organisations. The portal acts for users; each organisation has a service of
-// its own that goes on with what it was given.
+// Clients lists the client applications, which all organisations know. The portal acts for users. Each organisation
+// also has a mail service, which exchanges the tokens that it receives in order to call other services.
 var Clients = []string{"portal", "mail-A", "mail-B", "mail-C"}
 
 var clientKeys = sync.OnceValue(func() map[string]ed25519.PrivateKey {
@@ -132,25 +133,27 @@ var clientKeys = sync.OnceValue(func() map[string]ed25519.PrivateKey {
 	return all
 })
 
-// ClientKey is what a client signs its assertions with; nil: there is no such client. Here it follows from the name, so that each
-// node knows it.
+// ClientKey returns the key with which a client signs its assertions, or nil for an unknown client. The key is derived
+// from the client's name, so that every node knows it.
 func ClientKey(id string) ed25519.PrivateKey { return clientKeys()[id] }
 
-// An assertion of a client does not expire: a request is old by what it asks for.
+// never is the expiry of client assertions. They need no shorter lifetime, because the code or token in a request has
+// its own.
 var never = jwt.NewNumericDate(time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC))
 
-// Assertion is by what a client shows who it is, after RFC 7523. The id names the request that it is in.
+// Assertion returns a JWT with which a client authenticates itself (RFC 7523). id becomes the jti, which identifies the
+// request.
 func Assertion(client string, key ed25519.PrivateKey, audience, id string) string {
 	return Sign(client, key, Claims{Claims: jwt.Claims{Issuer: client, Subject: client, Audience: jwt.Audience{audience}, ID: id, Expiry: never}})
 }
 
-// Challenge is what a client shows of its verifier before it uses it, after RFC 7636.
+// Challenge returns the PKCE challenge for a verifier, with the method S256 (RFC 7636).
 func Challenge(verifier string) string {
 	sum := sha256.Sum256([]byte(verifier))
 	return base64.RawURLEncoding.EncodeToString(sum[:])
 }
 
-// asserts returns the client whose assertion this is, and the name that it gives its request; "" if it is none.
+// asserts verifies a client assertion, and returns the client and the jti. Both are "" if the assertion is invalid.
 func asserts(assertion, audience string, now time.Time) (client, id string) {
 	t, err := jwt.ParseSigned(assertion, algorithms)
 	if err != nil {
@@ -166,21 +169,22 @@ func asserts(assertion, audience string, now time.Time) (client, id string) {
 	return client, c.ID
 }
 
-// within returns those scopes of asked that are among had.
+// within returns the scopes in asked that are also in had. All three lists are separated by spaces.
 func within(asked, had string) string {
 	all := strings.Fields(had)
 	return strings.Join(slices.DeleteFunc(strings.Fields(asked), func(s string) bool { return !slices.Contains(all, s) }), " ")
 }
 
-// A verified token is what a server keeps of one: what it says, and the key that it names.
+// verified is a parsed token: its claims, and the kid and typ of its header. A server caches it once the signature is
+// verified.
 type verified struct {
 	Claims
 	kid string
 	typ tokenType
 }
 
-// read returns what a token says of itself, and a proof that a key has signed it, which nobody has asked for yet. What is no token,
-// or not signed as tokens are, says nothing.
+// read parses a token without verifying it. The function by reports whether a given key has signed the token. If the
+// token is malformed or its algorithm is not EdDSA, read returns zero values.
 func read(token string) (v verified, by func(ed25519.PublicKey) bool) {
 	t, err := jwt.ParseSigned(token, algorithms)
 	if err != nil || t.UnsafeClaimsWithoutVerification(&v.Claims) != nil {

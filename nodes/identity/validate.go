@@ -8,12 +8,14 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A token repeats fields of the request that obtained it, so its limit is much higher than theirs.
+// limits has the maximum sizes of the long fields, in bytes. A token repeats fields of the request that obtained it, so
+// its limit is much higher than theirs.
 var limits = intake.Limits{
 	"client_assertion": 16 << 10, "request": 16 << 10, "token": 256 << 10, "subject_token": 256 << 10,
 }
 
-// validate is [replicated.Design.Validate].
+// validate refuses a request with an invalid user name or an oversized field. It implements
+// [replicated.Design.Validate].
 func validate(_ *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Authorize:
@@ -38,7 +40,8 @@ func validate(_ *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 // lostInXML reports whether a SAML assertion would replace a character, and so name another user.
 func lostInXML(r rune) bool { return r < ' ' && r != '\t' && r != '\n' || r == 0xfffe || r == 0xffff }
 
-// digest covers the fields that a retry must repeat. A client may sign its assertion again.
+// digest returns a hash of the fields that a retry must repeat. It omits the client assertion, which a client may sign
+// again.
 func digest(request any) intake.Digest {
 	switch b := request.(type) {
 	case Token:
@@ -51,5 +54,6 @@ func digest(request any) intake.Digest {
 	return 0
 }
 
-// spaceEscaper removes the spaces from a name. The first space of a request's name separates the sender from its id.
+// spaceEscaper escapes the spaces in a name, because the first space of a request's name separates the sender from its
+// id.
 var spaceEscaper = strings.NewReplacer("%", "%25", " ", "%20")

@@ -16,7 +16,7 @@ func TestCacheHoldsOnlySignedMessages(t *testing.T) {
 			t.Errorf("of %q and %q it says %v", c.key, c.token, !c.has)
 		}
 	}
-	for i := range 2 * len(p.last) { // newer ones take the place of older ones
+	for i := range 2 * len(p.last) { // overfill the cache, so that new entries evict old ones
 		p.Note([]byte("key"), fmt.Sprint(i))
 		if !p.Has([]byte("key"), fmt.Sprint(i)) {
 			t.Fatalf("it has forgotten number %d at once", i)
