@@ -82,7 +82,7 @@ func (s *story) judge(t *testing.T, what string, judge func(*facts) history.Resu
 	t.Helper()
 	s.h.End = s.now + time.Second
 	if r := judge(factsOf(&s.h)); r.Verdict != want {
-		t.Errorf("%s: %v, not %v: %s", what, r.Verdict, want, r.Reason)
+		t.Errorf("%s: got verdict %v, want %v; reason: %s", what, r.Verdict, want, r.Reason)
 	} else if want == history.Fail {
 		t.Log(r.Reason)
 	}
@@ -159,7 +159,7 @@ func TestASessionHasOneLiveRefreshToken(t *testing.T) {
 	first := len(theft.h.Ops) - 1
 	theft.ask(refresh(session, 1, "c"), spent)
 	if r := oneLiveRefresh(factsOf(&theft.h)); r.Verdict != history.Fail || !slices.Contains(r.Ops, first) || !slices.Contains(r.Ops, first+1) {
-		t.Errorf("a repeated request that is refused: %v, by %v and not by %d: %s", r.Verdict, r.Ops, first, r.Reason)
+		t.Errorf("rejected retry: got verdict %v with operations %v, want a failure with operation %d and the next; reason: %s", r.Verdict, r.Ops, first, r.Reason)
 	}
 
 	stolen := *s
@@ -402,7 +402,7 @@ func TestSigningKeysMustRotateOnSchedule(t *testing.T) {
 			h.Events = append(h.Events, history.Event{At: time.Duration(at) * time.Second, Event: identity.Signs{Org: "A", Kid: fmt.Sprint("A", i+1)}})
 		}
 		if r := judge(factsOf(&h)); r.Verdict != c.want {
-			t.Errorf("%s: %v, not %v: %s", name, r.Verdict, c.want, r.Reason)
+			t.Errorf("%s: got verdict %v, want %v; reason: %s", name, r.Verdict, c.want, r.Reason)
 		}
 	}
 }
@@ -411,7 +411,7 @@ func TestNoLeaderChangesAfterRecovery(t *testing.T) {
 	for at, want := range map[time.Duration]history.Verdict{5 * time.Second: history.Pass, 20 * time.Second: history.Fail} {
 		h := history.History{Events: []history.Event{{At: at, Node: "a2", Event: raftlog.Leads{Group: "A", Term: 3}}}}
 		if r := leadersStay(&h); r.Verdict != want {
-			t.Errorf("an election at %s: %v, want %v", at, r.Verdict, want)
+			t.Errorf("election at %s: got verdict %v, want %v", at, r.Verdict, want)
 		}
 	}
 }
@@ -423,7 +423,7 @@ func TestAnUnreachableGroupServesNoClient(t *testing.T) {
 	s.h.Windows = []history.Window{{Kind: "kill", End: time.Minute, Down: []string{"b4"}, Took: true}}
 	s.ask(identity.Exchange{}, identity.Tokens{})
 	if r := available(top)[2].Checker.Check(&s.h); r.Verdict != history.Fail {
-		t.Errorf("an exchange without the authority: %v: %s", r.Verdict, r.Reason)
+		t.Errorf("exchange while the authority is down: got verdict %v, want fail; reason: %s", r.Verdict, r.Reason)
 	}
 }
 
@@ -431,10 +431,10 @@ func TestPrivateKeysAreFound(t *testing.T) {
 	seed := make([]byte, ed25519.SeedSize)
 	owner := map[string]string{string(private.Public().(ed25519.PublicKey)): "A"}
 	if whose := keysIn(append([]byte("xX\x20X\x20"), append(seed, 'y')...), owner); len(whose) != 1 || whose[0] != "A" {
-		t.Errorf("the key of A is found to be that of %v", whose)
+		t.Errorf("owners of the keys in data with A's key: got %v, want [A]", whose)
 	}
 	if whose := keysIn(make([]byte, 100), owner); len(whose) > 0 {
-		t.Errorf("in nothing is a key of %v", whose)
+		t.Errorf("owners of the keys in data without a key: got %v, want none", whose)
 	}
 }
 
@@ -449,7 +449,7 @@ func TestForgedSAMLResponsesHaveIntendedShape(t *testing.T) {
 		commentedXML: `<samlp:Response><saml:Assertion ID="a1"><saml:Issuer>C</saml:Issuer><ds:Signature><x/></ds:Signature><saml:NameID Format="persistent">C/u1<!---->7</saml:NameID></saml:Assertion></samlp:Response>`,
 	} {
 		if got := forgedXML(kind, response, "C/u1"); got != want {
-			t.Errorf("%s: %s", kind, got)
+			t.Errorf("forgery %s has the wrong shape: got %s", kind, got)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func TestReusedJTIIsRefused(t *testing.T) {
 	first, second := tokenRequest(c, "1"), tokenRequest(c, "1")
 	issued := requesttest.Want[identity.Tokens](c, first, second)
 	if issued != requesttest.Want[identity.Tokens](c, first, second) {
-		t.Error("the retry got other tokens")
+		t.Error("the retry got different tokens than the first attempt")
 	}
 }
 
@@ -83,7 +83,7 @@ func TestLateReuseOfCodeEndsSessionButLateRetryDoesNot(t *testing.T) {
 	issued := requesttest.Want[identity.Tokens](c, redeem)
 	c.Wait(untilKeyIsDropped)
 	if requesttest.Want[identity.Tokens](c, redeem).RefreshToken != issued.RefreshToken {
-		t.Error("the retry got another refresh token")
+		t.Error("the retry got a different refresh token than the first attempt")
 	}
 	issued = requesttest.Want[identity.Tokens](c, refresh("2", issued))
 	c.Wait(untilKeyIsDropped)

@@ -24,7 +24,7 @@ func TestTokensAndRepliesStateTheirTypes(t *testing.T) {
 		var s story
 		s.ask(c.in, c.out)
 		if r := tokenTypes(&s.h); r.Verdict != c.want {
-			t.Errorf("%s: %s (%s), want %s", name, r.Verdict, r.Reason, c.want)
+			t.Errorf("%s: got verdict %s (%s), want %s", name, r.Verdict, r.Reason, c.want)
 		}
 	}
 }
@@ -39,7 +39,7 @@ func TestAnIDTokenIsNotExchangedAsAnAccessToken(t *testing.T) {
 			ClientAssertion: asserted("portal", identity.Authority, s.name()),
 		}, identity.Tokens{AccessToken: got.AccessToken})
 		if r := invalidRequestsRejected(factsOf(&s.h)); (r.Verdict == history.Fail) != fails {
-			t.Errorf("declared as %s: %s (%s)", declared, r.Verdict, r.Reason)
+			t.Errorf("ID token declared as %s: got verdict %s (%s), want a failure only for access_token", declared, r.Verdict, r.Reason)
 		}
 	}
 }

@@ -12,7 +12,7 @@ func BenchmarkLogin(b *testing.B) {
 		shown := Assertion("portal", ClientKey("portal"), "A", "1")
 		for b.Loop() {
 			if client, _ := asserts(shown, "A", issued); client == "" {
-				b.Fatal("the client was not known")
+				b.Fatal("a valid client assertion was rejected")
 			}
 			answer("A", "portal 1", k, reply{Session: "A1", Sub: "A/u1", Client: "portal", Audience: "A", Scope: "openid files", Nonce: "n1", Refresh: "A1.1.x"})
 		}

@@ -21,7 +21,7 @@ func TestDelayedAttemptOfAnOldRefreshIsNoTheft(t *testing.T) {
 		old := s.Sessions["A1"].token("A1", 1)
 		refresh("second", refresh("first", old))
 		if token := refresh(request, old); token != "" || s.ended("A1") != wantEnded {
-			t.Errorf("%s got the token %q, and the session's end is %v", request, token, s.ended("A1"))
+			t.Errorf("request %s: got refresh token %q and session ended = %v, want no token, and an end only after a theft", request, token, s.ended("A1"))
 		}
 	}
 }

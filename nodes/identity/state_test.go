@@ -14,7 +14,7 @@ func TestRefreshRetryAfterReplyExpiryKeepsSession(t *testing.T) {
 	given := s.refresh(nil, ask)
 	ask.At = 30_000
 	if again := s.refresh(nil, ask); again.Why != "" || again.Refresh != given.Refresh || given.Refresh == first.Refresh || s.ended(id) {
-		t.Errorf("it was given %+v, and then %+v", given, again)
+		t.Errorf("the refresh got %+v and its retry got %+v, want the same new refresh token and an active session", given, again)
 	}
 }
 
@@ -26,7 +26,7 @@ func TestAnExpiredCodeStaysExpiredWhenTheClockJumpsBack(t *testing.T) {
 	for _, at := range []int64{1000 + codeLives, 1001} {
 		o := order{At: at, ID: "portal 1", Client: "portal", Token: &Token{Code: "A.1", CodeVerifier: "v"}}
 		if r := s.buy(nil, o); r.Why == "" {
-			t.Errorf("at %d ms the code bought %+v", at, r)
+			t.Errorf("redeeming the expired code at %d ms: got %+v, want a rejection", at, r)
 		}
 	}
 }
@@ -40,7 +40,7 @@ func TestOldEntriesForTheEmptyUserReplayWithoutEffect(t *testing.T) {
 	s.Do(nil, order{At: 1, ID: " 1", Client: Authority}) // SAML login of the empty user
 	s.Do(nil, order{At: 1, ID: "portal 1", Client: "portal", Token: &Token{Code: "A.1"}})
 	if len(s.Sessions)+len(s.Disabled) > 0 {
-		t.Errorf("the state has changed: %+v", s)
+		t.Errorf("got state %+v, want no sessions and no disabled users", s)
 	}
 }
 
@@ -54,7 +54,7 @@ func TestDroppingAKeyKeepsOnlyCodesOfActiveSessions(t *testing.T) {
 		}
 		s.Do(nil, order{Drop: 1, KeepCodes: keep})
 		if codes := s.now().Codes; len(codes) != want || s.spent("active") != keep {
-			t.Errorf("with KeepCodes %v, the codes are %v", keep, codes)
+			t.Errorf("KeepCodes = %v: got codes %v, want the active session's code with KeepCodes, and none without", keep, codes)
 		}
 	}
 }

@@ -39,7 +39,7 @@ func TestThirdPartyLibraryAcceptsIDToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(set.Key("A7")) != 1 || len(set.Key("C1")) != 1 || !set.Key("C1")[0].Valid() {
-		t.Fatalf("the key set has not both keys: %s", published)
+		t.Fatalf("got key set %s, want the valid keys A7 and C1", published)
 	}
 	for _, c := range []struct {
 		client string
@@ -51,10 +51,10 @@ func TestThirdPartyLibraryAcceptsIDToken(t *testing.T) {
 		})
 		id, err := v.Verify(context.Background(), tokens.IDToken)
 		if (err == nil) != c.takes {
-			t.Errorf("%s, after %s: %v", c.client, c.after, err)
+			t.Errorf("verifying as client %s after %s: got error %v, want an error only for another client or after expiry", c.client, c.after, err)
 		}
 		if err == nil && (id.Subject != "A/u1" || id.Nonce != "n1") {
-			t.Errorf("it reads %+v", id)
+			t.Errorf("got ID token %+v, want subject A/u1 and nonce n1", id)
 		}
 	}
 }
@@ -77,17 +77,17 @@ func TestThirdPartyLibraryAcceptsSAMLResponse(t *testing.T) {
 	}
 	a, err := sp.ParseXMLResponse([]byte(response), []string{"q1"}, *consumer)
 	if err != nil {
-		t.Fatalf("%v: %v", err, err.(*saml.InvalidResponseError).PrivateErr)
+		t.Fatalf("parsing the SAML response: %v: %v", err, err.(*saml.InvalidResponseError).PrivateErr)
 	}
 	if a.Subject.NameID.Value != "C/u1" || a.AuthnStatements[0].SessionIndex != "C1" {
-		t.Errorf("it reads %+v", a)
+		t.Errorf("got assertion %+v, want subject C/u1 and session C1", a)
 	}
 	if _, err := sp.ParseXMLResponse([]byte(response), []string{"q2"}, *consumer); err == nil {
-		t.Error("it takes the answer to another request")
+		t.Error("the library accepted the response to another request")
 	}
 	for _, from := range []string{"C/u1<", ">files<"} {
 		if _, err := sp.ParseXMLResponse([]byte(strings.Replace(response, from, "x"+from, 1)), []string{"q1"}, *consumer); err == nil {
-			t.Errorf("it takes a response in which %q was changed", from)
+			t.Errorf("the library accepted a response in which %q was changed", from)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func TestTokenEncodingMatchesLibrary(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := Sign("A7", key, c); got != want {
-			t.Errorf("%+v: it is %s, and should be %s", c, got, want)
+			t.Errorf("signing the claims %+v: got %s, want %s", c, got, want)
 		}
 	}
 }

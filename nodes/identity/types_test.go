@@ -17,7 +17,7 @@ func TestAServerAcceptsATokenOnlyAsItsOwnType(t *testing.T) {
 		for token, own := range map[string]tokenType{tokens.AccessToken: accessJWT, tokens.IDToken: plainJWT} {
 			for _, typ := range []tokenType{accessJWT, plainJWT} {
 				if _, lacks, why := s.verify(issued, token, typ, []string{"A"}); lacks != "" || (why == "") != (typ == own) {
-					t.Errorf("a token of type %s presented as %s: lacks %q, refusal %q", own, typ, lacks, why)
+					t.Errorf("token of type %s presented as %s: got lacks %q and refusal %q, want a refusal only if the types differ", own, typ, lacks, why)
 				}
 			}
 		}
@@ -27,9 +27,9 @@ func TestAServerAcceptsATokenOnlyAsItsOwnType(t *testing.T) {
 		t.Fatal(err)
 	}
 	if typ := parsed.Signatures[0].Protected.ExtraHeaders[jose.HeaderType]; typ != "at+jwt" {
-		t.Errorf("an access token has the typ %v", typ)
+		t.Errorf("typ of an access token: got %v, want at+jwt", typ)
 	}
 	if tokens.TokenType != "Bearer" || tokens.IssuedTokenType != "" {
-		t.Errorf("a login has the types %q and %q", tokens.TokenType, tokens.IssuedTokenType)
+		t.Errorf("login: got token_type %q and issued_token_type %q, want Bearer and none", tokens.TokenType, tokens.IssuedTokenType)
 	}
 }
