@@ -34,7 +34,7 @@ func local(op *history.Op, region string) bool {
 	return of == region && op.Region == region
 }
 
-// calls are all valid calls. A bronze call that is rejected for lack of room counts as served.
+// calls selects all valid calls. A bronze call that is rejected for lack of room counts as served.
 var calls = standard.Requests{
 	Name: "calls",
 	Of:   standard.Matching(func(op *history.Op) bool { _, _, ok := call(op); return ok }),
@@ -227,7 +227,7 @@ func recovery(t nodes.Topology) labs.Guarantee {
 	}.Guarantee()
 }
 
-// unread names the volumes that no final read could read.
+// unread returns a message for each volume that no final read could read.
 func unread(t nodes.Topology, h *history.History) (all []string) {
 	read, requested := map[string]bool{}, map[string]bool{}
 	for i := range h.Ops {

@@ -14,17 +14,18 @@ import (
 	p "faultlab/nodes/controlplane"
 )
 
-// Facts are what the promises need to know of a history: what the logs of the regions say, and what machines have run.
+// facts holds the data that the checks extract from a history: the entries of the regions' logs, and the replicas and
+// volumes that each machine had.
 type facts struct {
 	h       *history.History
 	layout  *layout
-	plans   map[string][]planned // of each service in its region, in their order
-	runs    map[string][]runs    // of each machine
-	log     []entry              // what else the logs say, each entry once
-	decided map[string]decided   // by name
-	grants  []granted            // leaves to stop a replica, in their order
+	plans   map[string][]planned // by region and service, oldest first
+	runs    map[string][]runs    // by machine, oldest first
+	log     []entry              // the other events of the logs; only Learned is not deduplicated
+	decided map[string]decided   // by the name of the decision
+	grants  []granted            // the permissions to stop a replica, oldest first
 	asks    map[ask]time.Duration
-	turned  []history.Window // the times in which a switch was on, by the logs; Nodes holds the region
+	turned  []history.Window // the times in which the logs had a switch on; Nodes holds the region
 	deleted map[plan]bool
 	deaths  []death
 	settle  time.Duration // the time after a fault in which a region may still be reacting to it
@@ -47,31 +48,31 @@ func (f *facts) coverDeaths() {
 	}
 }
 
-// decided is a decision on scaling, and when it was told of.
+// A decided is a scaling decision, with the time at which the leader emitted it.
 type decided struct {
 	p.Decided
 	at time.Duration
 }
 
-// An ask is what a machine asks for leave by.
+// An ask identifies a machine's request for permission to stop a replica.
 type ask struct {
 	machine, service string
 	number           uint64
 }
 
-// A plan is one of a service in a region.
+// A plan identifies one generation of a service's plan.
 type plan struct {
 	name       string
 	generation uint64
 }
 
-// granted is a leave to stop a replica, and when a controller first told of it.
+// A granted is a permission to stop a replica, with the time at which a controller first emitted it.
 type granted struct {
 	p.Granted
 	at time.Duration
 }
 
-// grant finds the leave that a machine had asked for with that number; nil if it had none.
+// grant returns the permission for a machine's request with the given number, or nil if none was granted.
 func (f *facts) grant(service, machine string, number uint64) *granted {
 	for i := len(f.grants) - 1; i >= 0; i-- {
 		if g := &f.grants[i]; g.Number == number && g.Service == service && string(g.Machine) == machine {
@@ -81,7 +82,7 @@ func (f *facts) grant(service, machine string, number uint64) *granted {
 	return nil
 }
 
-// planned is a plan, and when a controller first told of it.
+// A planned is a plan, with the time at which a controller first emitted it.
 type planned struct {
 	p.Plan
 	region string
@@ -89,13 +90,13 @@ type planned struct {
 	until  time.Duration // when the next plan was made, or the run ended
 }
 
-// runs is what a machine had for a time.
+// A runs holds the ready replicas and the volume copies that a machine had during an interval.
 type runs struct {
 	p.Runs
 	from, to time.Duration
 }
 
-// An entry is something that a controller told of its log, when one first did.
+// An entry is an event of a region's log, with the time at which a controller first emitted it.
 type entry struct {
 	at    time.Duration
 	event any
@@ -117,8 +118,8 @@ func factsOf(t nodes.Topology) func(*history.History) *facts {
 	}
 }
 
-// readEvents takes each entry of a log from whoever told of it first. Controllers tell of them in their order, and again when they
-// boot.
+// readEvents fills f from the history's events. Every controller emits the events of its log in order, and again after a
+// restart, so readEvents keeps only the first occurrence of each.
 func (f *facts) readEvents() {
 	type key struct {
 		sort, region string
@@ -158,7 +159,7 @@ func (f *facts) readEvents() {
 			k = key{"repaired", b.Region, b.Repair.Number}
 		case p.Undrained:
 			k = key{"undrained", string(b.Machine), b.After}
-		case p.Learned: // each controller tells of it once, but after a boot
+		case p.Learned: // has no key, so the event of every controller is kept
 			f.log = append(f.log, entry{e.At, b})
 		case p.Opened:
 			k = key{"opened", b.Region, b.Incident.Number}
@@ -172,13 +173,14 @@ func (f *facts) readEvents() {
 	}
 }
 
-// down says whether a machine was dead or frozen all through a window. Where members are restarted one after another nobody knows
-// when each was, and one whose disk fails runs until it writes.
+// down reports whether a machine was definitely crashed or paused throughout a window. A rolling restart does not record
+// when each node was down, and a node with a failing disk runs until its next write.
 func down(w history.Window, machine string) bool {
 	return w.Took && w.Kind != "disk" && w.Kind != "restart-all" && w.Kind != "upgrade" && slices.Contains(w.Down, machine)
 }
 
-// wasReady says whether a machine had a ready replica of a service at some time from one moment to another.
+// wasReady reports whether a machine had a ready replica of a service at some time between from and to. A machine that is
+// down emits no events, so the fault windows determine when its replicas were unavailable.
 func (f *facts) wasReady(machine, service string, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.runs[machine], func(r runs) bool {
 		if r.to < from || r.from > to || !slices.Contains(r.Ready, service) {
@@ -187,9 +189,9 @@ func (f *facts) wasReady(machine, service string, from, to time.Duration) bool {
 		from, to := max(from, r.from), min(to, r.to)
 		for _, w := range f.h.Windows {
 			switch {
-			case !down(w, machine) || w.Start < r.from || w.Start >= to: // who is dead tells nothing
+			case !down(w, machine) || w.Start < r.from || w.Start >= to: // w does not take the machine down during r
 			case w.Kind != "pause":
-				to = w.Start // it tells anew what it has once it boots
+				to = w.Start // after its restart, the machine emits a new Runs event
 			case w.Start <= from:
 				from = w.End
 			}
@@ -235,7 +237,7 @@ func (f *facts) isOn(what, region string, d, at time.Duration) bool {
 	})
 }
 
-// felt are those of some faults that may be felt inside a region: all but those that hit others alone, or members of others.
+// felt returns the faults that may affect a region. It omits those that affect only other regions or their nodes.
 func felt(region string, windows []history.Window) []history.Window {
 	return slices.DeleteFunc(slices.Clone(windows), func(w history.Window) bool {
 		hit := slices.Concat(w.Nodes, w.Down)
@@ -246,10 +248,10 @@ func felt(region string, windows []history.Window) []history.Window {
 	})
 }
 
-// switches are what can be turned on and off in a region.
+// switches lists the modes that can be turned on and off in a region.
 var switches = []string{"mute", "freeze", "shadow"}
 
-// on are the times in which something of a region was turned on.
+// on returns a window for each interval in which a region's log had the given mode on.
 func (f *facts) on(what string) (all []history.Window) {
 	for _, e := range f.log {
 		b, ok := e.event.(p.Switched)
@@ -267,7 +269,7 @@ func (f *facts) on(what string) (all []history.Window) {
 	return all
 }
 
-// changes is how many plans were made.
+// changes returns the number of plans that were made, without the first plan of each service.
 func (f *facts) changes() (n int) {
 	for _, all := range f.plans {
 		n += len(all) - 1
@@ -275,5 +277,5 @@ func (f *facts) changes() (n int) {
 	return n
 }
 
-// stalled reports whether the machine was too busy in the time d before at, so that a node's knowledge may be stale.
+// stalled reports whether the host was too busy in the time d before at, so that a node's knowledge may be stale.
 func (f *facts) stalled(at, d time.Duration) bool { return soften.Disturbed(f.h, at-d, at) }

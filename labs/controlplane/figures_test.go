@@ -30,8 +30,8 @@ func TestFigures(t *testing.T) {
 	figures.Log(t, "from a kill to the replacement of all that ran there", took)
 }
 
-// slack is what of the replicas of services that must run is paid and not used; and what that would be with as many as it ever
-// takes, all the time.
+// slack logs the idle share of the gold services' capacity, and the share that would be idle if they always ran their
+// peak number of replicas. It also logs the energy per 1,000 calls.
 func slack(t *testing.T, h *history.History) {
 	type now struct {
 		ready []string
@@ -90,7 +90,8 @@ func slack(t *testing.T, h *history.History) {
 	t.Logf("%.1f kJ for 1,000 calls", float64(watts)/float64(looks)*h.End.Seconds()/float64(calls))
 }
 
-// replaced is how long after each kill of a machine all services that ran there had as many ready replicas as they were to have.
+// replaced returns, for each kill of a machine, the time until all replicas were ready in the latest plan that the kill
+// caused for a gold service.
 func replaced(h *history.History) (all []time.Duration) {
 	for _, w := range h.Windows {
 		if len(w.Nodes) != 1 || w.Nodes[0][1] != 'm' {

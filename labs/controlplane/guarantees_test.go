@@ -86,7 +86,7 @@ func TestOnlyADrainMayFollowThreeFailedRepairs(t *testing.T) {
 	}
 }
 
-// drain is the window of a drain of am1 from 10 s to 20 s.
+// drain returns the window of a drain of am1 from 10 s to 20 s.
 func drain() history.Window {
 	return history.Window{Kind: "ops", Form: "drain", Nodes: []string{"am1"}, Start: 10 * time.Second, End: 20 * time.Second}
 }

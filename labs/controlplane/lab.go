@@ -1,6 +1,6 @@
-// Package controlplane is the lab of the data centre control plane in nodes/controlplane: its topology, its workload,
-// its admin operations, and its guarantees and implementation checks H1 to H23, A1 to A9, R1 and R2. README.md
-// describes the design, and REFERENCE.md lists the guarantees.
+// Package controlplane is the lab of the data centre control plane in nodes/controlplane: its topology, its workload, its
+// admin operations, and its guarantees and implementation checks H1 to H23, A1 to A9, R1, R2 and R4. README.md describes
+// the design, and REFERENCE.md lists the guarantees.
 package controlplane
 
 import (
@@ -24,7 +24,7 @@ var readme string
 //go:embed REFERENCE.md
 var reference string
 
-// Lab returns the lab.
+// Lab returns the lab of the control plane.
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "control-plane",
@@ -34,17 +34,17 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  2, // 2 judges R1 by kind
+		Edition:  2, // edition 2 judges R1 for each kind of request
 		Outcome:  labs.ToldBut(looks),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
-		FailureIsFinal: true, // a want has a name, under which it is done once; a value an ID; and a call changes nothing
+		FailureIsFinal: true, // wants and stores are deduplicated by ID, and a call changes nothing
 
 		Operations: operations,
 		Resolve:    resolve,
 		Guarantees: guarantees,
-		// What most promises speak of has turns of its own.
+		// The extra entries make the faults that most guarantees need more frequent.
 		Faults: append(slices.Clone(labs.SafetyFaults), "kill:role:for=11s", "kill:role:for=7s", "kill:role:for=6s", "kill:role:for=5500ms",
 			"pause:role:for=7s", "pause:role:for=6s", "pause:role:for=5500ms", "power-loss:role:for=6s", "power-loss:role:for=5500ms",
 			"partition:region:for=5s", "partition:region:for=6s", "partition:region:for=7s", "ops:wear:for=12s", "ops:wear:for=13s", "ops:mute:for=6s", "ops:mute:for=7s",
@@ -56,14 +56,14 @@ func Lab() labs.Lab {
 }
 
 const (
-	inControl = 3 // controllers of a region
-	cell      = 4 // machines of which one may be lost at a time
+	inControl = 3 // controllers per region
+	cell      = 4 // machines per cell; a cell tolerates the loss of one
 )
 
 var regions = []string{"A", "B", "C"}
 
-// topology is three controllers and four machines in each region, or more machines. The controllers share a zone, and each
-// rack is one.
+// topology returns a cluster of n nodes, or of 21 if n is 0. Each region has three controllers and a multiple of four
+// machines. The controllers of a region share a zone, and each rack is a zone.
 func topology(n int) (nodes.Topology, error) {
 	if n == 0 {
 		n = 21
@@ -89,7 +89,8 @@ func topology(n int) (nodes.Topology, error) {
 	return t, nil
 }
 
-// ground has machines in groups too: of four that hold the copies of a volume, one may be lost.
+// ground returns the targets of faults. Each cell of four machines is a group too, because a volume tolerates the loss of
+// only one machine of its cell.
 func ground(t nodes.Topology) nemesis.Ground {
 	g := labs.Grouped(t, groups(t))
 	l := layoutOf(t)
@@ -101,7 +102,7 @@ func ground(t nodes.Topology) nemesis.Ground {
 	return g
 }
 
-// looks says that a request changes nothing: calls do not either.
+// looks reports whether a request is read-only. Calls count as read-only.
 func looks(in any) bool {
 	switch in.(type) {
 	case p.Call, p.Read, p.Fleet, p.Why:

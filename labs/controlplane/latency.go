@@ -24,7 +24,7 @@ const (
 	messagesPerRequest = 3
 
 	appliedWithin = 500 * time.Millisecond                                          // all machines apply a new plan
-	doneWithin    = p.StartsWithin + p.CopyAfter + 3*p.Grace + 200*time.Millisecond // and carry it out
+	doneWithin    = p.StartsWithin + p.CopyAfter + 3*p.Grace + 200*time.Millisecond // they carry it out
 
 	waited      = 20 * time.Millisecond // a call that takes longer has waited for a machine that is down
 	avoidsAfter = time.Second           // by then every gateway has sent a call to a machine that is down

@@ -7,7 +7,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A layout says what each member is. The lab has built the data centre, and asks no node about that.
+// A layout lists the controllers and the machines of each region. The lab derives it from its own topology, and queries
+// no node.
 type layout struct {
 	Regions               []string
 	Controllers, Machines map[string][]nodes.ID
@@ -29,14 +30,14 @@ func layoutOf(t nodes.Topology) *layout {
 // isMachine reports whether a node is a machine, such as am1, and not a controller, such as a1.
 func isMachine(id string) bool { return len(id) > 1 && id[1] == 'm' }
 
-// away is how long it takes from one region to another and back.
+// away returns the round-trip time between two regions.
 func (l *layout) away(from, to string) time.Duration {
 	a, _ := l.topology.Member(l.Machines[from][0])
 	b, _ := l.topology.Member(l.Machines[to][0])
 	return l.topology.RoundTrip(a, b)
 }
 
-// groups are the controllers of each region.
+// groups returns one Raft group for each region. Its voters are the region's controllers.
 func groups(t nodes.Topology) (all []replicated.Group) {
 	l := layoutOf(t)
 	for _, region := range l.Regions {

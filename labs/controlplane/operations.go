@@ -14,9 +14,9 @@ import (
 	p "faultlab/nodes/controlplane"
 )
 
-const drawn = 10 // drills of each service that the nemesis can draw
+const drawn = 10 // the number of different drills per region that the nemesis can pick
 
-// operations are what an administrator may ask of the data centre, beside what every group of consensus can be asked for.
+// operations lists the admin operations: those that every Raft group has, and the control plane's own.
 var operations = append(labs.Administered(groups),
 	labs.Operation{
 		Kind: "ops", Name: "drain", About: "a machine is emptied for maintenance, and later used again", Takes: 5 * time.Second,
@@ -64,7 +64,8 @@ var operations = append(labs.Administered(groups),
 	turned("shadow", "a second autoscaling policy runs in a region in dry-run mode"),
 )
 
-// machines are aims at one machine after the other.
+// machines returns an Operation.Aims function with one target for each machine. at returns the nodes of the target for
+// machine i of a region.
 func machines(at func(l *layout, region string, i int) []nodes.ID) func(nodes.Topology) []nemesis.Aim {
 	return func(t nodes.Topology) (all []nemesis.Aim) {
 		l := layoutOf(t)
@@ -77,7 +78,7 @@ func machines(at func(l *layout, region string, i int) []nodes.ID) func(nodes.To
 	}
 }
 
-// turned is something of a region that is on for as long as the fault lasts.
+// turned returns an operation that keeps a mode of a region on for the duration of the fault.
 func turned(what, about string) labs.Operation {
 	return labs.Operation{
 		Kind: "ops", Name: what, About: about, Ask: controllers,

@@ -36,13 +36,13 @@ func helpsOut(f *facts) history.Result {
 		judging.Count(judged, "capacity shortage"))
 }
 
-// quiet reports whether no region had a fault between from and to, or in the time before in which its effects may last.
+// quiet reports whether no region had a fault between from and to, or so shortly before that its effects may have lasted.
 func (f *facts) quiet(from, to time.Duration) bool {
 	return !slices.ContainsFunc(f.faults(from-f.settle-2*time.Second, to), slowsHelp) &&
 		!slices.ContainsFunc(f.turned, func(w history.Window) bool { return slowsHelp(w) && w.Start < to && w.End > from-f.settle })
 }
 
-// slowsHelp reports whether a fault may delay help, or take away the room for it.
+// slowsHelp reports whether a fault may delay the overflow into another region, or take away the room for it.
 func slowsHelp(w history.Window) bool { return w.Form != "shadow" && w.Form != "snapshot" }
 
 // shortages returns how many fault-free shortages of a region's bronze service were relieved by another region. why is a
@@ -78,7 +78,8 @@ func (f *facts) shortages(region string) (relieved int, why string) {
 	return relieved, ""
 }
 
-// needlessHelp returns a verb phrase if a region's bronze service kept help that it did not need, or "".
+// needlessHelp returns a verb phrase if a region's bronze service kept using an overflow region that it did not need, or
+// "".
 func (f *facts) needlessHelp(region string) string {
 	service := region + bronze
 	plans := f.plans[region+" "+service]
@@ -104,7 +105,7 @@ func (f *facts) needlessHelp(region string) string {
 	return ""
 }
 
-// planAt is the plan of a service in a region at some time; one of nothing if there is none.
+// planAt returns the plan that a service had in a region at a time, or the zero Plan if it had none.
 func (f *facts) planAt(region, service string, at time.Duration) (last p.Plan) {
 	for _, x := range f.plans[region+" "+service] {
 		if x.at <= at {
@@ -114,7 +115,8 @@ func (f *facts) planAt(region, service string, at time.Duration) (last p.Plan) {
 	return last
 }
 
-// roomy names another region where a replica of that size had room all the time from one moment to another; "" if there was none.
+// roomy returns a region that had room for a replica of the given size throughout the time between from and to, or "" if
+// no region had. It skips the region given as its first argument.
 func (f *facts) roomy(not string, from, to time.Duration, size int) string {
 	for _, region := range f.layout.Regions {
 		had := region != not
@@ -128,7 +130,7 @@ func (f *facts) roomy(not string, from, to time.Duration, size int) string {
 	return ""
 }
 
-// room is what each machine of a region had left for replicas at some time, by the plans.
+// room returns the free capacity of each machine of a region at a time, according to the plans.
 func (f *facts) room(region string, at time.Duration) (left []int) {
 	for range f.layout.Machines[region] {
 		left = append(left, p.Room)
@@ -145,7 +147,7 @@ func (f *facts) room(region string, at time.Duration) (left []int) {
 	return left
 }
 
-// bronze follows the region in the name of its bronze service.
+// bronze is the suffix of the name of each region's bronze service.
 const bronze = "/s3"
 
 // sizes holds the size of a replica of each service.

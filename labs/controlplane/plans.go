@@ -133,7 +133,7 @@ func holds(has p.Runs, volume string) bool {
 	return slices.ContainsFunc(has.Copies, func(c string) bool { return strings.HasPrefix(c, volume+"@") })
 }
 
-// keptPlans names the superseded plans that were never deleted.
+// keptPlans returns a message for each superseded plan that was never deleted.
 func (f *facts) keptPlans() (left []string) {
 	for _, all := range f.settledPlans() {
 		for _, x := range all[:len(all)-1] {

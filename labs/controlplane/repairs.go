@@ -120,7 +120,7 @@ func (f *facts) wrongOutcome(b p.Repaired, start, end time.Duration) string {
 // contents lists a machine's replicas and volume copies for a reason. It returns "" for an empty machine.
 func contents(has p.Runs) string { return judging.List(slices.Concat(has.Ready, has.Copies)) }
 
-// hears reports whether the controllers definitely received a machine's reports until a time.
+// hears reports whether the controllers definitely received a machine's reports in the time just before at.
 func (f *facts) hears(machine string, at time.Duration) bool {
 	return !slices.ContainsFunc(f.faultsIn(labs.RegionOf(machine), at-f.settle, at), func(w history.Window) bool {
 		return !judging.Administers.Has(w.Kind) || w.Form == "mute" || wears(w)
@@ -152,7 +152,7 @@ func (f *facts) drainsHold() history.Result {
 			continue
 		}
 		until := w.End
-		for _, o := range f.h.Windows { // the first drain of a machine that ends, ends all of them
+		for _, o := range f.h.Windows { // the end of any drain of the machine ends all of its drains
 			if drains(o) && o.Nodes[0] == w.Nodes[0] && o.End > w.Start {
 				until = min(until, o.End)
 			}

@@ -14,11 +14,11 @@ func FuzzRequests(f *testing.F) {
 
 func waitsForClient(request, _ any) bool {
 	switch in := request.(type) {
-	case design.Call: // for a want that creates the service, or makes room for it
+	case design.Call: // may wait for a Want that creates the service, or makes room for it
 		return true
-	case design.Read: // for a want that creates the volume
+	case design.Read: // may wait for a Want that creates the volume
 		return !slices.Contains(volumes, in.Volume)
-	case design.Drain, design.Drill: // for the end of a freeze, or for room for another replica
+	case design.Drain, design.Drill: // may wait for the end of a freeze, or for room for another replica
 		return true
 	}
 	return false

@@ -9,13 +9,13 @@ import (
 	p "faultlab/nodes/controlplane"
 )
 
-// What the names of the lab's own roles begin with, before the region.
+// The prefixes of the lab's own role names. The region follows the prefix.
 const (
 	everyController = "all controllers of "
 	busiest         = "busiest machine of "
 )
 
-// roles are named as often as faults are to strike at them.
+// roles returns the names of the lab's own roles. A name is repeated so that faults target that role more often.
 func roles(l *layout) (all []string) {
 	for _, region := range l.Regions {
 		for range 3 {
@@ -26,7 +26,7 @@ func roles(l *layout) (all []string) {
 	return all
 }
 
-// resolve says who has a role now.
+// resolve returns the nodes that currently have a role.
 func resolve(h *history.History, role string) (ids []nodes.ID) {
 	if region, is := strings.CutPrefix(role, busiest); is {
 		return busy(h, region)
@@ -43,7 +43,8 @@ func resolve(h *history.History, role string) (ids []nodes.ID) {
 	return ids
 }
 
-// busy is the machine of a region that has the most replicas and copies, the first of those that have as many.
+// busy returns the machine of a region that has the most ready replicas and volume copies. In a tie, it returns the first
+// machine.
 func busy(h *history.History, region string) []nodes.ID {
 	last := map[string]int{}
 	for i := range h.Events {

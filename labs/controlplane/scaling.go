@@ -91,7 +91,7 @@ func byPolicy(f *facts) history.Result {
 			return history.Refuted(nil, "%s relied on recent load measurements, although the region had no telemetry",
 				decision)
 		}
-		faultFree := time.Duration(0) // since when
+		faultFree := time.Duration(0) // the start of the fault-free time before the decision
 		for _, w := range f.h.Windows {
 			if w.Took && w.Start <= d.at {
 				faultFree = max(faultFree, min(w.End, d.at)+3*time.Second)

@@ -12,9 +12,9 @@ import (
 
 // A machine stops a ready replica under a grant, which is valid for p.Grace by the machine's clock.
 const (
-	grantShortest = p.Grace * 7 / 8 // on a clock that runs fast
-	grantLongest  = p.Grace * 5 / 4 // on a correct clock, with timers that fire late
-	readyWithin   = p.Grace * 5 / 2 // on any clock
+	grantShortest = p.Grace * 7 / 8 // the validity on a clock that runs fast
+	grantLongest  = p.Grace * 5 / 4 // the validity on a correct clock, with timers that fire late
+	readyWithin   = p.Grace * 5 / 2 // the longest validity on any clock
 
 	stopsLeast = 10 // stops that a pass needs
 )

@@ -49,7 +49,7 @@ func summariesShowAge(h *history.History) history.Result {
 	return judging.EnoughInFault(r, looks, 2, "status summaries of a partitioned region were read")
 }
 
-// lastArrival returns until when faults may hold back a message that was sent before the time at.
+// lastArrival returns the time until which faults may delay a message that was sent before the time at.
 func lastArrival(h *history.History, at time.Duration) time.Duration {
 	until := at
 	for _, w := range (judging.Delays | judging.Pauses).Windows(h.Windows) {

@@ -15,7 +15,7 @@ import (
 	p "faultlab/nodes/controlplane"
 )
 
-// volumeName names a volume in a reason.
+// volumeName returns the name of a volume as it appears in the reason of a verdict.
 func volumeName(region, volume string) string { return "volume " + volume + " of region " + region }
 
 // servedBy returns the epoch in which a volume served an operation.

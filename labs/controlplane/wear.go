@@ -17,7 +17,7 @@ const learnsWithin = p.DeadFor + p.IncidentClosesWithin + 800*time.Millisecond
 // wears reports whether w is an operation that makes its machines wear out.
 func wears(w history.Window) bool { return w.Form == "wear" || w.Form == "replace" }
 
-// A death is a machine that died of wear, with its contents at that time.
+// A death records when a machine died of wear, and the replicas and volumes that it still had.
 type death struct {
 	machine string
 	at      time.Duration
@@ -91,7 +91,7 @@ func (f *facts) isolatedDeaths() []death {
 	return slices.DeleteFunc(slices.Clone(f.deaths), func(d death) bool {
 		start := d.at - p.WearsFor
 		others := f.besidesWear(labs.RegionOf(d.machine), start-f.settle, d.at)
-		// A controller cannot tell a jump of its clock from a pause, so it distrusts the reports that it has.
+		// A controller cannot distinguish a jump of its clock from a pause, so it distrusts the reports that it has.
 		disturbed := disturb(others) || len(judging.SkewsClocks.Windows(others)) > 0
 		return disturbed || f.otherWear(d, start, d.at) || f.mayBeTripped(d)
 	})

@@ -14,23 +14,24 @@ import (
 )
 
 const (
-	dayLasts    = 167 // requests of a client, which are 20 s
-	abroadEach  = 12  // calls, of which one is for another region
-	nowhereEach = 25  // reads, of which one is of a volume that is not there
-	wantEach    = 40  // requests of a region's operator: five seconds
+	dayLasts    = 167 // a client's requests per simulated day, which is 20 s at the default rate
+	abroadEach  = 12  // one in abroadEach calls goes to a randomly chosen region
+	nowhereEach = 25  // one in nowhereEach reads names a volume that does not exist
+	wantEach    = 40  // an operator's requests per cycle of updates, which is about 5 s
 
 	retryAfter = 250 * time.Millisecond // a client that gets no reply then tries the next machine
 )
 
-// A workload has clients call the services of their region, each day more and then less; regions have their days one after another.
-// They store values and read them, and the first client of each region is an operator too.
+// A workload makes clients call services, mostly in their own region. The load rises and falls over a simulated day, and
+// the regions peak at different times. Clients also write and read volumes. The first client of each region is also an
+// operator.
 type workload struct {
 	layout *layout
-	wanted map[nodes.ID]uint64 // the last generation that an operator was told of
+	wanted map[nodes.ID]uint64 // by operator: the generation of its last accepted Want for the gold service
 	final  map[nodes.ID]int
 }
 
-// volumes are those of each region.
+// volumes lists the volumes that each region has.
 var volumes = []string{"v1", "v2"}
 
 func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
@@ -40,7 +41,7 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 // Roles returns the number of clients that give every region an operator.
 func (w *workload) Roles() int { return len(w.layout.Regions) }
 
-// Next has a client ask for what is due.
+// Next returns a client's next request. In the final phase, each client reads every volume of its region.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final {
 		n := w.final[c.ID]
@@ -77,14 +78,15 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return r, true
 }
 
-// want has a service need one more replica, and at once takes that back: so plans follow each other closely. Each time something is
-// wanted too that cannot be.
+// want returns the operator's next Want, or the zero Want if none is due. In each cycle the operator raises a service's
+// minimum and immediately lowers it again, so that plans follow each other closely. It then sends a Want that must be
+// rejected, and a Want that changes nothing.
 func (w *workload) want(c *labs.Client) (b p.Want) {
 	at, turn := c.Number%wantEach, c.Number/wantEach
 	if at < 20 || at > 23 {
 		return b
 	}
-	if at == 23 { // what is so already
+	if at == 23 { // repeats the bronze service's current settings
 		return p.Want{ID: fmt.Sprint(c.Identity, "-", c.Number), Service: c.Region + "/s3", Class: "bronze", Max: 3, Size: 6}
 	}
 	b = p.Want{ID: fmt.Sprint(c.Identity, "-", c.Number), Service: c.Region + "/s1", Class: "gold", Min: 2, Max: 4, Size: 3, Volumes: []string{"v1"}}
@@ -100,13 +102,13 @@ func (w *workload) want(c *labs.Client) (b p.Want) {
 	return b
 }
 
-// mistakes are what operators get wrong.
+// mistakes lists changes to a valid Want that must cause its rejection.
 var mistakes = []func(*p.Want){
-	func(b *p.Want) { b.If = 1 }, // nobody ever wanted anything under that generation
+	func(b *p.Want) { b.If = 1 }, // no Want ever gets generation 1
 	func(b *p.Want) { b.Size = p.Room + 1 },
 	func(b *p.Want) { b.Class = "silver" },
 	func(b *p.Want) { b.Max = 1 },
-	func(b *p.Want) { b.Volumes = []string{"v2"} }, // it is the other service's
+	func(b *p.Want) { b.Volumes = []string{"v2"} }, // v2 belongs to the other gold service
 	func(b *p.Want) { b.Class, b.Min = "bronze", 1 },
 	func(b *p.Want) { b.Size = 0 },
 	func(b *p.Want) { b.Min = -1 },
@@ -115,9 +117,9 @@ var mistakes = []func(*p.Want){
 	func(b *p.Want) { b.Volumes = strings.Fields("v1 w2 w3 w4 w5 w6 w7 w8 w9") },
 }
 
-// odds are what clients ask by mistake, and what is only just right.
+// odds lists generators of edge cases: the largest valid call, and invalid requests.
 var odds = []func(region, id string) any{
-	func(region, _ string) any { // in another region, where it is no load that is told of
+	func(region, _ string) any { // for another region, so that it does not count as the service's load
 		return p.Call{Service: regions[(slices.Index(regions, region)+1)%len(regions)] + "/s3", Units: mostUnits}
 	},
 	func(region, _ string) any { return p.Call{Service: region + "/s1", Units: mostUnits + 1} },
@@ -128,19 +130,20 @@ var odds = []func(region, id string) any{
 	func(region, _ string) any { return p.Drain{Machine: nodes.ID(strings.ToLower(region) + "m99")} },
 	func(region, _ string) any { return p.Switch{Region: region, What: "light", On: true} },
 	func(region, _ string) any { return p.Why{Service: region + "/s9"} },
-	func(region, _ string) any { return p.Enact{Plan: p.Plan{Service: region + "/s1", Generation: 1 << 40}} }, // no client makes plans
+	// Only a controller may send a plan.
+	func(region, _ string) any { return p.Enact{Plan: p.Plan{Service: region + "/s1", Generation: 1 << 40}} },
 }
 
-// call is for so much work as the time of the day asks for. The units of many calls come to a load between 40 and 120 a second for
-// the first service, and less for the others.
+// call returns a random call. For the gold services, its size depends on the time of day. At the default rate, the calls
+// add up to between 40 and 120 units per second for a region's first service, and to less for the others.
 func (w *workload) call(c *labs.Client) p.Call {
 	region := slices.Index(w.layout.Regions, c.Region)
 	if c.Rand.IntN(abroadEach) == 0 {
 		region = c.Rand.IntN(len(w.layout.Regions))
 	}
 	time := (int(c.Number) + dayLasts*region/len(w.layout.Regions)) % dayLasts
-	noon := 1000 - 1000*max(2*time-dayLasts, dayLasts-2*time)/dayLasts // of a thousand
-	service, units := 1, 1700+3300*noon/1000                           // in thousandths
+	noon := 1000 - 1000*max(2*time-dayLasts, dayLasts-2*time)/dayLasts // in thousandths: 0 at midnight, 1000 at noon
+	service, units := 1, 1700+3300*noon/1000                           // units is in thousandths
 	switch n := c.Rand.IntN(20); {
 	case n < 3:
 		service, units = 3, 5000
@@ -154,7 +157,8 @@ func (w *workload) call(c *labs.Client) p.Call {
 	return call
 }
 
-// machines is a request to any machine of the client's region, and after silence to the others.
+// machines returns a request that goes to a random machine of the client's region, and to the next machine after each
+// timeout.
 func (w *workload) machines(c *labs.Client, body any) labs.Request {
 	return to(w.layout.Machines[c.Region], c, body)
 }
@@ -164,7 +168,7 @@ func to(all []nodes.ID, c *labs.Client, body any) labs.Request {
 	return labs.Request{Body: body, To: slices.Concat(all[first:], all[:first]), Wait: retryAfter, Deadline: time.Second}
 }
 
-// Done notes what an operator was told, and what of the final reads is done.
+// Done records the generation of an operator's accepted Want, and counts a client's successful final reads.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if out, ok := op.Out.(p.Wanted); ok && op.In.(p.Want).Class == "gold" {
 		w.wanted[c.ID] = out.Generation

@@ -4,7 +4,7 @@ import (
 	"faultlab/nodes"
 )
 
-// The known mistakes. Each is one branch in the code, where the real mistake was made.
+// The names of the known bugs. Each bug is a branch at the point in the code where the real system went wrong.
 const (
 	staleEnactor      = "stale-enactor"
 	cleanerByAge      = "cleaner-by-age"

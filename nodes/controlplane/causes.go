@@ -6,14 +6,15 @@ import (
 	"faultlab/nodes"
 )
 
-// An alarm is that one member does not hear another, or hears it late; or that a machine is not well itself.
+// An alarm states that node from gets no messages, or late replies, from node to. If the two are the same, the alarm is
+// about that machine's own health.
 type alarm struct {
 	from, to nodes.ID
 	symptom  string
 }
 
-// causes are the names of all that would explain an alarm by themselves, from the least that can be wrong to the most. That a
-// machine is not well itself is its own fault.
+// causes returns the names of the components whose failure alone would explain an alarm, from the smallest (the link) to
+// the largest (the region). An alarm about a machine's own health has only that machine as its cause.
 func (l *Layout) causes(a alarm) []string {
 	if a.from == a.to {
 		return []string{string(a.to)}
@@ -23,10 +24,10 @@ func (l *Layout) causes(a alarm) []string {
 
 func link(a alarm) string { return string(min(a.from, a.to)) + " - " + string(max(a.from, a.to)) }
 
-// explains says whether an alarm needs no other reason than this cause.
+// explains reports whether the failure of cause alone would explain an alarm.
 func (l *Layout) explains(cause string, a alarm) bool { return slices.Contains(l.causes(a), cause) }
 
-// blame finds the cause that explains the most of some alarms: of those that explain as much, the least.
+// blame returns the cause that explains the most alarms. In a tie, it prefers the smallest component.
 func (l *Layout) blame(alarms []alarm) (best string) {
 	explained := map[string]int{}
 	for _, a := range alarms {

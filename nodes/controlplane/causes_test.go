@@ -19,7 +19,7 @@ func yard() nodes.Topology {
 	return t
 }
 
-// All alarms have the smallest cause that there can be.
+// Each set of alarms is attributed to the fewest and smallest components that explain it.
 func TestAlarmsAreAttributedToSmallestCause(t *testing.T) {
 	l := NewLayout(yard())
 	heard := func(to ...nodes.ID) (all []alarm) {

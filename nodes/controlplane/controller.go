@@ -11,13 +11,13 @@ import (
 
 const (
 	controllerTick = 100 * time.Millisecond
-	decideEach     = 5  // ticks
-	second         = 10 // ticks
-	heardFor       = 12 // ticks after which a machine that is not heard is silent
+	decideEach     = 5  // ticks between two rounds of decisions
+	second         = 10 // ticks per second
+	heardFor       = 12 // ticks without a report after which a machine counts as silent
 )
 
-// A controller sends plans to machines and hears how they are. The one that leads enters in the log what follows from it. None of
-// what it hears is replicated: who takes the lead goes by what it has heard itself.
+// A controller sends plans to machines and receives their telemetry. The leader also proposes the decisions that follow
+// from the telemetry. Telemetry is not replicated, so a new leader relies on the reports that it has received itself.
 type controller struct {
 	bug      string
 	n        *replicated.Node
@@ -26,9 +26,9 @@ type controller struct {
 	machines []nodes.ID
 	ticks    int
 	woke     time.Time
-	busy     map[string]bool // the entries that are on their way to a log, by name
+	busy     map[string]bool // the names of the proposals that are in flight
 	serials  serial.Counter
-	streams  serial.Filter[stream] // a late duplicate of telemetry must not count as news
+	streams  serial.Filter[stream] // drops late duplicates of telemetry
 
 	enactor
 	telemetry
@@ -36,7 +36,7 @@ type controller struct {
 	scaler
 }
 
-// A stream is the messages of one kind from one node.
+// A stream identifies the messages of one kind from one node.
 type stream struct {
 	from nodes.ID
 	kind string
@@ -49,9 +49,10 @@ func newController(bug string, n *replicated.Node, l *Layout, region string) *co
 	}
 }
 
-// Start sets the pace. With the first tick all machines hear what this controller takes for the newest plans.
+// Start emits the current plans and starts the tick timer. On the first tick, the controller sends the newest plans that
+// it knows to all machines.
 func (c *controller) Start(env nodes.Env) {
-	c.decisions = env.Rand().Uint64() // so that none has the name of one in a former life
+	c.decisions = env.Rand().Uint64() // so that names of decisions are not reused after a restart
 	if s := c.state(); s != nil {
 		for i := range s.Services {
 			env.Emit(Planned{c.region, s.Services[i].plan()})
@@ -65,7 +66,7 @@ func (c *controller) state() *state {
 	return s
 }
 
-// Receive handles a message.
+// Receive handles a message from a machine or another controller, or a client's Fleet request.
 func (c *controller) Receive(env nodes.Env, m nodes.Message) {
 	s := c.state()
 	if s == nil {
@@ -101,7 +102,8 @@ func (c *controller) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// Wake sends what is new, and now and then decides.
+// Wake handles a tick, and sends the plans that are due. Every decideEach ticks it also takes a load reading, and the
+// leader makes its decisions.
 func (c *controller) Wake(env nodes.Env, timer string) {
 	env.After(controllerTick, timer)
 	c.ticks++
@@ -136,7 +138,7 @@ func (c *controller) Wake(env nodes.Env, timer string) {
 	}
 }
 
-// enter has the leader put something in the log, unless something of that name is on its way.
+// enter proposes a request to the log of this region, unless a proposal with the same name is in flight.
 func (c *controller) enter(env nodes.Env, name string, request any) {
 	c.enterIn(env, name, c.region, request, func(nodes.Env, any) {})
 }
@@ -152,16 +154,16 @@ func (c *controller) enterIn(env nodes.Env, name, region string, request any, th
 	})
 }
 
-// Telemetry is what a controller has heard of the machines lately.
+// telemetry holds the recent reports and alarms that a controller has received.
 type telemetry struct {
 	reports map[nodes.ID]*heard
-	raised  map[alarm]int // by other controllers and by machines: when last
+	raised  map[alarm]int // the tick at which another controller or a machine last raised each alarm
 }
 
 type heard struct {
 	Report
-	at     int   // the tick
-	errors []int // of the last reports
+	at     int   // the tick at which the report arrived
+	errors []int // the memory errors of the last errorsSeen reports
 }
 
 func newTelemetry() telemetry {
@@ -182,21 +184,23 @@ func (t *telemetry) hear(from nodes.ID, r Report, now int) {
 	}
 }
 
-// age makes what was heard older by so many ticks. Who was frozen has not counted them, and would take its last reports for new
-// ones. A clock that jumps does the same, and no harm: the next reports are half a second away.
+// age makes all reports older by the given number of ticks. A controller counts no ticks while it is paused, and would
+// otherwise treat its last reports as fresh. A forward clock jump also ages the reports. That is harmless, because the
+// next reports arrive within 0.5 s.
 func (t *telemetry) age(ticks int) {
 	for _, h := range t.reports {
 		h.at -= ticks
 	}
 }
 
-// hears says whether a machine was heard of lately. In its first moments a controller takes everybody for well.
+// hears reports whether a machine's last report is at most heardFor ticks old. Just after the controller has started, it
+// also returns true for a machine that has not reported yet.
 func (c *controller) hears(id nodes.ID) bool {
 	h := c.reports[id]
 	return h != nil && c.ticks-h.at <= heardFor || h == nil && c.ticks <= heardFor+decideEach
 }
 
-// tellSilent tells the other controllers whom this one does not hear.
+// tellSilent sends the list of silent machines, if there are any, to the region's other controllers.
 func (c *controller) tellSilent(env nodes.Env) {
 	quiet := slices.DeleteFunc(slices.Clone(c.machines), c.hears)
 	for _, id := range c.layout.Controllers[c.region] {

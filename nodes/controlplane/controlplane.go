@@ -15,7 +15,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// System is the control plane, with its known mistakes.
+// System returns the control plane, with its known bugs.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
 		Name:     "control-plane",
@@ -35,21 +35,22 @@ func System() nodes.System {
 	})
 }
 
-// A role is what a node does beside its part in a log: it is a controller or a machine.
+// A role is the part of a node that is not replicated. It is either a controller or a machine.
 type role struct {
 	bug string
 	n   *replicated.Node
 	nodes.Node
 }
 
-// Boot comes before the log is read. By mistake a controller goes by what it knows then.
+// Boot runs before the Raft log is read. With the bug oldViewDeletes, a controller sends the stale plans that it has at
+// that point.
 func (r *role) Boot(env nodes.Env) {
 	if region := regionOf(env.ID()); r.bug == oldViewDeletes && !isMachine(env.ID()) {
 		newController(r.bug, r.n, NewLayout(env.Topology()), region).enact(env)
 	}
 }
 
-// Start takes the part that the node's name says.
+// Start starts a controller or a machine, depending on the node's name.
 func (r *role) Start(env nodes.Env) {
 	l := NewLayout(env.Topology())
 	if region := regionOf(env.ID()); isMachine(env.ID()) {
@@ -61,7 +62,8 @@ func (r *role) Start(env nodes.Env) {
 	r.Node.Start(env)
 }
 
-// Receive handles a message. Of what nodes tell each other a client can tell nothing, and whoever asks the wrong node is told.
+// Receive passes a message to the controller or machine. It drops internal messages that come from a client, and refuses
+// a client request that was sent to the wrong kind of node.
 func (r *role) Receive(env nodes.Env, m nodes.Message) {
 	if _, member := env.Topology().Member(m.From); !member {
 		_, controls := r.Node.(*controller)

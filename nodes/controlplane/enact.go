@@ -6,19 +6,20 @@ import (
 	"faultlab/nodes"
 )
 
-// overAfter is how many ticks after a grant was first seen in the log nobody can use it any more: longer than Grace.
+// overAfter is the number of ticks after which a grant has definitely expired, counted from when the controller first saw
+// it in the log. It must be longer than Grace.
 const overAfter = 7
 
-// An enactor brings plans to machines, and lets these stop replicas.
+// An enactor is the part of a controller that sends plans to machines and permits them to stop replicas.
 type enactor struct {
-	confirmed map[where]uint64 // generations
+	confirmed map[where]uint64 // the newest plan generation that a machine has confirmed
 	sent      map[where]sending
-	have      map[where]uint64 // the newest epoch as of which a machine has all of a volume
+	have      map[where]uint64 // the newest epoch in which a machine has a full copy of a volume
 	leaves    map[where]leaving
 	grants    map[string]seen // the last grant of each service
 }
 
-// A where is a service or a volume on a machine.
+// A where identifies a service or a volume on one machine.
 type where struct {
 	machine nodes.ID
 	name    string
@@ -29,7 +30,7 @@ type sending struct {
 	at         int
 }
 
-// A leaving is a machine that asks whether it may stop a replica, and the others that are ready.
+// A leaving holds a machine's request to stop a replica, and the other machines that have confirmed a ready replica.
 type leaving struct {
 	Leave
 	ready []nodes.ID
@@ -44,7 +45,8 @@ func newEnactor() enactor {
 	return enactor{map[where]uint64{}, map[where]sending{}, map[where]uint64{}, map[where]leaving{}, map[string]seen{}}
 }
 
-// enact sends each plan to all machines that have not confirmed it.
+// enact sends each service's newest plan to all machines. It sends the plan again every decideEach ticks until a machine
+// confirms it.
 func (c *controller) enact(env nodes.Env) {
 	s := c.state()
 	if s == nil {
@@ -67,7 +69,7 @@ func (c *controller) confirm(from nodes.ID, b Confirm) {
 	c.confirmed[at] = max(c.confirmed[at], b.Generation)
 }
 
-// watch notes when grants were first seen.
+// watch records the tick at which this controller first sees each service's latest grant.
 func (c *controller) watch(s *state) {
 	for i := range s.Services {
 		x := &s.Services[i]
@@ -77,13 +79,13 @@ func (c *controller) watch(s *state) {
 	}
 }
 
-// hold notes who has all of a volume.
+// hold records that a machine has a full copy of a volume in an epoch.
 func (c *controller) hold(from nodes.ID, b Have) {
 	at := where{from, b.Volume}
 	c.have[at] = max(c.have[at], b.Epoch)
 }
 
-// settle enters that both machines of a pair have all of a volume.
+// settle proposes Settle for each moving volume of which both machines of the new pair have a full copy.
 func (c *controller) settle(env nodes.Env, s *state) {
 	for i := range s.Services {
 		for _, v := range s.Services[i].plan().Volumes {
@@ -102,7 +104,7 @@ func (c *controller) settle(env nodes.Env, s *state) {
 	}
 }
 
-// clean enters which plans may be deleted: those for which every machine has confirmed a later one.
+// clean proposes to delete old plans. A plan may be deleted once every machine has confirmed a later one.
 func (c *controller) clean(env nodes.Env, s *state) {
 	for i := range s.Services {
 		x := &s.Services[i]
@@ -122,10 +124,11 @@ func (c *controller) clean(env nodes.Env, s *state) {
 	}
 }
 
-// oldPlan is how many generations old a plan is that is deleted for its age, by mistake.
+// oldPlan is the age, in generations, beyond which the bug cleanerByAge deletes a plan.
 const oldPlan = 10
 
-// leave asks the other machines of a service whether they are ready, so that one may go.
+// leave handles a machine's request to stop a replica. If the service has a minimum, the leader first sends AreYouReady
+// to the service's other machines.
 func (c *controller) leave(env nodes.Env, s *state, from nodes.ID, b Leave) {
 	x := s.service(b.Service)
 	if !c.n.Leads(c.region) || x == nil {
@@ -149,7 +152,7 @@ func (c *controller) leave(env nodes.Env, s *state, from nodes.ID, b Leave) {
 
 func (c *controller) ready(env nodes.Env, s *state, from nodes.ID, b Ready) {
 	l := c.leaves[where{b.For, b.Service}]
-	if l.Number != b.Number || slices.Contains(l.ready, from) { // it was asked for something else, or in a former life
+	if l.Number != b.Number || slices.Contains(l.ready, from) { // a reply to another request, or a duplicate
 		return
 	}
 	l.ready = append(l.ready, from)
@@ -159,7 +162,8 @@ func (c *controller) ready(env nodes.Env, s *state, from nodes.ID, b Ready) {
 	}
 }
 
-// grant lets a machine go, once the last one that was let can use that no more.
+// grant proposes a Grant, and notifies the machine once it is applied. It does nothing while the service's previous grant
+// may still be valid.
 func (c *controller) grant(env nodes.Env, x *Service, to nodes.ID, l leaving) {
 	last := c.grants[l.Service]
 	if last.number != x.Grant.Number || last.number != 0 && c.ticks-last.at < overAfter {

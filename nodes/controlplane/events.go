@@ -2,104 +2,106 @@ package controlplane
 
 import "faultlab/nodes"
 
-// What controllers tell of their log, each for itself.
+// Events that each controller emits as it applies its log.
 type (
-	// Planned is a new plan.
+	// Planned reports a new plan.
 	Planned struct {
 		Region string `json:"region"`
 		Plan   Plan   `json:"plan"`
 	}
-	// Deleted is a plan that was deleted.
+	// Deleted reports that a plan was deleted.
 	Deleted struct {
 		Service    string `json:"service"`
 		Generation uint64 `json:"generation"`
 	}
-	// Repairs is a repair that begins.
+	// Repairs reports that a repair has started.
 	Repairs struct {
 		Region string `json:"region"`
 		Repair Repair `json:"repair"`
 	}
-	// Repaired is one that is over.
+	// Repaired reports that a repair has ended, and whether it succeeded.
 	Repaired struct {
 		Region string `json:"region"`
 		Repair Repair `json:"repair"`
 		OK     bool   `json:"ok"`
 	}
-	// Undrained is a drained machine that an administrator has put back into use.
+	// Undrained reports that an administrator has put a drained machine back into use.
 	Undrained struct {
 		Machine nodes.ID `json:"machine"`
-		After   uint64   `json:"after"` // the number of the last repair that had begun in the region
+		After   uint64   `json:"after"` // the number of the last repair that had started in the region
 	}
-	// Learned is a machine that was taken for worn, and whether it died.
+	// Learned reports that the failure prediction model has learned whether a suspected machine died.
 	Learned struct {
 		Region  string   `json:"region"`
 		Machine nodes.ID `json:"machine"`
 		Died    bool     `json:"died"`
 	}
-	// Opened is an incident that begins.
+	// Opened reports that an incident was opened.
 	Opened struct {
 		Region   string   `json:"region"`
 		Incident Incident `json:"incident"`
 	}
-	// Closed is one that is over.
+	// Closed reports that an incident was closed.
 	Closed struct {
 		Region   string   `json:"region"`
 		Incident Incident `json:"incident"`
 	}
-	// Granted is the leave of a machine to stop a replica.
+	// Granted reports that a machine may stop a replica.
 	Granted struct {
 		Service string   `json:"service"`
 		Machine nodes.ID `json:"machine"`
-		Number  uint64   `json:"number"` // the machine's own
-		Others  int      `json:"others"` // replicas that were ready
+		Number  uint64   `json:"number"` // the number that the machine gave its request
+		Others  int      `json:"others"` // the number of other replicas that were ready
 	}
-	// Switched is something that an administrator has turned on or off.
+	// Switched reports that an administrator has turned a mode of a region on or off.
 	Switched struct {
 		Number uint64 `json:"number"`
 		Switch Switch `json:"switch"`
 	}
 )
 
-// Decided is what a policy of scaling makes of some readings. Only that of the policy Live is acted upon.
+// Decided reports the replica count that a scaling policy computed from a service's load readings. Only the decisions of
+// the policy Live take effect.
 type Decided struct {
 	Name     string `json:"name"`
 	Policy   string `json:"policy"`
 	Service  string `json:"service"`
 	Min      int    `json:"min"`
 	Max      int    `json:"max"`
-	Readings []int  `json:"readings"` // units a second, twice a second, the newest last
+	Readings []int  `json:"readings"` // in units per second; one reading every 0.5 s, the newest last
 	Replicas int    `json:"replicas"`
 }
 
-// What machines tell.
+// Events that machines emit.
 type (
-	// Enacted is a plan that is in force from now on.
+	// Enacted reports that a machine follows a plan from now on.
 	Enacted struct {
 		Service    string `json:"service"`
 		Generation uint64 `json:"generation"`
 	}
-	// Overtaken is a plan that came after a newer one.
+	// Overtaken reports that a machine ignored a plan because it already had a newer one.
 	Overtaken struct {
 		Service    string `json:"service"`
 		Generation uint64 `json:"generation"`
 	}
-	// Runs is all that a machine has, whenever that has changed, and at each boot.
+	// Runs lists a machine's ready replicas and volume copies. The machine emits it at each boot and after each change.
 	Runs struct {
-		Ready  []string `json:"ready"`  // replicas of services
-		Copies []string `json:"copies"` // of volumes, with their epochs: v1@3
+		Ready  []string `json:"ready"`  // the services that have a ready replica
+		Copies []string `json:"copies"` // the volumes with their epochs, such as v1@3
 	}
-	// Asks is a machine that asks for leave to stop a ready replica.
+	// Asks reports that a machine has requested permission to stop a ready replica.
 	Asks struct {
 		Service string `json:"service"`
 		Number  uint64 `json:"number"`
 	}
-	// Stopped is a ready replica that was stopped, under a plan or for a drill, by the leave of that number.
+	// Stopped reports that a machine has stopped a ready replica, because of a plan or for a drill. Number identifies the
+	// request for which it got permission.
 	Stopped struct {
 		Service string `json:"service"`
 		Number  uint64 `json:"number"`
 		Drill   string `json:"drill,omitempty"`
 	}
-	// Died is a machine that was worn out, and what it had then.
+	// Died reports that a machine has died of wear, and lists the replicas and volume copies that it still had.
 	Died struct {
 		Ready  []string `json:"ready"`
 		Copies []string `json:"copies"`
@@ -114,7 +116,7 @@ var bodies = []any{
 	Enacted{}, Overtaken{}, Runs{}, Asks{}, Stopped{}, Died{},
 }
 
-// requests are all that is asked of groups.
+// requests lists the types of request that the Raft groups handle.
 var requests = []any{
 	Want{}, Why{}, Drain{}, Drill{}, Switch{}, Lost{},
 	Scale{}, Begin{}, End{}, Blame{}, Settle{}, Grant{}, Delete{}, Learn{}, Help{}, Lend{}, Expire{},

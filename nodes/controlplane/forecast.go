@@ -1,32 +1,33 @@
 package controlplane
 
-// This file is in whole numbers alone, so that every processor foresees the same.
+// This file uses only integer arithmetic, so that every processor computes the same forecast.
 
 const (
-	day      = 40 // readings, twice a second
+	day      = 40 // readings in a simulated day, at two readings per second
 	daysKept = 2
-	ahead    = 8 // readings that are foreseen: as long as it takes to replace a machine that dies
-	steady   = 4 // readings that must agree before replicas are taken away
+	ahead    = 8 // the forecast horizon in readings: the time to replace a dead machine
+	steady   = 4 // readings that must agree before a service is scaled down
 	part     = 64
 )
 
-// A Policy says how many replicas a service needs.
+// A Policy is an autoscaling policy: it computes how many replicas a service needs.
 type Policy struct {
 	Name    string
-	Percent int // of what replicas can do that is to be used at most
+	Percent int // the highest intended utilization of the replicas
 }
 
-// Live is the policy that is acted upon, and Other one that can be tried in its shadow.
+// Live is the policy whose decisions take effect. Other is a policy that can run beside it in shadow (dry-run) mode.
 var (
 	Live  = Policy{"live", 80}
 	Other = Policy{"other", 55}
 )
 
-// Replicas are those that it takes for a load, from least to most. A service that must always run has one more than that, so that
-// it can lose one.
+// Replicas returns the number of replicas that the forecast load needs, limited to the range from least to most. If least
+// is above 0, the number includes a spare replica, so that the service can lose one.
 func (p Policy) Replicas(readings []int, least, most int) (replicas int) {
 	for n := max(1, len(readings)-steady+1); n <= len(readings); n++ {
-		load := foresee(readings[max(0, n-daysKept*day):n]) // so a reading says the same each time
+		// The window has a fixed length, so the forecast at a reading is the same each time that it is computed.
+		load := foresee(readings[max(0, n-daysKept*day):n])
 		need := (100*load + p.Percent*Able - 1) / (p.Percent * Able)
 		if least > 0 {
 			need++
@@ -36,9 +37,9 @@ func (p Policy) Replicas(readings []int, least, most int) (replicas int) {
 	return min(max(replicas, least), most)
 }
 
-// foresee returns the highest load that is to be expected soon. It is no less than the last readings, which are all there is to go
-// by on the first day. From then on it is a forecast after Holt and Winters: a level, a trend, and what each time of the day
-// adds.
+// foresee returns the highest load that is expected in the next few readings (see ahead). The result is at least the mean
+// of the latest readings, which is the only estimate on the first day. Later, foresee also makes a Holt-Winters forecast
+// from a level, a trend and a seasonal term for each time of day.
 func foresee(readings []int) int {
 	last := newest(readings, steady)
 	sum := 0
@@ -55,7 +56,7 @@ func foresee(readings []int) int {
 		level += x * part / day
 	}
 	for i := range season {
-		for _, j := range [...]int{day - 1, 0, 1} { // one reading is too few to go by
+		for _, j := range [...]int{day - 1, 0, 1} { // average three readings, because one is too noisy
 			season[i] += readings[(i+j)%day] * part / 3
 		}
 		season[i] -= level
@@ -73,17 +74,17 @@ func foresee(readings []int) int {
 	return highest
 }
 
-// Weights tell a machine that is about to die from others, by a logistic regression on the errors of its memory: a constant,
-// and what the least and the mean of the last readings weigh. All in thousandths.
+// Weights are the coefficients of the logistic regression that predicts a machine's failure from its memory errors. They
+// are the intercept, the weight of the minimum of the latest readings, and the weight of their mean, all in thousandths.
 type Weights [3]int
 
-// fitted are the weights that a region begins with. They were fitted to simulated machines, whose errors are made by errorsOf.
+// fitted holds a region's initial weights. They were fitted to simulated machines, whose errors come from wear.made.
 var fitted = Weights{-9000, 1000, 250}
 
-// errorsSeen is how many readings are looked at.
+// errorsSeen is the number of readings of memory errors that the regression uses.
 const errorsSeen = 4
 
-// features are what the regression looks at.
+// features returns the inputs of the regression: the constant 1, the minimum of the errors, and their mean.
 func features(errors []int) (f [3]int) {
 	f[0], f[1] = 1, errors[0]
 	for _, x := range errors {
@@ -94,7 +95,8 @@ func features(errors []int) (f [3]int) {
 	return f
 }
 
-// Risk is how likely it is, in thousandths, that a machine with these errors dies soon.
+// Risk returns the probability, in thousandths, that a machine with these memory errors dies soon. It returns 0 if there
+// are too few readings.
 func (w Weights) Risk(errors []int) int {
 	if len(errors) < errorsSeen {
 		return 0
@@ -106,10 +108,10 @@ func (w Weights) Risk(errors []int) int {
 	return logistic(sum)
 }
 
-// sigmoid is 1/(1+e^-x) for x from 0 on, in thousandths.
+// sigmoid holds 1/(1+e^-x) for x = 0, 1, 2 and so on, in thousandths.
 var sigmoid = [...]int{500, 731, 881, 953, 982, 993, 998, 999, 1000}
 
-// logistic is the same for thousandths, and for what lies between.
+// logistic returns 1/(1+e^-x) by linear interpolation in sigmoid. Both x and the result are in thousandths.
 func logistic(x int) int {
 	at := max(x, -x)
 	i := min(at/1000, len(sigmoid)-2)
@@ -120,7 +122,8 @@ func logistic(x int) int {
 	return y
 }
 
-// Learned returns the weights after another machine was seen to die, or not to. They never go far from those that were fitted.
+// Learned returns the weights after one gradient step on a machine that had these errors, and that died or survived. Each
+// weight stays within 20% of its initial value.
 func (w Weights) Learned(errors []int, died bool) Weights {
 	off := -w.Risk(errors)
 	if died {
@@ -133,18 +136,19 @@ func (w Weights) Learned(errors []int, died bool) Weights {
 	return w
 }
 
-// A norm is what something usually takes. It is odd to be four deviations over that.
+// A norm holds the moving mean and deviation of a measurement. A sample is an outlier if it is more than four deviations
+// above the mean.
 type norm struct {
 	mean, deviation int
-	seen, odd       int // how often it was seen, and odd times in a row
+	seen, odd       int // the number of samples, and of consecutive outliers
 }
 
 const (
-	anomalous = 3 // odd times in a row are an anomaly
-	follows   = 8 // a norm goes one such part of the way to what is seen
+	anomalous = 3 // consecutive outliers that make an anomaly
+	follows   = 8 // the mean and the deviation move 1/follows of the way to each sample
 )
 
-// see takes another one, and says whether it is the last of an anomaly.
+// see adds a sample, and reports whether it completes or continues an anomaly.
 func (n *norm) see(x int) bool {
 	far := max(x-n.mean, n.mean-x)
 	if n.seen++; n.seen > 8 && x > n.mean+4*max(n.deviation, n.mean/4) {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// The load of a day rises and falls between 40 and 120, with noise. The highest of the next four seconds is foreseen from the second
-// day on.
+// The daily load rises and falls between 40 and 120, with noise. Given two days of readings, the forecast must be close
+// to the peak of the next 4 s.
 func TestForecastFollowsTimeOfDay(t *testing.T) {
 	rand := rand.New(rand.NewPCG(1, 1))
 	var load, clean []int
@@ -21,7 +21,8 @@ func TestForecastFollowsTimeOfDay(t *testing.T) {
 		known := load[i-2*day : i]
 		highest := slices.Max(clean[i : i+ahead])
 		off += 100 * max(highest-foresee(known), foresee(known)-highest) / highest
-		blind += 100 * max(highest-foresee(known[day:]), foresee(known[day:])-highest) / highest // one day is too short to go by
+		// With only one day of readings, foresee returns the mean of the latest ones.
+		blind += 100 * max(highest-foresee(known[day:]), foresee(known[day:])-highest) / highest
 		n++
 	}
 	t.Logf("the forecast is off by %d %%, and the last readings by %d %%", off/n, blind/n)
@@ -38,7 +39,7 @@ func TestAutoscalerKeepsSpareReplica(t *testing.T) {
 	}
 }
 
-// Most machines that wear out are known seconds before they die, and bursts of errors are no wear.
+// Wear is detected seconds before the machine dies, and bursts of errors are not mistaken for wear.
 func TestWearIsDistinguishedFromErrorBursts(t *testing.T) {
 	rand := rand.New(rand.NewPCG(2, 2))
 	risk := func(w *wear, reports int) (first int) {

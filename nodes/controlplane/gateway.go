@@ -9,44 +9,44 @@ import (
 )
 
 const (
-	hopsMost     = 3 // to the service's region, to one that helps out, and to a machine there
-	silentTicks  = 2 // after which a machine that was passed a call is taken for dead
-	helpTicks    = 3 // the same in a region that helps out
-	distantTicks = 6 // the same in the service's own region, which is another one
+	hopsMost     = 3 // hops after which a call is no longer forwarded to another region
+	silentTicks  = 2 // the timeout, in ticks, of a call that is forwarded within the region
+	helpTicks    = 3 // the timeout of a call that is forwarded to the overflow region
+	distantTicks = 6 // the timeout of a call that is forwarded to the service's home region
 	giveUpTicks  = 18
 	valueMost    = 64 << 10
-	avoidFor     = 2 // reports of this machine during which one that was silent is passed nothing
+	avoidFor     = 2 // report intervals for which a peer is avoided after a timeout, or reported as late
 )
 
-// A gateway passes on what clients ask to the machines that can do it.
+// A gateway is the part of a machine that forwards client requests to the machines that can serve them.
 type gateway struct {
 	next  uint64
 	jobs  []*job
-	turn  int            // whose of the endpoints is next
-	asked map[string]int // units that clients have asked for since the last report, by service
+	turn  int            // the round-robin counter for choosing a machine
+	asked map[string]int // by service: the units that clients have requested since the last report
 	peers map[nodes.ID]*peer
 }
 
-// A peer is another machine, as this one has met it.
+// A peer holds this machine's observations of another machine.
 type peer struct {
-	norm        // of the microseconds that it takes to answer
-	avoid   int // until this report
-	alarmed int // until this report it is said to be late
+	norm        // the peer's reply latency, in microseconds
+	avoid   int // the peer is avoided until machine.reports reaches this value
+	alarmed int // the peer is reported as late until machine.reports reaches this value
 }
 
 func newGateway() gateway { return gateway{asked: map[string]int{}, peers: map[nodes.ID]*peer{}} }
 
-// A job is a request that this machine sees to.
+// A job is a request that this machine is handling.
 type job struct {
-	Pass            // what is asked, and if another machine passed it on, its number for it
-	client nodes.ID // or that machine
-	own    uint64   // this machine's number for it, while another has it
+	Pass            // the request, with the sender's number if another machine forwarded it
+	client nodes.ID // the client, or the machine that forwarded the request
+	own    uint64   // the number under which this machine last forwarded the request
 	to     nodes.ID
 	at     time.Time
 	tried  []nodes.ID
 	silent bool // a machine that should serve the call did not reply
 	ticks  int
-	quiet  int // ticks since the last was asked
+	quiet  int // ticks since the request was last forwarded
 }
 
 func (m *machine) peer(id nodes.ID) *peer {
@@ -56,7 +56,7 @@ func (m *machine) peer(id nodes.ID) *peer {
 	return m.peers[id]
 }
 
-// alarms are the machines of the region that answer late, or not at all.
+// alarms returns the machines of the region that have recently replied late or not at all.
 func (m *machine) alarms() (late []nodes.ID) {
 	for _, id := range m.layout.Machines[m.region] {
 		if p := m.peers[id]; p != nil && p.alarmed > m.reports {
@@ -66,7 +66,7 @@ func (m *machine) alarms() (late []nodes.ID) {
 	return late
 }
 
-// see sees to a request.
+// see handles a request from a client or another machine.
 func (m *machine) see(env nodes.Env, j *job) {
 	why := j.wrong()
 	switch {
@@ -80,7 +80,7 @@ func (m *machine) see(env nodes.Env, j *job) {
 	}
 }
 
-// wrong says why nobody could ever do what is asked.
+// wrong returns the reason why a request is invalid, or "" if it is valid.
 func (p *Pass) wrong() string {
 	switch {
 	case p.Call != nil && (p.Call.Units < 1 || p.Call.Units > Able/2):
@@ -95,7 +95,7 @@ func (p *Pass) wrong() string {
 	return ""
 }
 
-// volume names the one that a value is added to, or that is read.
+// volume returns the name of the volume that a Store or a Read refers to.
 func (p *Pass) volume() string {
 	if p.Store != nil {
 		return p.Store.Volume
@@ -119,7 +119,7 @@ func (m *machine) seeVolume(env nodes.Env, j *job) {
 }
 
 // lacksVolume ends a request for a volume that is in none of this machine's plans. The plans may be stale, so only the
-// controllers can refuse a write for good.
+// controllers can refuse a write permanently.
 func (m *machine) lacksVolume(env nodes.Env, j *job) {
 	result := Passed{Why: "this machine knows of no such volume"}
 	if starting := len(m.plans) < len(founding); starting || j.Store == nil {
@@ -134,7 +134,8 @@ func (m *machine) lacksVolume(env nodes.Env, j *job) {
 	})
 }
 
-// route has a call done by a replica: here, or by another machine of the service's endpoints, in turn.
+// route finds a replica for a call. It tries the machines of the service's plan round-robin, and then the overflow
+// region. A call that another machine of this region has forwarded is either served here or rejected.
 func (m *machine) route(env nodes.Env, j *job) {
 	m.jobs = slices.DeleteFunc(m.jobs, func(o *job) bool { return o == j })
 	p, me := m.plans[j.Call.Service], env.ID()
@@ -176,8 +177,9 @@ func (m *machine) route(env nodes.Env, j *job) {
 	m.fail(env, j, "no replica has time for it")
 }
 
-// abroad has another region do a call: by any of its machines that has not been asked. Those that were silent come last in the
-// service's own region, all of which may just be slow, and not at all in one that helps out.
+// abroad forwards a call to a machine of another region that has not been tried yet. In the service's home region,
+// machines that recently timed out are tried last, because the whole region may just be slow. In an overflow region they
+// are skipped.
 func (m *machine) abroad(env nodes.Env, j *job, region string) {
 	all := m.layout.Machines[region]
 	for _, silent := range []bool{false, region == home(j.Call.Service)} {
@@ -193,7 +195,7 @@ func (m *machine) abroad(env nodes.Env, j *job, region string) {
 	m.fail(env, j, "nobody is known to run it")
 }
 
-// serve does a call here, if it can be done.
+// serve executes a call on this machine and replies. It returns false if no ready replica here has capacity for the call.
 func (m *machine) serve(env nodes.Env, j *job) bool {
 	r, p := m.replicas[j.Call.Service], m.plans[j.Call.Service]
 	if r == nil || p == nil || !r.serve(j.Call.Units) {
@@ -213,11 +215,12 @@ func (m *machine) pass(env nodes.Env, j *job, to nodes.ID) {
 	env.Send(to, p)
 }
 
-// passed hears what another machine says. If that could not do a call, the next one is asked.
+// passed handles the reply to a forwarded request. If a machine of this region could not serve a call, the next machine
+// is tried.
 func (m *machine) passed(env nodes.Env, from nodes.ID, b Passed) {
 	i := slices.IndexFunc(m.jobs, func(j *job) bool { return j.own == b.Number })
 	if i < 0 {
-		return // it was answered otherwise
+		return // the request has ended, or was forwarded again
 	}
 	j := m.jobs[i]
 	if j.Call != nil {
@@ -230,7 +233,7 @@ func (m *machine) passed(env nodes.Env, from nodes.ID, b Passed) {
 	m.answer(env, j, b)
 }
 
-// met notes how long a machine took to answer.
+// met records a peer's reply latency in microseconds, and raises an alarm if the latency is anomalous.
 func (m *machine) met(id nodes.ID, took int) {
 	if p := m.peer(id); p.see(min(max(took, 0), 1_000_000)) {
 		p.alarmed = m.reports + avoidFor
@@ -253,7 +256,7 @@ func (m *machine) fail(env nodes.Env, j *job, why string) {
 	}
 }
 
-// answer ends a request.
+// answer ends a request, and sends the result to the client or to the machine that forwarded the request.
 func (m *machine) answer(env nodes.Env, j *job, b Passed) {
 	m.jobs = slices.DeleteFunc(m.jobs, func(o *job) bool { return o == j })
 	switch b.Number = j.Number; {
@@ -272,7 +275,8 @@ func (m *machine) answer(env nodes.Env, j *job, b Passed) {
 	}
 }
 
-// tickJobs goes on with calls that another machine is silent about, and forgets what nobody waits for any more.
+// tickJobs handles the timeouts of forwarded calls, and drops requests that are older than giveUpTicks. A call that times
+// out is routed again, unless it was sent to the overflow region: then it is rejected.
 func (m *machine) tickJobs(env nodes.Env) {
 	for _, j := range slices.Clone(m.jobs) {
 		patience := silentTicks

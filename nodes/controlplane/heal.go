@@ -8,30 +8,30 @@ import (
 )
 
 const (
-	late = "late" // a machine answers others late, or not at all
+	late = "late" // the symptom of a machine that replies to other machines late or not at all
 
-	alarmFor    = 8  // ticks for which an alarm stands that is not raised again
-	blameAfter  = 8  // ticks after the first alarm: until then others may come of the same cause
-	closeAfter  = 12 // ticks without an alarm after which an incident is over
-	restartsFor = 10 // ticks after which a repair has failed
+	alarmFor    = 8  // ticks after which an alarm expires unless it is raised again
+	blameAfter  = 8  // ticks to wait after the first alarm for more alarms with the same cause
+	closeAfter  = 12 // ticks without an alarm after which an incident is closed
+	restartsFor = 10 // ticks after which a restart counts as failed
 	movesFor    = 40
-	risky       = 500 // in thousandths
+	risky       = 500 // the risk, in thousandths, from which a machine counts as worn
 
 	clockEveryMs = 2000 // how often a leader records its clock while a circuit breaker blocks a repair
 )
 
-// A healer finds out what is wrong, and has it repaired.
+// A healer is the part of a controller that diagnoses failures and orders repairs.
 type healer struct {
-	since    int                   // when the first alarm came that no incident explains, and others may; 0: there is none
+	since    int                   // the tick at which the wait for related alarms started, or 0
 	pending  []alarm               // the alarms that no incident explained at the last decision
-	quiet    map[string]int        // when each incident last had an alarm
-	repair   seen                  // the one under way
-	clock    int64                 // of the region when this controller took the lead
-	leadFrom int                   // the tick at which it did; 0: it does not lead
-	worn     map[nodes.ID]*wearing // machines that were taken for worn
+	quiet    map[string]int        // by cause: the tick at which an incident last had an alarm
+	repair   seen                  // the repair in progress
+	clock    int64                 // the region's clock when this controller became the leader
+	leadFrom int                   // the tick at which it became the leader; 0 on a follower
+	worn     map[nodes.ID]*wearing // the machines that are predicted to fail
 }
 
-// A wearing is what had a machine taken for worn, and whether it died.
+// A wearing holds the memory errors from which a machine was predicted to fail, and whether the machine then died.
 type wearing struct {
 	errors []int
 	died   bool
@@ -41,7 +41,7 @@ func newHealer() healer {
 	return healer{quiet: map[string]int{}, worn: map[nodes.ID]*wearing{}}
 }
 
-// ails says what is wrong with a machine by what this controller has heard of it, "" if nothing is.
+// ails returns a machine's symptom according to this controller's telemetry, or "" if the machine seems healthy.
 func (c *controller) ails(s *state, id nodes.ID) string {
 	h := c.reports[id]
 	switch {
@@ -57,7 +57,8 @@ func (c *controller) ails(s *state, id nodes.ID) string {
 	return ""
 }
 
-// alarms are all that stand.
+// alarms returns all active alarms: those from this controller's telemetry, and those that other nodes have raised. It
+// also updates c.worn, and deletes expired alarms.
 func (c *controller) alarms(env nodes.Env, s *state) (all []alarm) {
 	for _, id := range c.machines {
 		switch symptom := c.ails(s, id); symptom {
@@ -90,7 +91,7 @@ func (c *controller) alarms(env nodes.Env, s *state) (all []alarm) {
 	return append(all, others...)
 }
 
-// heal opens incidents and closes them, and has machines repaired, one after another.
+// heal opens and closes incidents, and orders repairs of machines, one at a time.
 func (c *controller) heal(env nodes.Env, s *state) {
 	alarms := c.alarms(env, s)
 	c.close(env, s, alarms)
@@ -115,7 +116,7 @@ func (c *controller) heal(env nodes.Env, s *state) {
 	c.mend(env, s)
 }
 
-// blame opens an incident for the first cause of what is left.
+// blame proposes an incident for the cause that best explains the alarms.
 func (c *controller) blame(env nodes.Env, alarms []alarm) {
 	if c.bug == alarmEach {
 		for _, a := range alarms {
@@ -134,8 +135,8 @@ func (c *controller) blame(env nodes.Env, alarms []alarm) {
 	c.enter(env, "blame", Blame{Cause: name, Symptom: symptom})
 }
 
-// close ends incidents that explain nothing any more. One whose machine is under repair stays, or that would be used again before it
-// is known what came of it.
+// close proposes to close the incidents that have explained no alarm for closeAfter ticks. An incident stays open while
+// its machine is under repair. Otherwise the machine would be used again before the outcome of the repair is known.
 func (c *controller) close(env nodes.Env, s *state, alarms []alarm) {
 	for _, x := range s.Incidents {
 		if _, known := c.quiet[x.Cause]; !known || slices.ContainsFunc(alarms, func(a alarm) bool { return c.layout.explains(x.Cause, a) }) {
@@ -148,7 +149,7 @@ func (c *controller) close(env nodes.Env, s *state, alarms []alarm) {
 	}
 }
 
-// learn has the region know better from now on which machines die.
+// learn proposes an update of the failure prediction model, if the machine was predicted to fail.
 func (c *controller) learn(env nodes.Env, id nodes.ID) {
 	if w := c.worn[id]; w != nil && len(w.errors) == errorsSeen {
 		c.enter(env, "learn "+string(id), Learn{id, w.errors, w.died})
@@ -156,7 +157,8 @@ func (c *controller) learn(env nodes.Env, id nodes.ID) {
 	delete(c.worn, id)
 }
 
-// mend sees to the repair that is under way, or begins the next one.
+// mend drives the repair that is in progress, or proposes the next one. Drains take precedence over automatic repairs,
+// and drills come last.
 func (c *controller) mend(env nodes.Env, s *state) {
 	now := c.clock + int64(c.ticks-c.leadFrom)*controllerTick.Milliseconds()
 	if behind := s.Clock - now; behind > 0 { // it took the lead before it had all of the log
@@ -203,7 +205,7 @@ func (c *controller) mend(env nodes.Env, s *state) {
 		}
 		symptom := c.ails(s, m.ID)
 		if symptom == "" || symptom == silent && x.Symptom != silent {
-			continue // it is well again, or died of what is known
+			continue // the machine has recovered, or has died of the symptom that is already known
 		}
 		remedy := s.remedy(symptom, func(remedy string) bool { return remedy != move || m.Out == "" })
 		// The breaker refuses a Begin, but the entry still records the clock. Otherwise each new leader would count the
@@ -216,7 +218,8 @@ func (c *controller) mend(env nodes.Env, s *state) {
 	c.drills(env, s)
 }
 
-// blind says whether half of the machines have been silent for a second: then it may be the way to them that is gone.
+// blind reports whether at least half of the machines have sent no report for 1 s. In that case the network may have
+// failed, and not the machines.
 func (c *controller) blind() bool {
 	quiet := 0
 	for _, id := range c.machines {
@@ -227,7 +230,7 @@ func (c *controller) blind() bool {
 	return 2*quiet >= len(c.machines)
 }
 
-// mended says whether a repair has helped.
+// mended reports whether a repair has succeeded.
 func (c *controller) mended(s *state, r Repair) bool {
 	h := c.reports[r.Machine]
 	heard := h != nil && c.ticks-h.at < decideEach+2
@@ -239,7 +242,7 @@ func (c *controller) mended(s *state, r Repair) bool {
 	case heard:
 		return false
 	}
-	// The machine is gone. Others have all that it had, if the services that must run do.
+	// The machine is silent. The move counts as complete once every service has its minimum of ready replicas.
 	return !slices.ContainsFunc(s.Services, func(x Service) bool {
 		ready := 0
 		for _, id := range x.plan().Replicas {
@@ -251,7 +254,7 @@ func (c *controller) mended(s *state, r Repair) bool {
 	})
 }
 
-// drills has a replica stopped that is ready, where one is to be.
+// drills sends Restart to one machine with a ready replica, for each service that has a pending drill.
 func (c *controller) drills(env nodes.Env, s *state) {
 	for i := range s.Services {
 		x := &s.Services[i]

@@ -6,8 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// blamed records the causes that a controller passes to blame. The entry "blame" is marked as pending, so the controller
-// proposes nothing.
+// blamed runs heal at the given tick, and returns the causes that the controller has blamed so far. The proposal "blame"
+// is marked as in flight, so the controller proposes nothing.
 func blamed(c *controller, env nodes.Env, s *state, ticks int) (causes []string) {
 	c.ticks, c.busy["blame"] = ticks, true
 	for _, id := range c.machines {

@@ -7,7 +7,7 @@ import (
 	"faultlab/nodes"
 )
 
-// check panics if a machine does not run what its plans say.
+// check panics if a machine's replicas or volumes contradict its plans.
 func (m *machine) check(me nodes.ID) {
 	if m.bug != "" {
 		return

@@ -6,38 +6,39 @@ import (
 	"faultlab/nodes"
 )
 
-const keepMost = 48 // records on disk before one takes the place of all
+const keepMost = 48 // journal records after which a snapshot replaces them
 
-// A journal is the disk of a machine.
+// A journal is a machine's log of changes on disk.
 type journal struct {
 	log     nodes.Log
-	records int // since the last that is all
+	records int // records since the last snapshot
 	written belongings
 }
 
-// Belongings are what a machine keeps on its disk.
+// belongings is the state that a machine keeps on its disk.
 type belongings struct {
-	lost  bool             // its disk is new, and it does nothing until a leader has sent the plans
+	lost  bool             // the disk is new; the machine serves nothing until a leader sends the plans
 	disk  uint64           // a random number that identifies the disk
-	plans map[string]*Plan // in force, by service
+	plans map[string]*Plan // the current plans, by service
 	held  map[string]*held // copies of volumes
 }
 
 func nothing() belongings { return belongings{plans: map[string]*Plan{}, held: map[string]*held{}} }
 
-// A record is a change of what a machine has, or all that it has.
+// A record is a journal entry: either a change of a machine's belongings, or a snapshot of them.
 type record struct {
-	Whole  bool   `json:"whole,omitempty"` // it is all, and what was before is gone
+	Whole  bool   `json:"whole,omitempty"` // the record is a snapshot, and replaces all earlier state
 	Lost   bool   `json:"lost,omitempty"`
-	Disk   uint64 `json:"disk,omitempty"` // only while Lost
+	Disk   uint64 `json:"disk,omitempty"` // set only if Lost is set
 	Plans  []Plan `json:"plans,omitempty"`
-	Copies []Copy `json:"copies,omitempty"` // of volumes, each in place of the one before
-	Volume string `json:"volume,omitempty"` // that has more items
+	Copies []Copy `json:"copies,omitempty"` // each replaces the earlier copy of its volume
+	Volume string `json:"volume,omitempty"` // the volume to which Items are appended
 	Items  []Item `json:"items,omitempty"`
-	Drop   string `json:"drop,omitempty"` // a volume
+	Drop   string `json:"drop,omitempty"` // the volume whose copy is deleted
 }
 
-// recover reads what this machine had, if that is whole.
+// recover restores the machine's belongings from its journal. If the journal is empty or unreadable, the machine starts
+// without any.
 func (m *machine) recover(env nodes.Env) {
 	m.log = env.Disk().Log("machine")
 	snapshot, _, records, err := m.log.Read()
@@ -51,7 +52,7 @@ func (m *machine) recover(env nodes.Env) {
 	for _, data := range records {
 		var r record
 		if err := json.Unmarshal(data, &r); err != nil {
-			panic("controlplane: decode a journal record on disk: " + err.Error()) // checksummed below us
+			panic("controlplane: decode a journal record on disk: " + err.Error()) // the log has verified the checksum
 		}
 		m.redo(r)
 		m.wrote(r, env.ID())
@@ -77,7 +78,8 @@ func (b *belongings) redo(r record) {
 	delete(b.held, r.Drop)
 }
 
-// keep writes a change that has been made, and has it synced before anything leaves this machine.
+// keep writes a change that is already made in memory to the journal. The record is synced before any message leaves this
+// machine.
 func (m *machine) keep(env nodes.Env, r record) {
 	if m.records++; m.records > keepMost {
 		r = record{Whole: true}
@@ -93,7 +95,7 @@ func (m *machine) keep(env nodes.Env, r record) {
 	}
 	data, err := json.Marshal(r)
 	if err != nil {
-		panic(err) // plain values
+		panic(err) // a record holds only values that can be encoded
 	}
 	if n := m.log.Append(data); m.records > keepMost {
 		m.log.Snapshot(n, data)
@@ -103,7 +105,7 @@ func (m *machine) keep(env nodes.Env, r record) {
 	m.wrote(r, env.ID())
 }
 
-// forget makes this machine one that has nothing, and knows it.
+// forget discards the machine's plans and volumes, and records on disk that the disk is new.
 func (m *machine) forget(env nodes.Env) {
 	m.disk = env.Rand().Uint64() | 1
 	clear(m.plans)

@@ -14,23 +14,24 @@ import (
 )
 
 const (
-	machineTick = 50 * time.Millisecond // while there is something to see to
+	machineTick = 50 * time.Millisecond // the timer runs only while work is pending
 )
 
-// A machine runs what the plans in force say, and answers clients or passes them on.
+// A machine runs the replicas and holds the volumes that its current plans assign to it. It serves client requests or
+// forwards them.
 type machine struct {
 	bug    string
 	n      *replicated.Node
 	layout *Layout
 	region string
-	life   int // rises when it dies of wear
+	life   int // incremented at each restart after a death from wear
 
 	journal
 	belongings
 	replicas map[string]*replica
 	reports  int
 	serials  serial.Counter
-	idle     int // reports for which it has had nothing
+	idle     int // consecutive reports without a replica or a volume
 	awake    bool
 	fetching map[string]*fetch // by volume
 	gateway
@@ -44,17 +45,17 @@ func newMachine(bug string, n *replicated.Node, l *Layout, region string, life i
 	}
 }
 
-// Start takes up what this machine had, and runs it again.
+// Start restores the machine's state from its disk, and starts its replicas again.
 func (m *machine) Start(env nodes.Env) {
-	m.next = env.Rand().Uint64() >> 16 // so that no answer to a former life matches
+	m.next = env.Rand().Uint64() >> 16 // so that no reply to a request from before the restart matches
 	m.recover(env)
 	if m.lost {
 		m.ask(env)
 	}
 	for _, name := range sorted(m.plans) {
-		env.Emit(Enacted{name, m.plans[name].Generation}) // it may have died before it could tell
+		env.Emit(Enacted{name, m.plans[name].Generation}) // the machine may have crashed before it emitted this
 		m.hold(env, m.plans[name])
-		m.clean(env, m.plans[name]) // it may have died before it could do that too
+		m.clean(env, m.plans[name]) // the machine may have crashed before it deleted old copies
 	}
 	env.Emit(m.runs())
 	m.reconcile(env, true)
@@ -63,10 +64,11 @@ func (m *machine) Start(env nodes.Env) {
 
 func sorted[K cmp.Ordered, T any](m map[K]T) []K { return slices.Sorted(maps.Keys(m)) }
 
-// newest returns the last ones of a list, so many at most.
+// newest returns the last most elements of all, or the whole slice if it is shorter.
 func newest[T any](all []T, most int) []T { return all[max(0, len(all)-most):] }
 
-// ask has a leader, which a quorum confirms, say which plans hold now. It gives this machine its volumes anew.
+// ask requests the current plans for a machine with an empty disk, and retries until it gets them. The request goes
+// through the Raft log, so the plans are not stale. If the machine has lost volumes, the plans make it copy them again.
 func (m *machine) ask(env nodes.Env) {
 	life := m.life
 	id := fmt.Sprint(env.ID(), " ", env.Rand().Uint64())
@@ -91,7 +93,8 @@ func (m *machine) ask(env nodes.Env) {
 	})
 }
 
-// Receive handles a message.
+// Receive handles a message from a client, a controller or another machine. A machine that has died of wear ignores all
+// messages.
 func (m *machine) Receive(env nodes.Env, msg nodes.Message) {
 	if m.dead {
 		return
@@ -135,7 +138,8 @@ func (m *machine) Receive(env nodes.Env, msg nodes.Message) {
 	m.rest(env)
 }
 
-// enact puts a plan in force if it is newer than the one that is. The leader hears which one is.
+// enact applies a plan if it is newer than the machine's current plan for the service. It confirms the resulting
+// generation to the controller that sent the plan.
 func (m *machine) enact(env nodes.Env, from nodes.ID, p *Plan) {
 	if m.lost {
 		return
@@ -159,7 +163,7 @@ func (m *machine) enact(env nodes.Env, from nodes.ID, p *Plan) {
 	m.reconcile(env, false)
 }
 
-// Wake handles a timer.
+// Wake handles a timer. A machine that has died of wear ignores all timers except the one for its restart.
 func (m *machine) Wake(env nodes.Env, timer string) {
 	switch service, starts := strings.CutPrefix(timer, "start "); {
 	case timer == "back":
@@ -183,7 +187,7 @@ func (m *machine) Wake(env nodes.Env, timer string) {
 	m.rest(env)
 }
 
-// rest sets the tick if there is anything that needs one.
+// rest starts the tick timer if a request, the stop of a replica or the fetch of a volume is pending.
 func (m *machine) rest(env nodes.Env) {
 	if !m.awake && !m.dead && (len(m.jobs) > 0 || m.leaving() || len(m.fetching) > 0) {
 		m.awake = true
@@ -192,7 +196,7 @@ func (m *machine) rest(env nodes.Env) {
 	m.checkJobs()
 }
 
-// report tells the controllers how this machine is.
+// report sends this machine's telemetry to all controllers of its region.
 func (m *machine) report(env nodes.Env) {
 	m.reports++
 	m.check(env.ID())
@@ -225,10 +229,10 @@ func (m *machine) report(env nodes.Env) {
 	}
 }
 
-// parked says that this machine has had nothing for a while, and sleeps but for its network card.
+// parked reports whether this machine has been empty for long enough to sleep. Only its network card then stays on.
 func (m *machine) parked() bool { return m.idle > 6 }
 
-// runs is what this machine has.
+// runs returns this machine's ready replicas and volume copies.
 func (m *machine) runs() (r Runs) {
 	for _, name := range sorted(m.replicas) {
 		if m.replicas[name].ready {

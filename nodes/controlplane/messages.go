@@ -5,56 +5,58 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// What clients ask of any machine of their region.
+// Client requests and their replies. A client sends Fleet to a controller, and the other requests to any machine of its
+// region.
 type (
-	// Call asks a service for so many units of work.
+	// Call requests some units of work from a service.
 	Call struct {
 		Service string `json:"service" doc:"The service, as REGION/NAME."`
 		Units   int    `json:"units" doc:"The amount of work."`
 	}
-	// Served answers it: who did it, and the generation of the plan that this machine goes by.
+	// Served is the reply to Call. It names the machine that did the work, and the generation of that machine's plan.
 	Served struct {
 		By   nodes.ID `json:"by" doc:"The machine that did the work."`
 		Plan uint64   `json:"plan" doc:"The generation of the plan that this machine follows."`
 	}
-	// Store adds a value to a volume of the region, once for each ID.
+	// Store appends a value to a volume of the region, at most once for each ID.
 	Store struct {
 		Volume string `json:"volume" doc:"The volume."`
 		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Value  string `json:"value" doc:"The value."`
 	}
-	// Stored answers it with the value's place, and the epoch of the pair that has it.
+	// Stored is the reply to Store. It gives the value's position, and the epoch of the pair of machines that holds it.
 	Stored struct {
 		At    int    `json:"at" doc:"The position of the value in the volume."`
 		Epoch uint64 `json:"epoch" doc:"The epoch of the pair of machines that holds the volume."`
 	}
-	// Read asks for all values of a volume.
+	// Read requests all values of a volume.
 	Read struct {
 		Volume string `json:"volume" doc:"The volume."`
 	}
-	// Values answers it.
+	// Values is the reply to Read.
 	Values struct {
 		Values []string `json:"values" doc:"The values, in order."`
 		Epoch  uint64   `json:"epoch" doc:"The epoch of the pair of machines that holds the volume."`
 	}
-	// Fleet asks how the regions are. Any controller knows.
+	// Fleet requests a summary of each region. Any controller can answer it.
 	Fleet struct{}
-	// Seen answers it.
+	// Seen is the reply to Fleet.
 	Seen struct {
 		Regions []Summary `json:"regions" doc:"The summaries."`
 	}
-	// Why asks for the reason of a service's newest plan.
+	// Why requests the reason for a service's newest plan.
 	Why struct {
 		Service string `json:"service" doc:"The service."`
 	}
-	// Because answers it: what was the cause, and what was done about it.
+	// Because is the reply to Why. It gives the cause of the plan and the action that was taken.
 	Because struct {
 		Cause  string `json:"cause" doc:"The cause of the plan."`
 		Remedy string `json:"remedy" doc:"The action that was taken."`
 	}
 )
 
-// Want says what is to run of a service. With If it is taken only if nobody has wanted anything else since that generation.
+// Want sets the desired state of a service. If the field If is not 0, the request is accepted only if the service's last
+// accepted Want got that generation.
 type Want struct {
 	ID      string   `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 	Service string   `json:"service" doc:"The service, as REGION/NAME."`
@@ -66,42 +68,43 @@ type Want struct {
 	If      uint64   `json:"if,omitempty" doc:"If not 0, the request is refused unless this is the service's current generation."`
 }
 
-// Wanted answers it.
+// Wanted is the reply to Want.
 type Wanted struct {
 	Generation uint64 `json:"generation" doc:"The service's new generation."`
 }
 
-// Name returns the name under which it is done once.
+// Name returns the key by which retries of the request are deduplicated.
 func (w Want) Name() replicated.Once { return replicated.Once{Session: w.ID} }
 
-// What an administrator may ask, beside what can be asked of any group. Each says what is to be, and is answered with
-// replicated.Done once it is so.
+// Admin requests, in addition to those that every Raft group accepts. Each describes a desired state, and is answered
+// with replicated.Done once that state is reached.
 type (
-	// Drain has a machine emptied and left alone, or takes that back.
+	// Drain empties a machine and keeps it out of use. With Off, it ends the drain.
 	Drain struct {
 		Machine nodes.ID `json:"machine" doc:"The machine."`
 		Off     bool     `json:"off,omitempty" doc:"Ends the drain."`
 	}
-	// Drill has a replica of a service stopped and started again, once for each ID.
+	// Drill stops a replica of a service and starts it again, once for each ID.
 	Drill struct {
 		Service string `json:"service" doc:"The service."`
 		ID      string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 	}
-	// Switch turns something of a region on or off: "mute" loses its telemetry, "freeze" stops its automation, and "shadow" has
-	// another policy of scaling say what it would do.
+	// Switch turns a mode of a region on or off. The mode "mute" drops the region's telemetry, "freeze" stops its
+	// automation, and "shadow" runs a second scaling policy whose decisions are only reported.
 	Switch struct {
 		Region string `json:"region" doc:"The region."`
 		What   string `json:"what" doc:"The mode: mute drops telemetry, freeze stops automation, and shadow lets another scaling policy report its decisions."`
 		On     bool   `json:"on" doc:"Whether the mode is to be on."`
 	}
-	// Wear has machines begin to wear out. Any of them tells the others.
+	// Wear makes machines start to wear out. The machine that receives the request forwards it to the other listed
+	// machines.
 	Wear struct {
 		Machines []nodes.ID `json:"machines" doc:"The machines."`
 		Drain    bool       `json:"drain,omitempty" doc:"Also drains the machines."`
 	}
 )
 
-// A Summary is how a region is, as its leader tells the others every second.
+// A Summary is the status of a region. The region's leader sends it to all other controllers once per second.
 type Summary struct {
 	Region string `json:"region" doc:"The region."`
 	Up     int    `json:"up" doc:"The number of machines that are up."`
@@ -114,7 +117,7 @@ type Summary struct {
 	Serial uint64 `json:"serial,omitempty" doc:"Orders summaries between controllers. Clients get 0."`
 }
 
-// A Plan says where a service runs.
+// A Plan assigns the replicas and volumes of a service to machines.
 type Plan struct {
 	Service    string     `json:"service" doc:"The service."`
 	Generation uint64     `json:"generation" doc:"Rises with each plan of the service."`
@@ -129,7 +132,7 @@ type Plan struct {
 	Decision   string     `json:"decision" doc:"If the cause is load, the scaling decision that set the target."`
 }
 
-// A Volume has two copies. Each pair of machines that holds it is an epoch of its own.
+// A Volume is the placement of an append-only list on a pair of machines. Each new pair gets a higher epoch.
 type Volume struct {
 	Name    string     `json:"name" doc:"The name of the volume."`
 	Epoch   uint64     `json:"epoch" doc:"Rises with each new pair of machines."`
@@ -139,13 +142,14 @@ type Volume struct {
 	Holders []nodes.ID `json:"holders" doc:"The machines that have the whole volume as of that epoch."`
 }
 
-// What the leader of a region enters in its log by itself. All are answered with Entered.
+// Requests that a region's leader proposes on its own. The reply is Entered, or replicated.Refused if Begin or Grant is
+// not allowed.
 type (
 	// Scale sets how many replicas a service should have.
 	Scale struct {
 		Service  string `json:"service"`
 		Replicas int    `json:"replicas"`
-		Decision string `json:"decision"` // the one that a Decided tells of
+		Decision string `json:"decision"` // the Name of the Decided event behind this request
 	}
 	// Begin starts the repair of a machine.
 	Begin struct {
@@ -154,19 +158,19 @@ type (
 		Remedy  string   `json:"remedy"`
 		Clock   int64    `json:"clock"` // see state.Clock
 	}
-	// End ends it.
+	// End ends the repair with the given number, and records whether it succeeded.
 	End struct {
 		Number uint64 `json:"number"`
 		OK     bool   `json:"ok"`
 		Clock  int64  `json:"clock"`
 	}
-	// Blame opens an incident, or closes it.
+	// Blame opens an incident, or closes it if Over is set.
 	Blame struct {
-		Cause   string `json:"cause"` // a machine, a rack, a link, or the region
+		Cause   string `json:"cause"` // a machine, a controller, a rack, a link, or the region
 		Symptom string `json:"symptom"`
 		Over    bool   `json:"over,omitempty"`
 	}
-	// Settle says that both machines of a volume's pair have all of it.
+	// Settle records that both machines of a volume's pair have a full copy.
 	Settle struct {
 		Service string `json:"service"`
 		Volume  string `json:"volume"`
@@ -176,43 +180,46 @@ type (
 	Grant struct {
 		Service string   `json:"service"`
 		Machine nodes.ID `json:"machine"`
-		Number  uint64   `json:"number"` // the machine's own, of its request
-		Others  int      `json:"others"` // replicas that were ready when it was asked for
-		After   uint64   `json:"after"`  // the last grant, which can be used no more
+		Number  uint64   `json:"number"` // the number that the machine gave its request
+		Others  int      `json:"others"` // the number of other replicas that were ready after the request
+		After   uint64   `json:"after"`  // the Number of the previous grant, which has expired
 		Drill   string   `json:"drill,omitempty"`
 	}
-	// Delete deletes the plans of a service before a generation.
+	// Delete deletes the plans of a service whose generation is less than Before.
 	Delete struct {
 		Service string `json:"service"`
 		Before  uint64 `json:"before"`
 	}
-	// Learn has the region know better what tells worn machines from others.
+	// Learn updates the region's failure prediction model with the outcome of one prediction.
 	Learn struct {
-		Machine nodes.ID `json:"machine"` // that was taken for worn
-		Errors  []int    `json:"errors"`  // by which it was
+		Machine nodes.ID `json:"machine"` // the machine that was predicted to fail
+		Errors  []int    `json:"errors"`  // the readings on which the prediction was based
 		Died    bool     `json:"died"`
 	}
-	// Help has another region run replicas of a service that this one has no room for; "" ends it.
+	// Help sets the overflow region, which runs the replicas of a service that do not fit here. An empty Region ends the
+	// overflow.
 	Help struct {
 		Service string `json:"service"`
 		Region  string `json:"region"`
 	}
-	// Lend is asked of that region, again and again: it ends unless it is renewed.
+	// Lend is sent to the overflow region, and makes it run replicas of a service. The request expires unless it is
+	// renewed.
 	Lend struct {
 		Want Want `json:"want"`
 	}
-	// Expire ends what was lent, and not renewed since.
+	// Expire ends a Lend, unless it has been renewed in the meantime.
 	Expire struct {
 		Service string `json:"service"`
 		Renewed uint64 `json:"renewed"`
 	}
-	// Entered answers all of them.
+	// Entered is the reply to these requests. It holds the region's latest generation.
 	Entered struct {
 		Generation uint64 `json:"generation"`
 	}
 )
 
-// findVolume asks a region whether it has or wants a volume. The reply is Entered or replicated.Refused.
+// findVolume queries whether a volume exists in a region, or is listed in a Want there. The reply is Entered or
+// replicated.Refused.
 type findVolume struct {
 	Volume string `json:"volume"`
 }
@@ -225,75 +232,76 @@ type Lost struct {
 	Disk    uint64   `json:"disk,omitempty,string"` // identifies the empty disk; 0 in the logs of earlier releases
 }
 
-// Name returns the name under which it is done once.
+// Name returns the key by which retries of the request are deduplicated.
 func (l Lost) Name() replicated.Once { return replicated.Once{Session: l.ID} }
 
-// Plans answers it: all newest plans of the region.
+// Plans is the reply to Lost. It holds the newest plan of each service in the region.
 type Plans struct {
 	Plans []Plan `json:"plans"`
 }
 
-// What controllers and machines tell each other.
+// Messages that controllers exchange with machines and with each other.
 type (
-	// Enact brings a plan to a machine.
+	// Enact delivers a plan to a machine.
 	Enact struct {
 		Plan Plan `json:"plan" doc:"The plan."`
 	}
-	// Confirm answers it with the generation that the machine goes by.
+	// Confirm is the reply to Enact. It gives the generation of the machine's current plan.
 	Confirm struct {
 		Service    string `json:"service"`
 		Generation uint64 `json:"generation"`
 	}
-	// Report is what a machine tells all controllers of its region twice a second.
+	// Report is the telemetry that a machine sends to all controllers of its region twice per second.
 	Report struct {
-		Asked   []Load     `json:"asked"`  // since the last report
-		Ready   []string   `json:"ready"`  // services that it has a ready replica of
-		Stuck   []string   `json:"stuck"`  // services whose replica should be ready, and is not
-		Errors  int        `json:"errors"` // of its memory, corrected
+		Asked   []Load     `json:"asked"`  // the load since the last report
+		Ready   []string   `json:"ready"`  // the services that have a ready replica on the machine
+		Stuck   []string   `json:"stuck"`  // the services whose replica hangs during its start
+		Errors  int        `json:"errors"` // corrected memory errors since the last report
 		Watts   int        `json:"watts"`
-		Alarms  []nodes.ID `json:"alarms"`           // machines that answer it late or not at all
-		Volumes int        `json:"volumes"`          // that it holds
+		Alarms  []nodes.ID `json:"alarms"`           // peers that reply late or not at all
+		Volumes int        `json:"volumes"`          // the number of volume copies on the machine
 		Serial  uint64     `json:"serial,omitempty"` // orders the machine's reports
 	}
-	// Load is what clients have asked a machine for, whoever did it.
+	// Load is the work that clients have requested from a service through one machine, wherever it was served.
 	Load struct {
 		Service string `json:"service"`
 		Units   int    `json:"units"`
 	}
-	// Silent tells the other controllers of a region which machines one does not hear.
+	// Silent lists the machines from which a controller gets no reports. It is sent to the region's other controllers.
 	Silent struct {
 		Machines []nodes.ID `json:"machines"`
 		Serial   uint64     `json:"serial,omitempty"` // orders the controller's messages
 	}
-	// Leave asks the leader whether a machine may stop a replica.
+	// Leave requests the leader's permission for a machine to stop a replica.
 	Leave struct {
 		Service string `json:"service"`
 		Number  uint64 `json:"number"`
 		Drill   string `json:"drill,omitempty"`
 	}
-	// Left answers Leave: it may, for a moment.
+	// Left is the reply to Leave. It gives the permission, which expires Grace after the request.
 	Left struct {
 		Service string `json:"service"`
 		Number  uint64 `json:"number"`
 	}
-	// AreYouReady asks a machine for its replica of a service.
+	// AreYouReady queries whether a machine has a ready replica of a service.
 	AreYouReady struct {
 		Service string   `json:"service"`
 		For     nodes.ID `json:"for"`
-		Number  uint64   `json:"number"` // of the Leave that it is asked for
+		Number  uint64   `json:"number"` // the Number of the Leave that caused the query
 	}
-	// Ready answers it.
+	// Ready is the reply to AreYouReady. A machine without a ready replica does not reply.
 	Ready struct {
 		Service string   `json:"service"`
 		For     nodes.ID `json:"for"`
 		Number  uint64   `json:"number"`
 	}
-	// Restart has a machine restart its replicas that are stuck, or one that is ready for a drill.
+	// Restart makes a machine restart its stuck replicas. If Drill is set, the machine restarts its ready replica of
+	// Service instead.
 	Restart struct {
 		Service string `json:"service,omitempty"`
 		Drill   string `json:"drill,omitempty"`
 	}
-	// Have tells the controllers that a machine has all of a volume, as of an epoch.
+	// Have notifies the controllers that a machine has a full copy of a volume in an epoch.
 	Have struct {
 		Service string `json:"service"`
 		Volume  string `json:"volume"`
@@ -301,17 +309,17 @@ type (
 	}
 )
 
-// What machines tell each other.
+// Messages between machines.
 type (
-	// Pass has another machine do what a client asks.
+	// Pass forwards a client request to another machine.
 	Pass struct {
-		Number uint64 `json:"number"` // the asking machine's own number for it
+		Number uint64 `json:"number"` // the sender's number for the request
 		Hops   int    `json:"hops"`
 		Call   *Call  `json:"call,omitempty"`
 		Store  *Store `json:"store,omitempty"`
 		Read   *Read  `json:"read,omitempty"`
 	}
-	// Passed answers it; Why is not empty if it could not.
+	// Passed is the reply to Pass. Why is not empty if the request failed.
 	Passed struct {
 		Number uint64  `json:"number"`
 		Why    string  `json:"why,omitempty"`
@@ -320,34 +328,35 @@ type (
 		Stored *Stored `json:"stored,omitempty"`
 		Values *Values `json:"values,omitempty"`
 	}
-	// Mirror brings the second machine of a pair what it lacks of a volume, or asks whether it still is that.
+	// Mirror sends the second machine of a pair the items of a volume that it may lack. Without items, it only checks
+	// that the receiver is still the second machine in this epoch.
 	Mirror struct {
 		Volume string `json:"volume"`
 		Epoch  uint64 `json:"epoch"`
-		Number uint64 `json:"number"` // rises with each
-		After  int    `json:"after"`  // entries that it should have
+		Number uint64 `json:"number"` // increases with each Mirror of the volume
+		After  int    `json:"after"`  // the number of items that precede More
 		More   []Item `json:"more"`
 	}
-	// Mirrored answers it: so many entries are on its disk.
+	// Mirrored is the reply to Mirror. Has is the number of items on the second machine's disk.
 	Mirrored struct {
 		Volume string `json:"volume"`
 		Epoch  uint64 `json:"epoch"`
 		Number uint64 `json:"number"`
 		Has    int    `json:"has"`
 	}
-	// Fetch asks for a copy of a volume that is on its way in an epoch.
+	// Fetch requests a copy of a volume that is moving to a new pair in the given epoch.
 	Fetch struct {
 		Volume string `json:"volume"`
 		Epoch  uint64 `json:"epoch"`
 	}
-	// Copy answers it, and is how a machine keeps one.
+	// Copy is the reply to Fetch. It is also the form in which a machine stores a volume.
 	Copy struct {
 		Volume string `json:"volume"`
-		Epoch  uint64 `json:"epoch"` // that it was last made good for
-		Base   uint64 `json:"base"`  // the one served before that
+		Epoch  uint64 `json:"epoch"` // the epoch for which the copy is valid
+		Base   uint64 `json:"base"`  // the last epoch in which the volume was served when the copy was made
 		Items  []Item `json:"items"`
 	}
-	// Item is a value of a volume.
+	// Item is one value of a volume, with the ID of the Store that appended it.
 	Item struct {
 		ID    string `json:"id"`
 		Value string `json:"value"`

@@ -7,9 +7,9 @@ import (
 	"faultlab/nodes"
 )
 
-// replan makes a new plan for each service that is to run elsewhere, or otherwise, than it does: gold before bronze, the
-// largest first, each on the first machines that have room (first-fit decreasing). So gold takes the place of bronze, and
-// machines stay idle as long as others have room.
+// replan places all services, and makes a new plan for each service whose placement or settings have changed. It places
+// gold services before bronze ones and larger replicas first, each on the first machines that have room (first-fit
+// decreasing). So gold services displace bronze ones, and a machine stays idle as long as others have room.
 func (s *state) replan(env nodes.Env, cause, remedy string) {
 	room := map[nodes.ID]int{}
 	for _, m := range s.Machines {
@@ -53,8 +53,9 @@ func sameVolume(a, b Volume) bool {
 	return a.Name == b.Name && a.Epoch == b.Epoch && a.From == b.From && slices.Equal(a.Pair, b.Pair)
 }
 
-// place chooses the machines of a service, and takes their room. Replicas stay where they are if they can. The first two stand
-// in different racks, if there is room in both.
+// place chooses the machines for a service's replicas, and subtracts the replicas from room. Replicas stay on their
+// machines if they still fit. A new replica goes to a rack without a replica of the service, if such a rack has room. If
+// the chosen machines span racks, the first two are in different racks.
 func (s *state) place(x *Service, before []nodes.ID, room map[nodes.ID]int) (chosen []nodes.ID) {
 	fits := func(id nodes.ID) bool { return room[id] >= x.Want.Size && !slices.Contains(chosen, id) }
 	for _, id := range before {
@@ -80,7 +81,7 @@ func (s *state) place(x *Service, before []nodes.ID, room map[nodes.ID]int) (cho
 	return chosen
 }
 
-// room is what a machine has left for replicas.
+// room returns a machine's free capacity under the current plans.
 func (s *state) room(id nodes.ID) int {
 	left := Room
 	for i := range s.Services {
@@ -91,7 +92,8 @@ func (s *state) room(id nodes.ID) int {
 	return left
 }
 
-// first returns the first machine that will do, in a rack where none of the others is if there is one; "" if none will.
+// first returns the first machine for which will returns true, or "" if there is none. It prefers a rack that contains
+// none of the machines in others.
 func (s *state) first(will func(nodes.ID) bool, others []nodes.ID) (found nodes.ID) {
 	for _, m := range s.Machines {
 		if !will(m.ID) {
@@ -107,7 +109,8 @@ func (s *state) first(will func(nodes.ID) bool, others []nodes.ID) (found nodes.
 	return found
 }
 
-// volumes are those of a service: the ones that it has, moved if they must be, and new ones.
+// volumes returns the volumes for a service's next plan: the existing ones, moved if necessary, and the newly wanted
+// ones.
 func (s *state) volumes(wanted []string, before []Volume) (all []Volume) {
 	for _, v := range before {
 		if slices.ContainsFunc(v.Pair, s.out) || v.From != "" && s.dead(v.From) {
@@ -124,7 +127,7 @@ func (s *state) volumes(wanted []string, before []Volume) (all []Volume) {
 		second := s.first(func(id nodes.ID) bool {
 			return in(id) && id != first && slices.Contains(s.layout.cellOf(s.region, first), id)
 		}, []nodes.ID{first})
-		if second != "" { // or it is made with a later plan
+		if second != "" { // otherwise a later plan creates the volume
 			pair := []nodes.ID{first, second}
 			all = append(all, Volume{Name: name, Epoch: 1, Base: 1, Pair: pair, Holders: pair})
 		}
@@ -135,7 +138,8 @@ func (s *state) volumes(wanted []string, before []Volume) (all []Volume) {
 func (s *state) out(id nodes.ID) bool  { return s.machine(id).Out != "" }
 func (s *state) dead(id nodes.ID) bool { return s.machine(id).Out == silent }
 
-// move finds a volume another pair, which copies it from a machine that has all of it. Where there is neither, it waits.
+// move assigns a volume to a new pair, which copies it from a machine that has a full copy. It returns v unchanged if no
+// such source or no pair is available.
 func (s *state) move(v Volume) Volume {
 	from := slices.IndexFunc(v.Holders, func(id nodes.ID) bool { return !s.out(id) })
 	if from < 0 {
@@ -157,7 +161,7 @@ func (s *state) move(v Volume) Volume {
 	return Volume{Name: v.Name, Epoch: v.Epoch + 1, Pair: pair, From: v.Holders[from], Base: v.Base, Holders: v.Holders}
 }
 
-// settle ends a move: the pair has all of the volume, and may serve it.
+// settle ends the move of a volume. Both machines of the pair have a full copy, so they may serve it.
 func (s *state) settle(env nodes.Env, b Settle) {
 	s.change(env, b.Service, "copied", func(v *Volume) bool {
 		is := v.Name == b.Volume && v.Epoch == b.Epoch && v.From != ""
@@ -196,7 +200,7 @@ func (s *state) lost(env nodes.Env, id nodes.ID) {
 				return false
 			}
 			others := slices.DeleteFunc(slices.Clone(v.Holders), func(other nodes.ID) bool { return other == id })
-			if len(others) == 0 { // nobody has it any more, and it is never served again
+			if len(others) == 0 { // the last full copy is lost, so the volume is never served again
 				v.Epoch, v.From = v.Epoch+1, id
 				return true
 			}
@@ -209,7 +213,8 @@ func (s *state) lost(env nodes.Env, id nodes.ID) {
 	}
 }
 
-// change makes a new plan for a service in which its volumes are otherwise, if any is: change says so of each.
+// change calls the function change on each volume of a service. If any call returns true, it makes a new plan with the
+// modified volumes.
 func (s *state) change(env nodes.Env, service, cause string, change func(*Volume) bool) {
 	x := s.service(service)
 	if s.bug == cleanerByAge && len(x.Plans) == 0 {

@@ -1,6 +1,6 @@
 package controlplane
 
-// probes are all that a node can reach, beside those of package replicated.
+// probes lists the probes that a node can reach, in addition to those of package replicated.
 var probes = []string{
 	"controlplane: a circuit breaker kept a machine from being repaired",
 	"controlplane: a copy that was moved was deleted",

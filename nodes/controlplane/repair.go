@@ -7,21 +7,22 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// What can be wrong with a machine, and what is done about it.
+// The symptoms of a machine, and the remedies for them.
 const (
-	silent = "silent" // nobody hears it
-	stuck  = "stuck"  // a replica should be ready, and is not
-	worn   = "worn"   // it is about to die
-	asked  = "asked"  // an administrator wants it empty
+	silent = "silent" // the machine's reports do not arrive
+	stuck  = "stuck"  // a replica hangs during its start
+	worn   = "worn"   // the machine is predicted to fail soon
+	asked  = "asked"  // an administrator has requested a drain
 
-	restart = "restart" // its replicas are started again
-	move    = "move"    // all that it has is given to others
+	restart = "restart" // restart the machine's stuck replicas
+	move    = "move"    // move its replicas and volumes to other machines
 )
 
-// remedies are those that there are for a symptom. An empty machine is all that helps against the last two.
+// remedies lists the possible remedies for each symptom. A worn or drained machine can only be emptied.
 var remedies = map[string][]string{silent: {restart, move}, stuck: {restart, move}, worn: {move}, asked: {move}}
 
-// remedy is the one that has helped most often against a symptom, of those that are left.
+// remedy returns the remedy with the best success rate for a symptom, among those for which left returns true. It returns
+// "" if there is none.
 func (s *state) remedy(symptom string, left func(remedy string) bool) (best string) {
 	most := -1
 	for _, remedy := range remedies[symptom] {
@@ -41,8 +42,8 @@ func (s *state) record(symptom, remedy string) Record {
 	return s.Records[i]
 }
 
-// begin starts a repair, if the guardrails allow it. The circuit breaker stops only automatic repairs: an administrator can
-// drain a machine that they did not help.
+// begin starts a repair, if the guardrails allow it. The circuit breaker stops only automatic repairs, so an
+// administrator can still drain a machine whose repairs have failed.
 func (s *state) begin(env nodes.Env, b Begin) any {
 	s.Clock = max(s.Clock, b.Clock)
 	m := s.machine(b.Machine)
@@ -71,7 +72,8 @@ func (s *state) begin(env nodes.Env, b Begin) any {
 	return Entered{s.Generation}
 }
 
-// needs says whether a machine still is to be repaired: the leader may have asked for that before it heard otherwise.
+// needs reports whether a machine still needs a repair. The drain or the incident may have ended after the leader
+// proposed the repair.
 func (s *state) needs(m *Condition, symptom string) bool {
 	if symptom == asked {
 		return m.Wished
@@ -79,17 +81,18 @@ func (s *state) needs(m *Condition, symptom string) bool {
 	return s.blamed(m.ID)
 }
 
-// blamed says whether a machine is the cause of an incident.
+// blamed reports whether a machine is the cause of an open incident.
 func (s *state) blamed(id nodes.ID) bool {
 	return slices.ContainsFunc(s.Incidents, func(x Incident) bool { return x.Cause == string(id) })
 }
 
-// mends says whether a machine is under repair.
+// mends reports whether a machine is under repair.
 func (s *state) mends(id nodes.ID) bool {
 	return slices.ContainsFunc(s.Repairs, func(r Repair) bool { return r.Machine == id })
 }
 
-// tripped says whether three repairs of a machine have failed, so that it is to be left alone.
+// tripped reports whether a machine's circuit breaker is open: three repairs have failed within breakerMs, and the last
+// one failed at most breakerMs before now.
 func (m *Condition) tripped(now int64) bool {
 	return len(m.Failed) == 3 && m.Failed[2]-m.Failed[0] <= breakerMs && now-m.Failed[2] <= breakerMs
 }
@@ -104,7 +107,7 @@ func (s *state) start(env nodes.Env, m *Condition, b Begin) {
 	env.Emit(Repairs{s.region, r})
 }
 
-// end ends a repair. What came of it is remembered.
+// end ends a repair, and records its outcome for the choice of remedies and for the circuit breaker.
 func (s *state) end(env nodes.Env, b End) {
 	s.Clock = max(s.Clock, b.Clock)
 	i := slices.IndexFunc(s.Repairs, func(r Repair) bool { return r.Number == b.Number })
@@ -134,7 +137,8 @@ func (s *state) learn(r Repair, helped int) {
 	s.Records[i].Helped += helped
 }
 
-// blame opens an incident, or closes it. A machine whose incident is over may be used again.
+// blame opens or closes an incident. When a machine's incident closes, the machine is used again unless an administrator
+// has drained it.
 func (s *state) blame(env nodes.Env, b Blame) {
 	i := slices.IndexFunc(s.Incidents, func(x Incident) bool { return x.Cause == b.Cause })
 	if (i >= 0) != b.Over {
@@ -155,7 +159,7 @@ func (s *state) blame(env nodes.Env, b Blame) {
 	}
 }
 
-// drain notes whether an administrator wants a machine emptied. The leader sees to it.
+// drain records whether an administrator wants a machine drained. The leader starts the move later, in mend.
 func (s *state) drain(env nodes.Env, b Drain) any {
 	m := s.machine(b.Machine)
 	if m == nil {
@@ -170,7 +174,7 @@ func (s *state) drain(env nodes.Env, b Drain) any {
 	case b.Off:
 	case m.Out != asked || s.mends(m.ID):
 		return replicated.NotYet{Why: "it is being emptied"}
-	case s.bug == emptyMeansAll: // there is nothing left to move from it, and a list of nothing names everything
+	case s.bug == emptyMeansAll: // the list of work to move is empty, and the bug reads that as all machines
 		for i := range s.Machines {
 			if other := &s.Machines[i]; other.Out == "" {
 				s.start(env, other, Begin{Machine: other.ID, Symptom: asked, Remedy: move})
@@ -181,7 +185,8 @@ func (s *state) drain(env nodes.Env, b Drain) any {
 	return replicated.Done{}
 }
 
-// drill notes that a replica of a service is to be stopped and started again. Until then the service has one more.
+// drill records that a replica of a service is to be stopped and restarted. The service has one extra replica until the
+// stop is granted.
 func (s *state) drill(env nodes.Env, b Drill) any {
 	x := s.service(b.Service)
 	switch {
@@ -197,7 +202,8 @@ func (s *state) drill(env nodes.Env, b Drill) any {
 	return replicated.NotYet{Why: "a replica is stopped once the others can do without it"}
 }
 
-// grant lets a machine stop its replica, if enough others are ready and the last who was let can use that no more.
+// grant permits a machine to stop its replica, if enough other replicas are ready. The request must name the service's
+// latest grant in After, which shows that the leader has waited for that grant to expire.
 func (s *state) grant(env nodes.Env, b Grant) any {
 	x := s.service(b.Service)
 	switch {

@@ -7,33 +7,34 @@ import (
 	"faultlab/nodes"
 )
 
-// Starting a replica takes a while, more on a machine that was parked. One that starts as its machine boots sticks now and then,
-// until it is started again. The times and the chance are made up.
+// Starting a replica takes time, and takes longer on a parked machine. A replica that starts while its machine boots
+// sometimes hangs until it is restarted. The durations and the probability are synthetic.
 const (
 	startLeast = 100 * time.Millisecond
 	startMost  = 300 * time.Millisecond
 	unpark     = 300 * time.Millisecond
-	sticksEach = 16 // one of so many
+	sticksEach = 16 // one in sticksEach replicas hangs at boot
 
-	askAgain = 10 // ticks after which leave to stop is asked for anew: later than Grace
+	askAgain = 10 // ticks after which a request to stop a replica is repeated; longer than Grace
 )
 
-// A replica of a service, on this machine.
+// A replica is an instance of a service on this machine.
 type replica struct {
 	ready bool
 	stuck bool
-	boots bool // its machine has just booted
-	left  int  // units that it can do before the next report
-	done  int  // since the last one
+	boots bool // the replica was started while its machine booted
+	left  int  // units of work that it can still serve before the next report
+	done  int  // units of work that it has served since the last report
 
-	leaves bool // it is to be stopped, once the leader says that the others can do without it
+	leaves bool // the replica is to be stopped once the leader gives permission
 	drill  string
-	number uint64 // with which it last asked for that
+	number uint64 // the number of the last request for permission
 	at     time.Time
-	ticks  int // since then
+	ticks  int // ticks since that request
 }
 
-// serve does some units of work, if there is time for it.
+// serve uses up units of the replica's capacity. It returns false if the replica is not ready or has too little capacity
+// left.
 func (r *replica) serve(units int) bool {
 	if !r.ready || units > r.left {
 		return false
@@ -43,7 +44,8 @@ func (r *replica) serve(units int) bool {
 	return true
 }
 
-// refill gives a replica the time until the next report, and returns how much of the last it has used, in hundredths.
+// refill adds the capacity for the next report interval, and returns the replica's utilization in the last one, in
+// percent.
 func (r *replica) refill() int {
 	each := Able * int(reportEvery/time.Millisecond) / 1000
 	used := 100 * r.done / each
@@ -51,7 +53,8 @@ func (r *replica) refill() int {
 	return used
 }
 
-// reconcile starts what the plans say is to run here and does not, and has the rest leave.
+// reconcile starts the planned replicas that are missing. An unplanned replica is deleted if it is not ready, and is
+// otherwise marked to be stopped with the leader's permission.
 func (m *machine) reconcile(env nodes.Env, boots bool) {
 	me := env.ID()
 	for _, name := range sorted(m.plans) {
@@ -94,7 +97,7 @@ func (m *machine) started(env nodes.Env, service string) {
 	env.Emit(m.runs())
 }
 
-// restart starts replicas again that are stuck, or has one leave for a drill.
+// restart restarts the stuck replicas. For a drill, it instead marks the service's ready replica to be stopped.
 func (m *machine) restart(env nodes.Env, b Restart) {
 	if r := m.replicas[b.Service]; b.Drill != "" && r != nil && r.ready && !r.leaves {
 		r.leaves, r.drill, r.number, r.ticks = true, b.Drill, 0, askAgain
@@ -115,14 +118,15 @@ func (m *machine) leaving() bool {
 	return false
 }
 
-// tickReplicas asks for leave to stop those that are to be.
+// tickReplicas requests permission to stop each replica that is marked to be stopped, and repeats the request every
+// askAgain ticks.
 func (m *machine) tickReplicas(env nodes.Env) {
 	for _, name := range sorted(m.replicas) {
 		r := m.replicas[name]
 		if r.ticks++; !r.leaves || r.ticks < askAgain {
 			continue
 		}
-		if r.drill != "" && r.number != 0 { // it is not asked for any more, or will be asked for again
+		if r.drill != "" && r.number != 0 { // give up the drill; if it is still pending, the leader sends Restart again
 			r.leaves, r.drill = !slices.Contains(m.plans[name].Replicas, env.ID()), ""
 			continue
 		}
@@ -135,8 +139,8 @@ func (m *machine) tickReplicas(env nodes.Env) {
 	}
 }
 
-// let stops a replica that the others can do without. By the clock or by the ticks, whichever is first, that is soon no longer
-// sure: a clock may jump, and ticks may come late.
+// let stops a replica for which permission has arrived, unless the permission has expired. It measures Grace both by the
+// clock and in ticks, because the clock may jump and ticks may fire late.
 func (m *machine) let(env nodes.Env, b Left) {
 	r := m.replicas[b.Service]
 	if r == nil || !r.leaves || r.number != b.Number {

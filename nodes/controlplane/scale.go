@@ -9,22 +9,22 @@ import (
 )
 
 const (
-	lentFor     = 40 // ticks after which what was lent ends, unless it is renewed
+	lentFor     = 40 // ticks after which a Lend expires unless it is renewed
 	summaryEach = second
-	enough      = 10         // readings: a controller that has just booted takes no replicas away
-	freshFor    = 3 * second // a summary that is older says nothing
+	enough      = 10         // readings that a restarted controller needs before it scales a service down
+	freshFor    = 3 * second // ticks after which a summary is too old to choose an overflow region
 )
 
-// A scaler follows the load of services, and knows how the other regions are.
+// A scaler is the part of a controller that tracks the load of services and the status of the regions.
 type scaler struct {
 	series    map[string][]int // readings, by service
-	decisions uint64           // the number of the last one
+	decisions uint64           // the number of the last scaling decision
 	fleet     map[string]told
-	short     map[string]int // when each bronze service was first without room
+	short     map[string]int // by bronze service: the tick since which it has lacked room
 	lent      map[string]seen
 }
 
-// told is a summary, and the tick at which it came.
+// A told holds a region's summary and the tick at which it arrived.
 type told struct {
 	Summary
 	at int
@@ -34,7 +34,8 @@ func newScaler() scaler {
 	return scaler{series: map[string][]int{}, fleet: map[string]told{}, short: map[string]int{}, lent: map[string]seen{}}
 }
 
-// read adds a reading for each service. While machines are not heard, it is what the load was a day before.
+// read appends a load reading for each service. While telemetry is missing, it repeats the reading from one day earlier,
+// or the oldest reading if there is none that old.
 func (c *controller) read(s *state) {
 	all := map[string]int{}
 	for _, id := range c.machines {
@@ -55,15 +56,15 @@ func (c *controller) read(s *state) {
 	}
 }
 
-// missing says that a machine is not heard of which nobody knows that it alone is gone.
+// missing reports whether telemetry is missing: a machine is silent, and no incident names that machine as its cause.
 func (c *controller) missing(s *state) bool {
 	return slices.ContainsFunc(c.machines, func(id nodes.ID) bool {
 		return !c.hears(id) && !s.blamed(id)
 	})
 }
 
-// scale has services get as many replicas as they will need. While metrics are missing none is taken away, and as many are
-// there as the highest load of the last day would take.
+// scale proposes the replica count that each service's forecast load needs. While telemetry is missing, it scales no
+// service down, and provides for the peak load of the last day.
 func (c *controller) scale(env nodes.Env, s *state) {
 	blind := c.missing(s) && c.bug != noMetricNoLoad
 	scarce := func(readings []int) bool { return blind || len(readings) < enough }
@@ -103,7 +104,7 @@ func (c *controller) decide(env nodes.Env, p Policy, w Want, readings []int) Dec
 	}
 }
 
-// summarize tells all controllers how this region is.
+// summarize sends this region's summary to all other controllers, once every summaryEach ticks.
 func (c *controller) summarize(env nodes.Env, s *state) {
 	if c.ticks%summaryEach != 0 {
 		return
@@ -138,7 +139,7 @@ func (c *controller) summarize(env nodes.Env, s *state) {
 	}
 }
 
-// seen is how the regions are, as this controller has heard.
+// seen returns the latest summary that this controller has of each region, with its age.
 func (c *controller) seen() (all Seen) {
 	for _, region := range c.layout.Regions {
 		if t, known := c.fleet[region]; known {
@@ -149,8 +150,8 @@ func (c *controller) seen() (all Seen) {
 	return all
 }
 
-// help finds a bronze service that has no room here another region: the one where it costs the least, by load and distance. That
-// is asked for again every half second, and ends by itself.
+// help finds an overflow region for a bronze service that has lacked room for 1 s. It chooses the region with the lowest
+// cost by load and distance. The request to that region is renewed every 0.5 s, and expires once the renewals stop.
 func (c *controller) help(env nodes.Env, x *Service) {
 	name, lacks := x.Want.Service, x.Target-len(x.plan().Replicas)
 	if x.Want.Class == "gold" {
@@ -189,7 +190,7 @@ func (c *controller) help(env nodes.Env, x *Service) {
 	}
 }
 
-// lend ends what another region has not renewed.
+// lend proposes Expire for another region's service if that region has not renewed its Lend for lentFor ticks.
 func (c *controller) lend(env nodes.Env, x *Service) {
 	name := x.Want.Service
 	if x.Renewed == 0 || x.Target == 0 {

@@ -13,55 +13,56 @@ import (
 // breakerMs is BreakerFor in milliseconds, with a margin for the drift of the leaders' timers.
 const breakerMs = int64(BreakerFor/time.Millisecond) * 17 / 15
 
-// A state is what the controllers of a region replicate. What it has given away is never changed.
+// A state is the replicated state of a region's controllers. It never modifies a slice that it has shared in a reply or
+// an event.
 type state struct {
 	bug    string
 	region string
 	layout *Layout
 
-	Generation uint64 // of the last plan or want
-	// Clock is milliseconds, as leaders have counted them with their timers. It never runs ahead of time, but for the drift of
-	// those timers, since what passes between two leaders is not counted.
+	Generation uint64 // the generation of the last plan or Want
+	// Clock is the time in milliseconds, as counted by the timers of successive leaders. The time between two leaders is
+	// not counted, so Clock never runs ahead of real time, except by the drift of those timers.
 	Clock     int64
-	Services  []Service // by name
+	Services  []Service // sorted by name
 	Machines  []Condition
-	Repairs   []Repair // under way: one, unless by mistake
+	Repairs   []Repair // the repairs in progress; at most one, except with a known bug
 	Repaired  uint64   // the number of the last repair
 	Incidents []Incident
 	Opened    uint64 // the number of the last incident
 	Records   []Record
 	Weights   Weights
-	Switches  uint64 // how often something was turned on or off
+	Switches  uint64 // the number of Switch requests that were applied
 	Muted     bool
 	Frozen    bool
 	Shadow    bool
 }
 
-// A Service is what is wanted of one, and what is done about it.
+// A Service holds the desired state of a service, its plans, and its pending stops and drills.
 type Service struct {
 	Want      Want
-	Since     uint64 // when it was wanted
-	Target    int    // replicas
-	Decision  string // that this comes from
-	Renewed   uint64 // it is another region's, which has asked for it so often; 0: it is this region's
+	Since     uint64 // the generation of the last accepted Want
+	Target    int    // the desired number of replicas
+	Decision  string // the scaling decision that set Target
+	Renewed   uint64 // the number of Lend requests for another region's service; 0 for a local service
 	Elsewhere string
-	Plans     []Plan     // that were not deleted, the one in force last
-	Staying   []nodes.ID // machines that are to stop a replica, and have not been let off
-	Grant     Grant      // the last one
-	Drill     string     // that is asked for
-	Drilled   string     // the last one that was done
+	Plans     []Plan     // the plans that are not deleted yet, the current one last
+	Staying   []nodes.ID // machines that must stop a replica and have no permission yet
+	Grant     Grant      // the latest grant
+	Drill     string     // the ID of the pending drill
+	Drilled   string     // the ID of the last completed drill
 }
 
-// A Condition is how a machine is.
+// A Condition is the replicated status of a machine.
 type Condition struct {
 	ID     nodes.ID
 	Disk   uint64  `json:",omitempty"` // the disk with which it last received its plans; 0 if it never has
-	Out    string  // why nothing is to run there, "" if it may
+	Out    string  // the symptom for which the machine is out of use, or ""
 	Wished bool    // an administrator wants it drained
-	Failed []int64 // the times of the last repairs that failed, three at most
+	Failed []int64 // the values of Clock at the last three failed repairs
 }
 
-// A Repair is done to one machine.
+// A Repair is the application of a remedy to one machine.
 type Repair struct {
 	Number  uint64   `json:"number"`
 	Machine nodes.ID `json:"machine"`
@@ -69,20 +70,20 @@ type Repair struct {
 	Remedy  string   `json:"remedy"`
 }
 
-// An Incident is all alarms that one cause explains.
+// An Incident groups all alarms that one cause explains.
 type Incident struct {
 	Number  uint64 `json:"number"`
 	Cause   string `json:"cause"`
 	Symptom string `json:"symptom"`
 }
 
-// A Record is how often a remedy has helped against a symptom.
+// A Record counts how often a remedy was tried for a symptom, and how often it succeeded.
 type Record struct {
 	Symptom, Remedy string
 	Tries, Helped   int
 }
 
-// founding is what is wanted in each region to begin with.
+// founding lists the services with which each region starts.
 var founding = []Want{
 	{Service: "/s1", Class: "gold", Min: 2, Max: 4, Size: 3, Volumes: []string{"v1"}},
 	{Service: "/s2", Class: "gold", Min: 2, Max: 4, Size: 2, Volumes: []string{"v2"}},
@@ -95,7 +96,8 @@ func newState(bug string, region string, l *Layout) *state {
 		s.Machines = append(s.Machines, Condition{ID: id})
 	}
 	for _, w := range founding {
-		w.Service, w.Volumes = region+w.Service, slices.Clone(w.Volumes) // a snapshot is read into what is there
+		// Volumes is cloned because a snapshot is decoded into the existing slices.
+		w.Service, w.Volumes = region+w.Service, slices.Clone(w.Volumes)
 		s.entry(w)
 	}
 	s.replan(nil, "want", "start")
@@ -111,7 +113,7 @@ func (s *state) service(name string) *Service {
 	return nil
 }
 
-// plan returns the plan in force; one of nothing if there is none.
+// plan returns the service's current plan, or the zero Plan if it has none.
 func (x *Service) plan() (p Plan) {
 	if len(x.Plans) > 0 {
 		p = x.Plans[len(x.Plans)-1]
@@ -140,7 +142,7 @@ func refused(format string, args ...any) any {
 	return replicated.Refused{Why: fmt.Sprintf(format, args...)}
 }
 
-// Do does a request.
+// Do applies a request from the log, and returns the reply.
 func (s *state) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Want:
@@ -193,7 +195,7 @@ func (s *state) Do(env nodes.Env, request any) any {
 	return Entered{s.Generation}
 }
 
-// want takes what a client wants.
+// want validates a Want, and makes it the desired state of its service.
 func (s *state) want(env nodes.Env, w Want) any {
 	x := s.service(w.Service)
 	switch {
@@ -227,8 +229,8 @@ func (s *state) want(env nodes.Env, w Want) any {
 	return Wanted{since}
 }
 
-// entry returns a service with what is wanted of it now, new if there was none. It begins with as many replicas as it may have,
-// until its load is known.
+// entry stores w as the desired state of its service, and returns the service. A new service starts with its maximum
+// number of replicas, because its load is not known yet.
 func (s *state) entry(w Want) *Service {
 	if x := s.service(w.Service); x != nil {
 		x.Want = w
@@ -239,13 +241,13 @@ func (s *state) entry(w Want) *Service {
 	return &s.Services[i]
 }
 
-// What a region takes: services, and volumes of each.
+// The limits on the services of a region, and on the volumes of a service.
 const (
 	servicesMost = 16
 	volumesMost  = 8
 )
 
-// owner returns the service that a volume is of.
+// owner returns the service whose plan contains a volume, or "" if there is none.
 func (s *state) owner(volume string) string {
 	for i := range s.Services {
 		if slices.ContainsFunc(s.Services[i].plan().Volumes, func(v Volume) bool { return v.Name == volume }) {
@@ -255,7 +257,7 @@ func (s *state) owner(volume string) string {
 	return ""
 }
 
-// lend runs replicas of another region's service for a while.
+// lend starts or renews the placement of replicas for another region's service.
 func (s *state) lend(env nodes.Env, b Lend) {
 	x := s.entry(b.Want)
 	x.Target = b.Want.Max
@@ -279,7 +281,7 @@ func (s *state) turn(env nodes.Env, b Switch) any {
 	return replicated.Done{}
 }
 
-// Read shows what can be asked of the state.
+// Read answers the read-only requests findVolume and Why.
 func (s *state) Read(request any) (answer any, reads bool) {
 	if b, finds := request.(findVolume); finds {
 		wants := func(x Service) bool { return slices.Contains(x.Want.Volumes, b.Volume) }

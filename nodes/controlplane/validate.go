@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// validate is [replicated.Design.Validate].
+// validate implements [replicated.Design.Validate].
 func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Call:

@@ -6,32 +6,34 @@ import (
 	"faultlab/nodes"
 )
 
-// copyTicks is how long a copy takes to begin: room must be made for it. The time is made up.
+// copyTicks is the number of ticks before a machine requests a copy of a volume, and between its retries. The delay is
+// synthetic, and stands for the time to allocate space.
 const copyTicks = 20
 
-// A fetch is a copy that is on its way to this machine.
+// A fetch is this machine's pending request for a copy of a volume.
 type fetch struct {
 	Fetch
 	from  nodes.ID
 	ticks int
 }
 
-// held is a copy of a volume. The first machine of its pair has an order for all that is added. It answers when the second one
-// has as much on its disk, under the same epoch: so what a client was told of is on both, and in each copy made of either.
+// A held is this machine's copy of a volume. The first machine of the pair orders all writes. It replies to a client only
+// after the second machine has the same items on disk, in the same epoch. So every value that a client has seen is on
+// both machines, and in every copy that is made from either.
 type held struct {
 	Copy
-	at     map[string]int // the place of each ID, from 1
-	known  int            // items that the other machine has for sure
-	asked  bool           // it has been asked in this epoch
-	number uint64         // of the last Mirror
+	at     map[string]int // by ID: the item's position, counted from 1
+	known  int            // the number of items that the second machine has confirmed
+	asked  bool           // the second machine has replied to a Mirror in this epoch
+	number uint64         // the Number of the last Mirror
 	waits  []wait
 }
 
-// A wait is a client that waits for the other machine.
+// A wait is a request that waits for confirmation from the second machine of the pair.
 type wait struct {
 	*job
-	items  int    // that it must have
-	number uint64 // of the Mirror that it must have answered
+	items  int    // the number of items that the second machine must have
+	number uint64 // the second machine must answer the Mirror with this Number, or a later one
 }
 
 func hold(c Copy) *held {
@@ -48,7 +50,7 @@ func (h *held) add(x Item) {
 	h.at[x.ID] = len(h.Items)
 }
 
-// volume finds a volume in the plans in force.
+// volume returns a volume and its service from the current plans, or zero values if no plan contains the volume.
 func (m *machine) volume(name string) (v Volume, service string) {
 	for _, service := range sorted(m.plans) {
 		for _, v := range m.plans[service].Volumes {
@@ -60,7 +62,8 @@ func (m *machine) volume(name string) (v Volume, service string) {
 	return Volume{}, ""
 }
 
-// serves returns this machine's copy of a volume, if it is of the pair and nothing is on its way; nil if not.
+// serves returns this machine's copy of a volume if the machine is at index place of the pair, the copy is of the current
+// epoch, and the volume is not moving. Otherwise it returns nil.
 func (m *machine) serves(v Volume, place int, me nodes.ID) *held {
 	h := m.held[v.Name]
 	if h == nil || v.From != "" || v.Epoch != h.Epoch || v.Pair[place] != me {
@@ -69,8 +72,9 @@ func (m *machine) serves(v Volume, place int, me nodes.ID) *held {
 	return h
 }
 
-// hold takes over what a new plan says of the volumes that are to be here: one that is new is made, one that others are to
-// copy is of the new epoch from now on, so that the old pair can do nothing more, and one that is on its way is fetched.
+// hold applies a new plan to this machine's volumes. It creates a new volume, and starts to fetch a volume that moves
+// here. If this machine is the source of a move, it advances its copy to the new epoch, so that the old pair can serve no
+// more requests.
 func (m *machine) hold(env nodes.Env, p *Plan) {
 	me := env.ID()
 	for _, v := range p.Volumes {
@@ -97,7 +101,7 @@ func (m *machine) put(env nodes.Env, c Copy) {
 	env.Emit(m.runs())
 }
 
-// clean deletes copies that a plan says are elsewhere.
+// clean deletes this machine's copies of the volumes that have finished moving to other machines, according to a plan.
 func (m *machine) clean(env nodes.Env, p *Plan) {
 	for _, v := range p.Volumes {
 		h := m.held[v.Name]
@@ -105,7 +109,7 @@ func (m *machine) clean(env nodes.Env, p *Plan) {
 			continue
 		}
 		env.Reached("controlplane: a copy that was moved was deleted")
-		if m.bug == oldViewDeletes && h.Epoch > v.Epoch { // its files are gone, and it is there
+		if m.bug == oldViewDeletes && h.Epoch > v.Epoch { // the bug erases the items, but the machine keeps serving the volume
 			m.put(env, Copy{Volume: v.Name, Epoch: h.Epoch, Base: h.Base})
 			continue
 		}
@@ -115,7 +119,7 @@ func (m *machine) clean(env nodes.Env, p *Plan) {
 	}
 }
 
-// reportVolumes tells the controllers what is here of volumes that are on their way.
+// reportVolumes sends the controllers the epoch of this machine's copy of each moving volume.
 func (m *machine) reportVolumes(env nodes.Env) {
 	for _, service := range sorted(m.plans) {
 		for _, v := range m.plans[service].Volumes {
@@ -130,14 +134,14 @@ func (m *machine) reportVolumes(env nodes.Env) {
 	}
 }
 
-// give answers a machine that is to copy a volume from here.
+// give replies to a Fetch with this machine's copy, if the copy is of the requested epoch.
 func (m *machine) give(env nodes.Env, to nodes.ID, b Fetch) {
 	if h := m.held[b.Volume]; h != nil && h.Epoch == b.Epoch {
 		env.Send(to, h.Copy)
 	}
 }
 
-// take keeps a copy that was fetched.
+// take stores a copy that this machine has fetched, and reports it to the controllers.
 func (m *machine) take(env nodes.Env, c Copy) {
 	if f := m.fetching[c.Volume]; f == nil || f.Epoch != c.Epoch {
 		return
@@ -147,7 +151,8 @@ func (m *machine) take(env nodes.Env, c Copy) {
 	m.reportVolumes(env)
 }
 
-// atVolume has a value added, or sees all of them, once the other machine of the pair has as much.
+// atVolume handles a Store or a Read on the first machine of a pair. It appends the value of a new Store. The reply waits
+// until the second machine has answered a Mirror: see mirrored.
 func (m *machine) atVolume(env nodes.Env, j *job, h *held, other nodes.ID) {
 	items := 0
 	if j.Store != nil {
@@ -163,7 +168,8 @@ func (m *machine) atVolume(env nodes.Env, j *job, h *held, other nodes.ID) {
 	m.sendMirror(env, h, other)
 }
 
-// sendMirror brings the other machine what it may lack. Until it has said how much it has, it is only asked.
+// sendMirror sends the second machine the items that it has not confirmed. Until that machine has reported its item
+// count, the message carries no items.
 func (m *machine) sendMirror(env nodes.Env, h *held, other nodes.ID) {
 	h.number++
 	b := Mirror{Volume: h.Volume, Epoch: h.Epoch, Number: h.number, After: len(h.Items)}
@@ -173,10 +179,11 @@ func (m *machine) sendMirror(env nodes.Env, h *held, other nodes.ID) {
 	env.Send(other, b)
 }
 
-// mirror takes what this machine lacks of a volume, as the second of its pair.
+// mirror handles a Mirror on the second machine of a pair. It appends the items that the copy lacks, and replies with the
+// item count.
 func (m *machine) mirror(env nodes.Env, from nodes.ID, b Mirror) {
 	v, _ := m.volume(b.Volume)
-	if v.Epoch != b.Epoch { // or this machine knows of no such volume
+	if v.Epoch != b.Epoch { // also true if this machine does not know the volume
 		return
 	}
 	h := m.serves(v, 1, env.ID())
@@ -184,7 +191,7 @@ func (m *machine) mirror(env nodes.Env, from nodes.ID, b Mirror) {
 		return
 	}
 	h.checkMirror(v, from, b)
-	if known := max(0, len(h.Items)-b.After); known < len(b.More) { // of those that are brought
+	if known := max(0, len(h.Items)-b.After); known < len(b.More) { // known counts the items of More that the copy has
 		for _, x := range b.More[known:] {
 			h.add(x)
 		}
@@ -193,7 +200,7 @@ func (m *machine) mirror(env nodes.Env, from nodes.ID, b Mirror) {
 	env.Send(from, Mirrored{b.Volume, b.Epoch, b.Number, len(h.Items)})
 }
 
-// mirrored answers those who have waited for it.
+// mirrored handles the second machine's confirmation, and replies to the requests that were waiting for it.
 func (m *machine) mirrored(env nodes.Env, b Mirrored) {
 	v, _ := m.volume(b.Volume)
 	if v.Epoch != b.Epoch {
@@ -228,7 +235,7 @@ func (m *machine) mirrored(env nodes.Env, b Mirrored) {
 	}
 }
 
-// tickVolumes fetches what is on its way, and asks other machines again that were silent.
+// tickVolumes sends the fetches that are due, and sends Mirror again for each volume that has waiting requests.
 func (m *machine) tickVolumes(env nodes.Env) {
 	for _, name := range sorted(m.fetching) {
 		f := m.fetching[name]

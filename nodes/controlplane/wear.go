@@ -9,19 +9,20 @@ import (
 )
 
 const (
-	wearsFor = 16 // reports until a machine dies of it
+	wearsFor = 16 // reports from the start of wear until the machine dies
 	deadFor  = 3 * time.Second
 )
 
-// The wear of a machine is made up: the corrected errors of its memory rise, and then it is gone for a while, with its disk
-// intact.
+// A wear is the state of a synthetic memory failure. The machine's corrected memory errors rise, and then the machine is
+// down for deadFor. Its disk stays intact.
 type wear struct {
-	worn  int // reports since it began; 0: it has not
-	burst int // reports until there may be a burst of errors again, which means nothing; above quietFor it is on
+	worn  int // 1 plus the number of reports since wear started; 0 on a healthy machine
+	burst int // counts down in reports; a harmless burst of errors lasts while it is above quietFor
 	dead  bool
 }
 
-// begin has this machine wear out, if it is among them. Who is asked by an administrator tells the others.
+// begin makes this machine wear out if the request lists it. If the request comes from an administrator, begin also
+// forwards it to the other listed machines and replies.
 func (m *machine) begin(env nodes.Env, from nodes.ID, b Wear) {
 	if m.worn == 0 && slices.Contains(b.Machines, env.ID()) {
 		m.worn = 1
@@ -40,7 +41,8 @@ func (m *machine) begin(env nodes.Env, from nodes.ID, b Wear) {
 	env.Send(from, replicated.Done{})
 }
 
-// errors are those since the last report. At the end of its wear the machine dies.
+// errors returns the number of memory errors since the last report. After wearsFor reports of wear, it makes the machine
+// die.
 func (m *machine) errors(env nodes.Env) int {
 	if m.worn > wearsFor {
 		had := m.runs()
@@ -57,19 +59,20 @@ func (m *machine) errors(env nodes.Env) int {
 	return errors
 }
 
-// What machines make of errors between two reports. All of it is made up.
+// The parameters of the synthetic memory errors between two reports.
 const (
-	usually    = 3   // one less at most
-	burstsEach = 100 // reports of which one begins a burst
-	burstFor   = 2   // reports at most
+	usually    = 3   // outside bursts, a healthy machine has fewer errors than this
+	burstsEach = 100 // one in burstsEach reports starts a burst
+	burstFor   = 2   // the longest burst, in reports
 	burstLeast = 8
 	burstMore  = 16
-	quietFor   = 2 * errorsSeen // reports after a burst without another
-	wornEach   = 2              // more with each report
+	quietFor   = 2 * errorsSeen // reports after a burst in which no new burst starts
+	wornEach   = 2              // the increase in errors with each report of wear
 	wornMore   = 5
 )
 
-// made are the errors of a machine: few, but for short bursts, and more and more when it wears out.
+// made generates the memory errors for one report. A healthy machine has few errors, except in short bursts, and a worn
+// machine has more with each report. below(n) must return a random number from 0 to n-1.
 func (w *wear) made(below func(int) int) int {
 	errors := below(usually)
 	switch {
