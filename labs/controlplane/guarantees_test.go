@@ -54,18 +54,18 @@ func TestWearIsAFaultUntilTheMachineIsBack(t *testing.T) {
 		h := silence(c.request)
 		h.Windows = c.windows
 		if r := judge(c.id, h); r.Verdict != history.Fail {
-			t.Errorf("%s without wear is %v: %s", c.id, r.Verdict, r.Reason)
+			t.Errorf("%s without wear: got %v, want fail: %s", c.id, r.Verdict, r.Reason)
 		}
 		death := history.Event{At: c.death * time.Second, Node: "am3", Event: p.Died{}}
 		start := death.At - 8*time.Second
 		h.Events = append(h.Events, death)
 		h.Windows = append(h.Windows, wear(start, start+time.Second/2, "am3"))
 		if r := judge(c.id, h); r.Verdict != history.Pass {
-			t.Errorf("%s with wear that was healed early is %v: %s", c.id, r.Verdict, r.Reason)
+			t.Errorf("%s with wear that was healed early: got %v, want pass: %s", c.id, r.Verdict, r.Reason)
 		}
 		h.Events = nil
 		if r := judge(c.id, h); r.Verdict != history.Pass {
-			t.Errorf("%s with wear of third-party nodes is %v: %s", c.id, r.Verdict, r.Reason)
+			t.Errorf("%s with wear of third-party nodes: got %v, want pass: %s", c.id, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -108,7 +108,7 @@ func TestAMachineStaysEmptyUntilItsDrainIsEnded(t *testing.T) {
 			event(12, p.Planned{Region: "A", Plan: p.Plan{Service: "A/s1", Replicas: []nodes.ID{"am1"}}}),
 		}})
 		if (r.Verdict == history.Fail) != c.fails {
-			t.Errorf("after %+v H21 is %v: %s", c.ended, r.Verdict, r.Reason)
+			t.Errorf("H21 after %+v: got the wrong verdict %v: %s", c.ended, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -133,7 +133,7 @@ func TestADrainMayWaitOnlyForTheGuardrailsOfItsRegion(t *testing.T) {
 	} {
 		h := history.History{End: time.Minute, Windows: []history.Window{w}, Events: []history.Event{event(11, c.event)}}
 		if r := judge("H15", h); (r.Verdict == history.Fail) != c.fails {
-			t.Errorf("with %+v H15 is %v: %s", c.event, r.Verdict, r.Reason)
+			t.Errorf("H15 with the event %+v: got the wrong verdict %v: %s", c.event, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -163,7 +163,7 @@ func TestFurtherWearInTheRegionIsAnotherFault(t *testing.T) {
 	} {
 		h := history.History{End: 35 * s, Events: []history.Event{c.death, c.other}}
 		if r := judge(c.id, h); (r.Verdict == history.Fail) != c.fails {
-			t.Errorf("%s with a death of %s at %v is %v: %s", c.id, c.other.Node, c.other.At, r.Verdict, r.Reason)
+			t.Errorf("%s with a death of %s at %v: got the wrong verdict %v: %s", c.id, c.other.Node, c.other.At, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -174,7 +174,7 @@ func TestAMachineThatDiedOfWearCannotAnswerAnAdministrator(t *testing.T) {
 	for died, fails := range map[time.Duration]bool{9: false, 40: true} {
 		h := history.History{End: time.Minute, Windows: []history.Window{w}, Events: []history.Event{on("am1", died, p.Died{})}}
 		if r := judge("H15", h); (r.Verdict == history.Fail) != fails {
-			t.Errorf("with a death at %d s, H15 is %v: %s", died, r.Verdict, r.Reason)
+			t.Errorf("H15 with a death at %d s: got the wrong verdict %v: %s", died, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -225,7 +225,7 @@ func TestEachCheckFailsOnItsSmallestViolation(t *testing.T) {
 		c.h.Members, c.h.End = members, time.Minute
 		r := judge(c.id, c.h)
 		if t.Logf("%s: %s", c.id, r.Reason); r.Verdict != history.Fail {
-			t.Errorf("%s is %v", c.id, r.Verdict)
+			t.Errorf("%s on its smallest violation: got %v, want fail", c.id, r.Verdict)
 		}
 	}
 }
@@ -238,7 +238,7 @@ func TestBusyMachineExcusesNoOverlappingRepairsOrUnpermittedStop(t *testing.T) {
 	} {
 		h := history.History{End: time.Minute, Events: events, Stalls: []history.Stall{{End: time.Minute}}}
 		if r := judge(id, h); r.Verdict != history.Fail {
-			t.Errorf("%s is %v: %s", id, r.Verdict, r.Reason)
+			t.Errorf("%s on a busy host: got %v, want fail: %s", id, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -256,7 +256,7 @@ func TestAFlappingPartitionIsNoOutage(t *testing.T) {
 	for form, want := range map[string]history.Verdict{"one-node": history.Fail, "flapping": history.NotJudged} {
 		w.Form = form
 		if r := judge("H8", history.History{Members: members, Windows: []history.Window{w}, End: time.Minute}); r.Verdict != want {
-			t.Errorf("partition:%s without an incident is %v: %s", form, r.Verdict, r.Reason)
+			t.Errorf("H8 under partition:%s without an incident: got the wrong verdict %v: %s", form, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -267,7 +267,7 @@ func TestALinkOfADeadMachineMayBeBlamedOnlyIfAnotherFaultDelaysIt(t *testing.T) 
 	for other, want := range map[string]history.Verdict{"duplicate": history.Fail, "reorder": history.Pass, "clock": history.Pass} {
 		windows := []history.Window{{Kind: other, Start: 8 * s, End: 12 * s, Took: true}, kill}
 		if r := judge("H23", history.History{Windows: windows, Events: []history.Event{blamed}, End: time.Minute}); r.Verdict != want {
-			t.Errorf("under %s, H23 is %v: %s", other, r.Verdict, r.Reason)
+			t.Errorf("H23 under %s: got the wrong verdict %v: %s", other, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -278,7 +278,7 @@ func TestAClockFaultInTheRegionIsAnotherFaultBesideWear(t *testing.T) {
 		strobe := history.Window{Kind: "clock", Form: "strobe", Nodes: []string{node}, Start: 11 * s, End: 22 * s, Took: true}
 		h := history.History{End: 35 * s, Windows: []history.Window{strobe}, Events: []history.Event{death}}
 		if r := judge("H7", h); (r.Verdict == history.Fail) != fails {
-			t.Errorf("with a clock fault on %s, H7 is %v: %s", node, r.Verdict, r.Reason)
+			t.Errorf("H7 with a clock fault on %s: got the wrong verdict %v: %s", node, r.Verdict, r.Reason)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func TestGuaranteesHoldWhileACircuitBreakerIsOpen(t *testing.T) {
 	plan := nemesis.Schedule{{Kind: "kill", Nodes: []nodes.ID{"am1"}, At: 2 * time.Second, For: 25 * time.Second}}
 	run := trial.Do(t, labs.Options{Seed: 1, Time: 28 * time.Second, Plan: plan})
 	if run.Verdict != history.Pass {
-		t.Errorf("the run is %v: %s %v", run.Verdict, run.Reason, run.Violations())
+		t.Errorf("verdict of the run: got %v, want pass: %s %v", run.Verdict, run.Reason, run.Violations())
 	}
 	if run.Reached[breakerOpens] == 0 {
 		t.Errorf("the run did not reach %q", breakerOpens)

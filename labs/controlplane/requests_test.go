@@ -31,6 +31,6 @@ func isWear(request any) bool {
 
 func TestEmptyServiceNameIsInvalid(t *testing.T) {
 	if !invalid(design.Why{}) || possible(design.Want{}, 4) {
-		t.Error("a request without a service counts as valid")
+		t.Error("a request without a service counts as valid, want invalid")
 	}
 }

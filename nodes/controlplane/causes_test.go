@@ -49,7 +49,7 @@ func TestAlarmsAreAttributedToSmallestCause(t *testing.T) {
 			left = slices.DeleteFunc(slices.Clone(left), func(a alarm) bool { return l.explains(name, a) })
 		}
 		if !slices.Equal(got, c.want) {
-			t.Errorf("%v: %q is blamed, not %q", c.alarms, got, c.want)
+			t.Errorf("causes of the alarms %v: got %q, want %q", c.alarms, got, c.want)
 		}
 	}
 }

@@ -27,14 +27,14 @@ func TestForecastFollowsTimeOfDay(t *testing.T) {
 	}
 	t.Logf("the forecast is off by %d %%, and the last readings by %d %%", off/n, blind/n)
 	if off/n > 12 || off >= blind {
-		t.Errorf("the forecast is off by %d %%, and the last readings by %d %%", off/n, blind/n)
+		t.Errorf("forecast error: got %d%%, want at most 12%% and less than the %d%% of the latest readings", off/n, blind/n)
 	}
 }
 
 func TestAutoscalerKeepsSpareReplica(t *testing.T) {
 	for load, want := range map[int]int{0: 2, 40: 2, 48: 2, 49: 3, 96: 3, 97: 4, 500: 4} {
 		if got := Live.Replicas([]int{load, load, load, load}, 2, 4); got != want {
-			t.Errorf("a load of %d takes %d replicas, not %d", load, got, want)
+			t.Errorf("replicas for a load of %d: got %d, want %d", load, got, want)
 		}
 	}
 }
@@ -57,11 +57,11 @@ func TestWearIsDistinguishedFromErrorBursts(t *testing.T) {
 	}
 	for range 200 {
 		if at := risk(&wear{worn: 1}, wearsFor); at == 0 || at > wearsFor/2+1 {
-			t.Errorf("wear was known after %d reports of %d", at, wearsFor)
+			t.Errorf("wear was detected at report %d (0 means never), want it in the first half of %d reports", at, wearsFor)
 		}
 	}
 	if at := risk(&wear{}, 20_000); at > 0 {
-		t.Errorf("a machine that is well was taken for worn after %d reports", at)
+		t.Errorf("a healthy machine was predicted to fail after %d reports, want no prediction", at)
 	}
 }
 
@@ -73,11 +73,11 @@ func TestRiskWeightsAdaptWithinBounds(t *testing.T) {
 		w = w.Learned(errors, true)
 	}
 	if after := w.Risk(errors); after <= before {
-		t.Errorf("the risk was %d, and is %d after 100 machines died of it", before, after)
+		t.Errorf("the risk went from %d to %d after 100 deaths with these errors, want an increase", before, after)
 	}
 	for i := range w {
 		if off := max(w[i]-fitted[i], fitted[i]-w[i]); 5*off > max(fitted[i], -fitted[i]) {
-			t.Errorf("weight %d went from %d to %d", i, fitted[i], w[i])
+			t.Errorf("weight %d went from %d to %d, want a change of at most 20%%", i, fitted[i], w[i])
 		}
 	}
 }
@@ -86,12 +86,12 @@ func TestThreeConsecutiveOutliersAreAnAnomaly(t *testing.T) {
 	n := norm{}
 	for i := range 50 {
 		if n.see(1000 + i%7*10) {
-			t.Fatal("usual times are an anomaly")
+			t.Fatal("see reported an anomaly for normal samples")
 		}
 	}
 	for i := range anomalous {
 		if got := n.see(9000); got != (i == anomalous-1) {
-			t.Errorf("odd time %d is an anomaly: %v", i+1, got)
+			t.Errorf("see of outlier %d: got %v, want true only for the last outlier", i+1, got)
 		}
 	}
 }

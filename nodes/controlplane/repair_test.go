@@ -15,13 +15,13 @@ func TestTheCircuitBreakerStopsRepairsButNotADrain(t *testing.T) {
 		s.Do(env, End{Number: s.Repaired})
 	}
 	if _, refused := s.Do(env, repair).(replicated.Refused); !refused {
-		t.Fatal("a fourth repair began after three had failed")
+		t.Fatal("a fourth repair started after three had failed, want a refusal")
 	}
 	s.Do(env, Drain{Machine: "am1"})
 	s.Do(env, Begin{Machine: "am1", Symptom: asked, Remedy: move})
 	s.Do(env, End{Number: s.Repaired, OK: true})
 	if answer := s.Do(env, Drain{Machine: "am1"}); answer != (replicated.Done{}) {
-		t.Errorf("the drain was answered with %+v", answer)
+		t.Errorf("reply to the drain: got %+v, want Done", answer)
 	}
 }
 
