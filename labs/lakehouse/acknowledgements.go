@@ -59,8 +59,8 @@ func (f *facts) onlyAttempt(op *history.Op, before time.Duration) bool {
 	return !other && op.Return-op.Call < commitWait && judging.FaultFree{Of: judging.Repeats}.During(f.h, op)
 }
 
-// missingEffect says which effect of an acknowledged admin operation the catalog's log lacks, or returns "". judged is
-// false for the operations that all designs have.
+// missingEffect describes the effect of an acknowledged admin operation that the catalog's events lack, or returns "".
+// judged is false for the operations that all designs have.
 func (f *facts) missingEffect(w history.Window) (missing string, judged bool) {
 	unless := func(done bool, missing string) (string, bool) {
 		if done {
@@ -96,14 +96,14 @@ func (f *facts) sweptOrDisturbed(w history.Window) bool {
 	})
 }
 
-// A state is that of the catalog after an entry.
+// A state is the catalog's state after a log entry, as reconstructed from its events.
 type state struct {
 	newest, oldest uint64
-	compacted      time.Duration // when a table last was
+	compacted      time.Duration // the time of the last compaction
 	cold           map[string]bool
 }
 
-// sometime says whether the catalog was in such a state at some time between two.
+// sometime reports whether the catalog's state satisfied a predicate at any time between from and to.
 func (f *facts) sometime(from, to time.Duration, is func(s *state) bool) bool {
 	s := state{cold: map[string]bool{}}
 	for _, e := range f.log {

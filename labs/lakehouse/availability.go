@@ -57,16 +57,16 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 }
 
 const (
-	grace     = 3 * time.Second  // after another fault
-	cachedFor = 10 * time.Second // after an engine has served a snapshot
+	grace     = 3 * time.Second  // time after another fault in which that fault may still have an effect
+	cachedFor = 10 * time.Second // time for which an engine must be able to serve a snapshot again
 )
 
 var losesCatalog = alone("separates an engine from the catalog", 7*time.Second, func(f nemesis.Fault) bool {
 	return f.Is("partition:region") || f.Role == catalog.Role && judging.Crashes.Has(f.Kind)
 })
 
-// alone returns a [labs.Guarantee.Exercised] that requires a matching fault of the given length, with no other harmful
-// fault during it or shortly before. does completes "no fault".
+// alone returns a [labs.Guarantee.Exercised] that requires a matching fault of a minimum duration, with no other
+// harmful fault during it or shortly before. does describes the fault in the reason, as in "cuts off a region".
 func alone(does string, least time.Duration, is func(nemesis.Fault) bool) func(nemesis.Schedule) string {
 	return func(s nemesis.Schedule) string {
 		for i, f := range s {
@@ -166,7 +166,8 @@ func regionOf(members []history.Member, id string) string {
 	return members[slices.IndexFunc(members, func(m history.Member) bool { return m.ID == id })].Region
 }
 
-// withoutCatalog returns the region whose engine cannot reach the catalog while a window lasts, "" for all of them.
+// withoutCatalog reports whether a fault separates engines from the catalog. region is the region that is cut off, or
+// "" if the whole catalog is down.
 func withoutCatalog(members []history.Member, w history.Window) (region string, ok bool) {
 	if region, ok = labs.CutOff(members, w); ok {
 		return region, true
@@ -176,12 +177,12 @@ func withoutCatalog(members []history.Member, w history.Window) (region string, 
 	})
 }
 
-// engineOf returns the engine of a region, which its clients ask first.
+// engineOf returns the engine of a region, which the region's clients try first.
 func engineOf(members []history.Member, region string) string {
 	return members[slices.IndexFunc(members, func(m history.Member) bool { return m.Region == region && m.ID[0] == 'e' })].ID
 }
 
-// sorted are the keys of a map in their order.
+// sorted returns the keys of a map in ascending order.
 func sorted[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // writeKinds names the writes that must be acknowledged, and not merely answered.

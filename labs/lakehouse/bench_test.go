@@ -7,7 +7,7 @@ import (
 	"faultlab/labs"
 )
 
-// BenchmarkRun says how many seconds of a cluster one second of a processor is good for, with the judging.
+// BenchmarkRun measures the virtual seconds that are simulated and judged per second of real time.
 func BenchmarkRun(b *testing.B) {
 	seed, virtual := uint64(0), time.Duration(0)
 	for b.Loop() {

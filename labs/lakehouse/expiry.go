@@ -154,9 +154,9 @@ func (f *facts) readsAlike() history.Result {
 	return history.Passed("repeated queries read the same bytes")
 }
 
-// leaks checks T7. The objects of a snapshot that has just expired may still be there.
+// leaks checks T7. It allows a store to hold the objects of a snapshot that has only just expired.
 func leaks(f *facts) history.Result {
-	const followUp = 3 * time.Second // in which a commit may cause a compaction
+	const followUp = 3 * time.Second // time after a commit in which a resulting compaction may commit
 	clean := f.h.Healed + judging.Failover(f.t) + cleanUp
 	for _, e := range f.log {
 		if e.Number > 0 {
@@ -205,7 +205,8 @@ func leaks(f *facts) history.Result {
 		"stores were listed after the clean-up"), f.removed, 20, "objects were garbage-collected")
 }
 
-// objects are those that the snapshots kept at a time have, and whether their tables are cold.
+// objects returns the names of the objects in the snapshots that were retained at a given time. A name maps to true if
+// the object's table was cold.
 func (f *facts) objects(at time.Duration) map[string]bool {
 	oldest, log := f.until(at)
 	cold := map[string]bool{}

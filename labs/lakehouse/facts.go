@@ -14,18 +14,18 @@ import (
 	l "faultlab/nodes/lakehouse"
 )
 
-// facts holds what several checks need to know of a history.
+// facts is the data that several checks derive from a history.
 type facts struct {
 	h *history.History
 	t nodes.Topology // for the knobs
 
 	// From the clients' operations.
 	commits map[string][]*history.Op // the attempts of each commit, by id
-	answers []answered               // with the oracle's answers, in the order of their snapshots
+	answers []answered               // results and the oracle's results, sorted by snapshot
 
 	// From the events of nodes.
-	log     []entry // the catalog's, in order
-	removed int     // objects
+	log     []entry // the catalog's Logged events, in order
+	removed int     // number of objects that stores have deleted
 
 	applied []applied // the clients' commits that took effect, in order
 	unknown []applied // without events: commits of unknown outcome, with the first snapshot that each may have made
@@ -37,23 +37,23 @@ type applied struct {
 	request  any
 }
 
-// An entry is what a node of the catalog told of the log, when one first did.
+// An entry is a Logged event, with the time at which a catalog node first emitted it.
 type entry struct {
 	l.Logged
 	at time.Duration
 }
 
-// An answered operation is a query or a model, beside what is right.
+// An answered is the result of a query or of a training request, together with the oracle's result.
 type answered struct {
 	op     int
 	text   string
 	at     uint64
-	state  uint64   // the last snapshot by then that was no compaction
-	got    []string // rows, as they are compared
+	state  uint64   // the last snapshot up to at that was not a compaction
+	got    []string // the result, in the normalized form that is compared
 	want   []string
 	rows   [][]l.Value
 	skips  int
-	bytes  int // that were read
+	bytes  int // bytes that the query read
 	models bool
 	open   bool // an unknown commit may have changed the snapshot, so the oracle has no answer
 }
@@ -145,7 +145,7 @@ func pinnedAt(op *history.Op) uint64 {
 	return 0
 }
 
-// seenBefore returns the highest snapshot that a client was given before a time.
+// seenBefore returns the highest snapshot that any client had received before a given time.
 func (f *facts) seenBefore(at time.Duration) (snapshot uint64) {
 	for i := range f.h.Ops {
 		if op := &f.h.Ops[i]; op.Return < at {
@@ -155,7 +155,7 @@ func (f *facts) seenBefore(at time.Duration) (snapshot uint64) {
 	return snapshot
 }
 
-// describe names an operation for a reason: `c3's commit "c3/7" at 12.345 s`.
+// describe names an operation in the reason of a verdict, as in `client c3's commit "c3/7" at 12.345 s`.
 func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {
@@ -176,7 +176,8 @@ func modelName(b l.Train) string {
 	return fmt.Sprintf("model of %s.%s by %s", b.Table, b.Target, strings.Join(b.By, " and "))
 }
 
-// replay does what was committed on plain tables, and asks them what was asked of each snapshot.
+// replay applies the commits to the oracle's tables in order, and computes the correct result for each element of
+// f.answers.
 func (f *facts) replay() {
 	p := openPlain()
 	defer p.close()
@@ -218,7 +219,7 @@ func (f *facts) replay() {
 	}
 }
 
-// parts are what a model says: its snapshot, its weights, its error and its rows.
+// parts returns a model's snapshot, weights, error and number of rows as strings, for comparison.
 func parts(m l.Model) []string {
 	all := []string{fmt.Sprint("snapshot ", m.At)}
 	for _, w := range m.Weights {
@@ -227,7 +228,8 @@ func parts(m l.Model) []string {
 	return append(all, fmt.Sprint("error ", m.Error), fmt.Sprint(m.Rows, " rows"))
 }
 
-// until returns the oldest snapshot that was kept at a time, as far as anybody had told, and all entries until then.
+// until returns the oldest retained snapshot at a given time, according to the catalog's events, and the entries up to
+// that time.
 func (f *facts) until(at time.Duration) (oldest uint64, log []entry) {
 	for i, e := range f.log {
 		if e.at > at {

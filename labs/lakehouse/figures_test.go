@@ -38,7 +38,7 @@ func TestFigures(t *testing.T) {
 	prices(t)
 }
 
-// A bench is a lakehouse without faults, and somebody who asks it.
+// A bench is a simulated lakehouse without faults, to which a test sends requests directly.
 type bench struct {
 	t   testing.TB
 	c   *sim.Cluster
@@ -74,7 +74,8 @@ func sale(n int) []l.Value {
 	return []l.Value{l.Value(fmt.Sprint(n)), l.Value(fmt.Sprint(n / 100)), l.Text("ulm"), l.Float(float64(n%1000) / 8)}
 }
 
-// commits counts what writers in all regions get done who each append a row as soon as the last one is in.
+// commits returns the commits per second on one table. The writers are spread over the regions, and each appends its
+// next row as soon as it gets a reply.
 func commits(t testing.TB, writers int) float64 {
 	b, done, asked := open(t), 0, 0
 	defer b.c.Close()
@@ -96,7 +97,7 @@ func commits(t testing.TB, writers int) float64 {
 	return float64(done) / long.Seconds()
 }
 
-// prices tells what a query costs before and after a compaction, and what is stored for a row.
+// prices logs the cost of queries and the storage per row, before and after a compaction.
 func prices(t testing.TB) {
 	b := open(t)
 	defer b.c.Close()
@@ -110,7 +111,7 @@ func prices(t testing.TB) {
 	}
 	look := func(when string) {
 		for _, text := range []string{"select city,sum(price) from sales group by city", "select sum(price) from sales where day=2"} {
-			b.ask(1, l.SQL{Text: text}, func(any) {}) // which brings the files there
+			b.ask(1, l.SQL{Text: text}, func(any) {}) // warms the engine's cache
 			b.run(time.Second)
 			b.ask(1, l.SQL{Text: text}, func(reply any) {
 				r := reply.(l.Rows)

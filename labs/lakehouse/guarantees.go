@@ -53,7 +53,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	}, available(t, known), implementation(t, known))
 }
 
-// implementation returns the checks of the lab's own nodes.
+// implementation returns the implementation checks, which apply to the built-in nodes.
 func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	check := func(id, name, statement string, judge func(*facts) history.Result) labs.Guarantee {
 		return labs.Guarantee{
@@ -68,7 +68,7 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 	digests := same.Checker.(checker.Digests)
 	same.Checker = checker.Func(func(h *history.History) history.Result {
 		d := digests
-		if h.Edition == 0 { // replicas reported half as many digests
+		if h.Edition == 0 { // in edition 0, replicas reported half as many digests
 			d.AtLeast = 10
 		}
 		return d.Check(h)
@@ -101,7 +101,8 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 	})
 }
 
-// listed are the rows of one table in a listing, by number.
+// listed returns the sale numbers that a listing shows for one table: "1" is sales, and "2" is stock. ok is false if op
+// is not a successful listing.
 func listed(op *history.Op, table string) (sales []int64, ok bool) {
 	in, _ := op.In.(l.SQL)
 	out, ok := op.Out.(l.Rows)
@@ -110,17 +111,17 @@ func listed(op *history.Op, table string) (sales []int64, ok bool) {
 	}
 	for _, row := range out.Rows {
 		if string(row[0]) == table {
-			n, _ := strconv.ParseInt(string(row[1]), 10, 64) // as the client has sent it
+			n, _ := strconv.ParseInt(string(row[1]), 10, 64) // the workload writes only integers here
 			sales = append(sales, n)
 		}
 	}
 	return sales, true
 }
 
-// lasting says that a sale is one that nobody deletes: the first of each append.
+// lasting reports whether a sale is the first of its append. The workload never deletes those sales.
 func lasting(sale int64) bool { return sale%together == 1 }
 
-// rows are the sales that nobody deletes, as a set.
+// rows presents an operation as an addition to, or a read of, the set of sales that are never deleted.
 func rows(op *history.Op) (s checker.SetOp[int64], ok bool) {
 	if in, sells := op.In.(l.Append); sells {
 		for _, sale := range sold(in, "sales") {
@@ -132,7 +133,7 @@ func rows(op *history.Op) (s checker.SetOp[int64], ok bool) {
 	}
 	all, ok := listed(op, "1")
 	if in, _ := op.In.(l.SQL); in.At > 0 {
-		return s, false // it shows what was
+		return s, false // a read of an older snapshot may lack recent rows
 	}
 	return checker.SetOp[int64]{Read: true, All: slices.DeleteFunc(all, func(n int64) bool { return !lasting(n) })}, ok
 }
@@ -150,7 +151,8 @@ func sold(in l.Append, table string) (sales []int64) {
 	return sales
 }
 
-// appends are transactions over two lists, of the rows that nobody deletes.
+// appends presents an operation as a transaction on two lists, one per table. The lists contain only the sales that are
+// never deleted.
 func appends(op *history.Op) (ops []txn.Op, ok bool) {
 	if in, sells := op.In.(l.Append); sells {
 		for _, table := range []string{"sales", "stock"} {
@@ -175,8 +177,8 @@ func appends(op *history.Op) (ops []txn.Op, ok bool) {
 	return ops, true
 }
 
-// newest is the snapshot that a commit made, or that a query without a pinned snapshot read. A retried commit is left out,
-// because its snapshot may be much older than the retry.
+// newest returns the snapshot that a commit created, or that a query without a pinned snapshot read. A retried commit
+// is left out, because its snapshot may be much older than the retry.
 func newest(op *history.Op) (r checker.Reading, ok bool) {
 	switch op.Out.(type) {
 	case l.Committed, l.Rows, l.Model:
@@ -185,7 +187,8 @@ func newest(op *history.Op) (r checker.Reading, ok bool) {
 	return checker.Reading{Of: "the snapshot number", Number: int64(snapshotOf(op))}, ok
 }
 
-// asked are the answers of a sort, with those that are right.
+// asked returns the comparisons with the oracle for the selected results. It omits results that the oracle
+// cannot compute.
 func (f *facts) asked(of func(a *answered) bool) (all []checker.Answer) {
 	for i := range f.answers {
 		if a := &f.answers[i]; of(a) && !a.open {
@@ -200,7 +203,8 @@ func (f *facts) asked(of func(a *answered) bool) (all []checker.Answer) {
 	return all
 }
 
-// differ returns the number of the first row in which two answers differ, and what it is in both; 0 if it is in none.
+// differ returns the number of the first row in which two results differ, counted from 1, and that row in each result.
+// row is 0 if the results are equal.
 func differ(a, b []string) (row int, inA, inB string) {
 	for i := range max(len(a), len(b)) {
 		switch {
@@ -215,7 +219,7 @@ func differ(a, b []string) (row int, inA, inB string) {
 	return 0, "", ""
 }
 
-// short quotes a row. Of a long row it keeps the part around its first difference from another row.
+// short quotes a row. It shortens a long row to the part around its first difference from other.
 func short(text, other string) string {
 	at := 0
 	for at < min(len(text), len(other)) && text[at] == other[at] {

@@ -14,14 +14,14 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A story is a short history in which all is as promised, made by hand: one client asks for one thing after another.
+// A story builds a short, correct history in which one client sends one request after another.
 type story struct {
 	*history.History
 	p       *plain
 	now     time.Duration
 	number  uint64
-	objects map[string]string   // that the newest snapshot has, with their tables
-	files   map[string][]string // of each table
+	objects map[string]string   // the objects of the newest snapshot, with their tables
+	files   map[string][]string // the data files of each table
 }
 
 func (s *story) op(in, out any) {
@@ -39,7 +39,8 @@ func (s *story) tells(event any) {
 	s.Events = append(s.Events, history.Event{At: s.now + time.Microsecond, Node: "ka", Event: event})
 }
 
-// commits makes a snapshot in which some tables have one more file, in place of all others if it is a compaction.
+// commits adds a snapshot in which each of the tables gains one file. In a compaction, that file replaces all of the
+// table's files.
 func (s *story) commits(id string, request any, tables []string, compaction bool) {
 	s.number++
 	e := l.Logged{Entry: s.number, Commit: id, Number: s.number}
@@ -149,7 +150,7 @@ func TestListingsRevealUnknownCommits(t *testing.T) {
 	}
 }
 
-// losesCatalog takes the catalog down, and has the queries at pinned snapshots get a reply after a delay.
+// losesCatalog takes the catalog down, and gives every query on a pinned snapshot the given reply after a delay.
 func (s *story) losesCatalog(reply any, delay time.Duration) {
 	s.Windows = []history.Window{{Kind: "kill", End: time.Minute, Down: []string{"ka", "kb", "kc"}, Took: true}}
 	for i := range s.Ops {
@@ -159,7 +160,7 @@ func (s *story) losesCatalog(reply any, delay time.Duration) {
 	}
 }
 
-// last returns the last operation that was answered with rows to a text that begins so.
+// last returns the last operation whose reply has the type of out, and whose SQL text starts with begins.
 func (s *story) last(begins string, out any) *history.Op {
 	for i := len(s.Ops) - 1; i >= 0; i-- {
 		in, _ := s.Ops[i].In.(l.SQL)
@@ -171,7 +172,7 @@ func (s *story) last(begins string, out any) *history.Op {
 }
 
 func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
-	without := func(s *story, from string, n int) { // the last listing without a row of a table
+	without := func(s *story, from string, n int) { // removes sale n of one table from the last listing
 		op := s.last(listing, l.Rows{})
 		out := op.Out.(l.Rows)
 		i := slices.IndexFunc(out.Rows, func(r []l.Value) bool { return string(r[0]) == from && r[1] == whole(n) })
@@ -180,7 +181,7 @@ func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
 	}
 	for _, c := range []struct {
 		about  string
-		breaks string // "": none
+		breaks string // the guarantee that must fail; "" if all must pass
 		change func(s *story)
 	}{
 		{"nothing", "", func(*story) {}},

@@ -1,5 +1,5 @@
 // Package lakehouse is the lab of the lakehouse in nodes/lakehouse: its topology, its workload, its admin operations,
-// and its guarantees and implementation checks T1 to T17, A1 to A3, R1 and R2. README.md explains the design, and
+// and its guarantees and implementation checks T1 to T17, A1 to A3, R1, R2 and R4. README.md explains the design, and
 // REFERENCE.md lists the guarantees.
 package lakehouse
 
@@ -25,7 +25,7 @@ var readme string
 //go:embed REFERENCE.md
 var reference string
 
-// Lab returns the lab.
+// Lab returns the lab of the lakehouse.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name: "lakehouse",
@@ -37,17 +37,17 @@ func Lab() labs.Lab {
 		Ground:   ground,
 		Workload: newWorkload,
 		// Edition 1 queries both sides of each compaction, and retries unknown commits repeatedly.
-		Edition: 2, // 2 judges R1 by kind
+		Edition: 2, // edition 2 judges R1 for each kind of request
 		Outcome: labs.ToldBut(isReadOnly),
 		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
-		FailureIsFinal: true, // an append and a delete have an id, under which they are done once; the rest changes nothing
+		FailureIsFinal: true, // appends and deletes are applied at most once per id, and other requests change nothing
 
 		Operations: operations,
 		Resolve:    catalog.Resolve,
 		Guarantees: guarantees,
-		// What some promises speak of has turns of its own.
+		// The added faults give extra weight to the scenarios that particular guarantees need.
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region:for=11s", "partition:region:for=12s", "partition:region:for=13s", "partition:region:for=14s",
 			"kill:role:for=8s", "kill:role:for=9s", "ops:compact", "ops:expire", "ops:sweep", "ops:cool", "ops:warm", "duplicate:late"),
 		Defaults: labs.Defaults{Clients: 12, Rate: 15, Most: 30, WarmUp: 4 * time.Second, Calm: cleanUp + 16*time.Second},
@@ -56,7 +56,7 @@ func Lab() labs.Lab {
 	})
 }
 
-// topology is a node of the catalog, two stores and an engine in each region.
+// topology returns 12 nodes: a catalog node, two stores and an engine in each of three regions.
 func topology(n int) (t nodes.Topology, err error) {
 	if n != 0 && n != 12 {
 		return t, errors.New("lakehouse needs exactly 12 nodes: a catalog node, " +
@@ -76,10 +76,12 @@ func topology(n int) (t nodes.Topology, err error) {
 	return t, nil
 }
 
-// catalog is all its nodes. Most of what strikes at a role takes all of them.
+// catalog is the role that consists of all catalog nodes. Most faults that target a role pick this one, and so affect
+// all of its nodes at once.
 var catalog = labs.Crew{Role: "the whole catalog", Has: func(id nodes.ID) bool { return id[0] == 'k' }}
 
-// ground has each three stores that keep the same objects as a group of their own, which tolerates one loss.
+// ground returns the fault targets. The three stores that replicate the same objects form a group, which tolerates the
+// loss of one store.
 func ground(t nodes.Topology) nemesis.Ground {
 	g := catalog.Ground(t, l.Groups(t), 2)
 	stores := l.Stores(t)

@@ -10,7 +10,7 @@ import (
 const protocolIntro = "## Overview\n\n" +
 	"A value in a row is a number, a string or `null`."
 
-// protocol declares the requests that external nodes get.
+// protocol returns the requests that an external implementation of a node must serve.
 func protocol() []labs.Endpoint {
 	return append([]labs.Endpoint{
 		standard.Endpoint("Appends rows to one or more tables atomically.",

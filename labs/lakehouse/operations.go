@@ -10,7 +10,7 @@ import (
 	l "faultlab/nodes/lakehouse"
 )
 
-// operations are what an administrator may ask, beside what every group of consensus can be asked for.
+// operations lists the admin operations: those of every Raft group, and those of the lakehouse.
 var operations = append(labs.Administered(l.Groups),
 	labs.Operation{
 		Kind: "ops", Name: "compact", About: "rewrite a table into fewer files, without its deleted rows",
@@ -47,7 +47,7 @@ func ofTable(name, about string, off bool) labs.Operation {
 
 func anyone(t nodes.Topology, _ nemesis.Aim) []nodes.ID { return l.Groups(t)[0].Voters }
 
-const drawn = 10 // times that the nemesis can ask for the same
+const drawn = 10 // number of distinct targets with which the nemesis can repeat one catalog operation
 
 func ofCatalog(name, about string, request any) labs.Operation {
 	return labs.Operation{

@@ -14,13 +14,13 @@ import (
 	l "faultlab/nodes/lakehouse"
 )
 
-// Plain is what the answers of the lakehouse are held against: the same rows in tables of SQLite's own, in memory.
+// plain is the oracle that query results are compared with. It holds the same rows in ordinary in-memory SQLite tables.
 type plain struct{ db *sqlite3.Conn }
 
 func openPlain() *plain {
 	db, err := sqlite3.Open(":memory:")
 	if err != nil {
-		panic(err) // in memory there is nothing to fail
+		panic(err) // opening an in-memory database cannot fail
 	}
 	p := &plain{db}
 	for _, t := range l.Tables() {
@@ -37,7 +37,7 @@ func (p *plain) close() { _ = p.db.Close() }
 
 func (p *plain) exec(text string) {
 	if err := p.db.Exec(text); err != nil {
-		panic(fmt.Sprintf("%s: %v", text, err)) // the system has taken it
+		panic(fmt.Sprintf("%s: %v", text, err)) // the lakehouse accepted this commit, so SQLite must too
 	}
 }
 
@@ -59,14 +59,14 @@ func (p *plain) do(request any) {
 	}
 }
 
-// literal writes a value as SQL does. SQLite has no NaN.
+// literal returns the SQL literal for a value. NaN becomes null, because SQLite has no NaN.
 func literal(v l.Value) string {
 	switch {
 	case v == `"NaN"`:
 		return "null"
 	case v[0] == '"':
 		var s string
-		_ = json.Unmarshal([]byte(v), &s) // which the client has written
+		_ = json.Unmarshal([]byte(v), &s) // cannot fail: the client encoded this string
 		return fmt.Sprintf("cast(x'%x' as text)", s)
 	}
 	return string(v)
@@ -89,7 +89,8 @@ func (p *plain) query(text string) [][]l.Value {
 	return rows
 }
 
-// value is one as the lakehouse would write it. What reads it is not what the nodes use, so that it does not share their mistakes.
+// value returns column i of the current row in the lakehouse's encoding. It deliberately does not use the nodes'
+// encoder, so that it cannot share their bugs.
 func value(stmt *sqlite3.Stmt, i int) l.Value {
 	switch stmt.ColumnType(i) {
 	case sqlite3.INTEGER:
@@ -104,7 +105,7 @@ func value(stmt *sqlite3.Stmt, i int) l.Value {
 		}
 		return l.Value(text)
 	case sqlite3.TEXT:
-		text, _ := json.Marshal(stmt.ColumnText(i)) // of a string there is no error
+		text, _ := json.Marshal(stmt.ColumnText(i)) // cannot fail for a string
 		return l.Value(text)
 	case sqlite3.BLOB:
 		return l.Value(fmt.Sprintf(`"x'%x'"`, stmt.ColumnBlob(i, nil)))
@@ -112,7 +113,7 @@ func value(stmt *sqlite3.Stmt, i int) l.Value {
 	return "null"
 }
 
-// written is an answer as it is compared: in any order, with floats to nine digits.
+// written normalizes a result for comparison: it rounds floats to nine digits, and sorts the rows.
 func written(rows [][]l.Value) (lines []string) {
 	for _, row := range rows {
 		var line strings.Builder
@@ -129,7 +130,8 @@ func written(rows [][]l.Value) (lines []string) {
 	return lines
 }
 
-// model fits a model by Cramer's rule, in fractions. Numbers are taken as multiples of 1/65536, as the design says.
+// model fits a linear model exactly, by Cramer's rule on rational numbers. Values are rounded to multiples of 1/65536,
+// as the design specifies.
 func (p *plain) model(b l.Train, at uint64) l.Model {
 	m := l.Model{At: at}
 	var rows [][]*big.Rat
@@ -172,7 +174,8 @@ next:
 	return m
 }
 
-// determinant is that of the first n rows and columns, with the column after them in place of one of them.
+// determinant returns the determinant of the first n rows and columns of m. Column n replaces the column with the index
+// instead, unless that index is -1.
 func determinant(m [][]*big.Rat, n, instead int) *big.Rat {
 	sum := new(big.Rat)
 	var add func(row int, taken []int, sign int64, product *big.Rat)

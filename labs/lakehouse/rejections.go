@@ -13,17 +13,19 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// This file has what is wrong in itself. Clients ask for it now and then, and it is always to be refused.
+// This file has the invalid requests. Clients occasionally send them, and engines must always reject them.
 
 var (
-	// Queries that change something, would have another answer the next time, look at more than tables, are none, or have too many rows.
+	// impossible lists invalid queries. They write, are nondeterministic, read SQLite's schema, are malformed, or
+	// exceed a limit.
 	impossible = []string{
 		"select random()", "select margin from sales", "delete from sales", "select 1; select 2", "select date('now')", "select zeroblob(2000000)", "", "select name from sqlite_schema",
 		"select 1 from (values(1),(2))" + strings.Repeat(",(values(1),(2))", 10),
 	}
-	// Predicates that bring a query, a clause or a column of their own, or may fail.
+	// predicates lists invalid delete predicates. They are malformed or nondeterministic, add a query or a clause, or
+	// may fail.
 	predicates = []string{"sale=(select max(sale) from sales)", "random()>0", "1) limit (1", "abs(sale)>1", "margin=1", "sale=1; select 1", ""}
-	// Models of a table or a column that there is not, or of strings.
+	// unfit lists invalid training requests. They name an unknown table, an unknown column or a text column.
 	unfit = []l.Train{
 		{Table: "margin", Target: "price", By: []string{"day"}}, {Table: "sales", Target: "margin", By: []string{"day"}},
 		{Table: "sales", Target: "price", By: []string{"city"}},
@@ -31,11 +33,11 @@ var (
 )
 
 const (
-	rowsMost  = 10_000   // of one table in an append
-	valueMost = 64 << 10 // bytes
+	rowsMost  = 10_000   // rows per table in an append
+	valueMost = 64 << 10 // bytes per value
 )
 
-// spoil makes an append one that cannot be done. No row that it adds is one of those that last.
+// spoil makes an append invalid in one random way. The rows that it adds are not lasting sales.
 func spoil(c *labs.Client, b l.Append) l.Append {
 	switch c.Rand.IntN(9) {
 	case 0:
@@ -60,7 +62,7 @@ func spoil(c *labs.Client, b l.Append) l.Append {
 	return b
 }
 
-// isInvalid says that a request is wrong in itself.
+// isInvalid reports whether a request must be rejected regardless of the tables' contents.
 func isInvalid(in any) bool {
 	switch b := in.(type) {
 	case l.SQL:
@@ -84,7 +86,7 @@ func isInvalid(in any) bool {
 	return false
 }
 
-// fits says whether a table can have a row.
+// fits reports whether a row matches a table's schema and the size limit for values.
 func fits(t l.Table, row []l.Value) bool {
 	if len(row) != len(t.Columns) {
 		return false
@@ -103,7 +105,7 @@ func fits(t l.Table, row []l.Value) bool {
 
 // rejections checks T8. T4 judges the rejections of queries that name a snapshot.
 func rejections(f *facts) history.Result {
-	const fitNeeds = 30 // commits after which a table surely has enough distinct rows for a model
+	const fitNeeds = 30 // commits after which a table definitely has enough distinct rows for a model
 	invalid := 0
 	var acked []time.Duration
 	for i := range f.h.Ops {

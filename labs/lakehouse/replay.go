@@ -16,10 +16,10 @@ type replayer struct {
 	*plain
 	pending, unknown []applied
 
-	at      uint64     // the snapshot that the tables have
-	state   uint64     // the last snapshot that changed them
+	at      uint64     // the snapshot that the tables currently hold
+	state   uint64     // the last snapshot that changed the tables
 	open    bool       // an unknown commit may have made a snapshot since the last listing
-	deletes []l.Delete // applied while open
+	deletes []l.Delete // known deletes that were applied while open was true
 }
 
 // advance applies the known commits up to a snapshot.
@@ -57,7 +57,7 @@ func (r *replayer) reconcile(op *history.Op) {
 			return false
 		}
 		r.do(b)
-		for _, later := range r.deletes { // which may have followed the append
+		for _, later := range r.deletes { // these deletes may have followed the append
 			deleteUnshown(later, " and sale in ("+commas(sales)+")")
 		}
 		return true

@@ -16,37 +16,43 @@ import (
 )
 
 const (
-	deadline = queryWait + commitWait // of all that clients ask
+	deadline = queryWait + commitWait // applies to every request
 
-	// How long they wait for one engine before they ask the next. Commits may have to wait for their turn.
+	// Timeouts after which a client tries the next engine. A commit gets longer, because it may be queued.
 	queryWait  = l.QueryTimeout + 200*time.Millisecond
 	commitWait = l.CommitTimeout + 500*time.Millisecond
 
-	settled  = 8                      // requests of a client after the last heal from which on it changes nothing
-	together = 10                     // sales of an append are numbered from a multiple of it, and one. The first is never deleted
-	aDay     = 6 * together           // sales
-	recent   = 12                     // answers that are asked for again
-	aged     = l.Kept * 2 / 3         // and others, that are older and up to twice as old and more: some of their snapshots have ended
-	over     = l.Open + 3*time.Second // after which it is asked again for a commit of which nobody knows: by then it is done, or closed
+	// settled is the number of the request, counted from the last heal, with which a client stops writing.
+	settled = 8
+	// together is the spacing of sale numbers. The sales of one append start at a multiple of together, plus 1. The
+	// first sale of an append is never deleted.
+	together = 10
+	aDay     = 6 * together // sale numbers per day
+	recent   = 12           // number of recent queries that are kept for repetition
+	// aged is the minimum age of an old query that is repeated. The maximum is 2.25 times that, so some of their
+	// snapshots have expired.
+	aged = l.Kept * 2 / 3
+	// over is the delay before a commit with an unknown outcome is retried. By then it has been applied or aborted.
+	over = l.Open + 3*time.Second
 )
 
-// The listing shows both tables in the order of their rows.
+// listing is the query that returns the sale numbers of both tables, in row order.
 const listing = "select 1,sale from sales union all select 2,sale from stock"
 
-// A workload has clients sell things: a sale is a row in one table or two.
+// A workload makes clients record sales, delete some of them, and query them. A sale is a row in one table or in both.
 type workload struct {
 	t     nodes.Topology
 	sales int
-	asked map[string][]pinned // what was answered lately, by the region of the engine; "" for all
-	past  []pinned            // all that was answered
-	lost  []pinned            // commits of which nobody knows whether they were done
-	left  map[nodes.ID]bool   // clients that were told that the newest snapshot cannot be had now, and take an older one
+	asked map[string][]pinned // recently answered queries, by the engine's region; "" has all regions
+	past  []pinned            // all answered queries
+	lost  []pinned            // commits with an unknown outcome, to be retried
+	left  map[nodes.ID]bool   // clients whose last query got NotNow, and that fall back to a recent snapshot
 	calm  map[nodes.ID]int
 	final map[nodes.ID]int
 
 	made    map[uint64]bool // snapshots of acknowledged commits
 	scanned uint64          // the last snapshot that was checked for being a compaction
-	pairs   []l.SQL         // queries at both sides of a compaction that are yet to be sent
+	pairs   []l.SQL         // unsent queries on the snapshots before and after a compaction
 }
 
 type pinned struct {
@@ -62,10 +68,11 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	}
 }
 
-// Roles returns the number of clients that list every store at the end.
+// Roles returns the minimum number of clients, so that each store is listed by one client in the final phase.
 func (w *workload) Roles() int { return len(l.Stores(w.t)) }
 
-// Next has a client ask for what is due.
+// Next returns a client's next request. In the final phase, each client lists either one store or both tables, and
+// stops.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	switch phase {
 	case history.Final:
@@ -77,10 +84,12 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	case history.Recovery:
 		w.calm[c.ID]++
 	}
+	// After a NotNow the catalog may be unreachable, so the client reads a snapshot that its engine has cached (A3).
 	if w.left[c.ID] && len(w.asked[c.Region]) > 0 {
 		w.left[c.ID] = false
 		return w.engine(c, w.asked[c.Region][c.Rand.IntN(len(w.asked[c.Region]))].ask()), true
 	}
+	// Writes stop soon after the last heal, so that garbage collection can finish before the stores are listed (T7).
 	switch n := c.Rand.IntN(100); {
 	case n < 15 && w.calm[c.ID] < settled && w.due(c):
 		x := w.lost[0]
@@ -108,7 +117,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return w.engine(c, l.SQL{Text: w.query(c)}), true
 }
 
-// again asks for what was answered before, mostly in the same region, at the same snapshot or at the next one.
+// again returns a repetition of a recent query, usually one from the client's region, on the same snapshot or the next
+// one.
 func (w *workload) again(c *labs.Client) any {
 	all := w.asked[[]string{"", c.Region, c.Region}[c.Rand.IntN(3)]]
 	x := all[c.Rand.IntN(len(all))]
@@ -118,14 +128,14 @@ func (w *workload) again(c *labs.Client) any {
 	return x.ask()
 }
 
-// old asks for what was answered a while ago.
+// old returns a repetition of a query that was answered at least aged ago, if there is one that old.
 func (w *workload) old(c *labs.Client) any {
 	from := w.past[len(w.past)-1].when - aged - time.Duration(c.Rand.Int64N(int64(aged*5/4)))
 	i, _ := slices.BinarySearchFunc(w.past, from, func(x pinned, at time.Duration) int { return cmp.Compare(x.when, at) })
 	return w.past[i].ask()
 }
 
-// ask is the request for the same snapshot.
+// ask returns the query, pinned to the snapshot x.at.
 func (x *pinned) ask() any {
 	switch b := x.body.(type) {
 	case l.SQL:
@@ -140,7 +150,7 @@ func (x *pinned) ask() any {
 
 var cities = []l.Value{l.Text("ulm"), l.Text("köln"), l.Text("bern"), l.Text(""), l.Null}
 
-// sell is an append of some sales. Awkward values are among them.
+// sell returns an append of 1 to 3 sales. Some values are edge cases, and 5% of the appends are invalid.
 func (w *workload) sell(c *labs.Client) l.Append {
 	b := l.Append{ID: fmt.Sprint(c.ID, "/", c.Number), Rows: map[string][][]l.Value{}}
 	both := c.Rand.IntN(3) > 0
@@ -191,7 +201,7 @@ func (w *workload) delete(c *labs.Client) l.Delete {
 	return b
 }
 
-// query is one of some, for a range of days mostly.
+// query returns a random query. Most queries select a range of days, and a few are invalid.
 func (w *workload) query(c *labs.Client) string {
 	day := c.Rand.IntN(w.sales/aDay + 1)
 	switch c.Rand.IntN(16) {
@@ -210,7 +220,7 @@ func (w *workload) query(c *labs.Client) string {
 	case 7:
 		return fmt.Sprintf("select day,total(price*3)/7 from sales where city='ulm' and day>%d group by day", day-2)
 	case 8:
-		return "select sale from sales where city>'m' and city<'u'" // those of 4 KiB alone
+		return "select sale from sales where city>'m' and city<'u'" // matches only the 4 KiB strings
 	case 10:
 		return fmt.Sprintf("select sale from sales where city='ULM' collate nocase and price>%d.5 and sale<=%d", c.Rand.IntN(100), day*aDay)
 	case 11:
@@ -223,7 +233,7 @@ func (w *workload) query(c *labs.Client) string {
 	return fmt.Sprintf("select sale,city,price from sales where day=%d", day)
 }
 
-// engine is a request to the engine of the client's region, and after silence to the others.
+// engine addresses a request to the engine of the client's region, and after a timeout to the other engines.
 func (w *workload) engine(c *labs.Client, body any) labs.Request {
 	all := l.Engines(w.t)
 	first := slices.Index(w.t.Regions(), c.Region)
@@ -238,7 +248,8 @@ func waitFor(request any) time.Duration {
 	return commitWait
 }
 
-// Done notes what can be asked again.
+// Done records the answered queries, which may be repeated, and the commits with an unknown outcome, which will be
+// retried.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if op.Outcome == history.Unknown && commitOf(op.In) != "" {
 		w.lost = append(w.lost, pinned{body: op.In, when: op.Return})
@@ -269,7 +280,7 @@ func (w *workload) findCompactions(c *labs.Client, snapshot uint64) {
 	}
 }
 
-// commitOf is the id of the commit that a request asks for; "" if it asks for none.
+// commitOf returns the commit id of an Append or a Delete, and "" for any other request.
 func commitOf(in any) string {
 	switch b := in.(type) {
 	case l.Append:
@@ -280,12 +291,14 @@ func commitOf(in any) string {
 	return ""
 }
 
-// due says whether a client is to ask for a commit of which another one was not told what became of it.
+// due reports whether client c should retry the oldest commit with an unknown outcome. The commit must be older than
+// over, and must come from another client.
 func (w *workload) due(c *labs.Client) bool {
 	return len(w.lost) > 0 && len(w.past) > 0 && w.past[len(w.past)-1].when > w.lost[0].when+over && !strings.HasPrefix(commitOf(w.lost[0].body), string(c.ID)+"/")
 }
 
-// repeats says that another client had asked for a commit before. Its id begins with that one's name.
+// repeats reports whether op retries another client's commit. A commit's id starts with the name of its original
+// client.
 func repeats(op *history.Op) bool {
 	id := commitOf(op.In)
 	name, _, _ := strings.Cut(op.Client, ".")

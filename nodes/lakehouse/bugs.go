@@ -2,7 +2,7 @@ package lakehouse
 
 import "faultlab/nodes"
 
-// The known mistakes. The last four are our own.
+// Names of the known bugs. All but the last four are modelled on bugs of real systems.
 const (
 	unknownFailed   = "unknown-is-failed"
 	deleteForgotten = "delete-forgotten"

@@ -9,23 +9,25 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A catalog is what the group of that name replicates: which versions of tables the kept snapshots have, and what became of commits.
+// A catalog is the replicated state of the catalog's Raft group. It records the table versions of each retained
+// snapshot, and the outcome of every commit.
 type catalog struct {
 	bug      string
-	Entry    uint64               // of those that changed something
-	Newest   uint64               // snapshot
-	Oldest   uint64               // that is kept
-	Versions map[string][]Version // of each table, the oldest that is kept first
-	Objects  map[string]Life      // files and versions that kept snapshots have
-	Open     map[string]bool      // commits whose objects are promised
-	Done     map[string]uint64    // the snapshots that commits made; 0: it can no longer be done
-	Cold     map[string]bool      // tables
+	Entry    uint64               // number of the last Logged event
+	Newest   uint64               // the newest snapshot
+	Oldest   uint64               // the oldest retained snapshot
+	Versions map[string][]Version // retained versions of each table, oldest first
+	Objects  map[string]Life      // the files and table versions of the retained snapshots, by name
+	Open     map[string]bool      // open commits, whose objects are protected from garbage collection
+	Done     map[string]uint64    // by commit id, the snapshot that the commit created; 0 if it was aborted
+	Cold     map[string]bool      // tables with reduced replication
 
 	// Digests has the first [Begin.Digest] of each commit.
 	Digests map[string]uint64 `cbor:",omitempty"`
 }
 
-// A Life is that of an object: its table, and the first snapshot that has it no more; 0: the newest still has it.
+// A Life describes the lifetime of an object of Table. To is the first snapshot that no longer contains the object, or
+// 0 if the newest snapshot contains it.
 type Life struct {
 	Table string
 	To    uint64
@@ -42,7 +44,8 @@ func newCatalog(bug string) *catalog {
 	return c
 }
 
-// Do begins a commit, does it, or closes it.
+// Do applies a request from the log. It opens, applies or aborts commits, expires snapshots, or changes a table's
+// replication.
 func (c *catalog) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Begin:
@@ -82,7 +85,7 @@ func (c *catalog) Do(env nodes.Env, request any) any {
 	return replicated.Done{}
 }
 
-// fate is what became of a commit.
+// fate returns the outcome of a commit that is not open: Committed, or Refused if it was aborted.
 func (c *catalog) fate(id string) any {
 	if n := c.Done[id]; n > 0 {
 		return Committed{n}
@@ -116,7 +119,7 @@ func (c *catalog) commit(env nodes.Env, b Commit) any {
 	return Committed{c.Newest}
 }
 
-// moved says whether a table is not any more as a commit found it.
+// moved reports whether any of a commit's tables has changed since the commit read it.
 func (c *catalog) moved(changes []Change) bool {
 	return c.bug != parentUnchecked && slices.ContainsFunc(changes, func(x Change) bool {
 		all := c.Versions[x.Table]
@@ -124,7 +127,7 @@ func (c *catalog) moved(changes []Change) bool {
 	})
 }
 
-// ends notes that the newest snapshot does not have an object any more.
+// ends records that the newest snapshot is the first that no longer contains an object.
 func (c *catalog) ends(name string) {
 	if x, known := c.Objects[name]; known {
 		x.To = c.Newest
@@ -132,7 +135,8 @@ func (c *catalog) ends(name string) {
 	}
 }
 
-// expire ends the snapshots before one, and tells so, and which commits were closed.
+// expire removes the snapshots before oldest, and the versions and objects that only they used. It emits a Logged
+// event, which also lists the aborted commits in closed.
 func (c *catalog) expire(env nodes.Env, oldest uint64, closed []string) {
 	c.Oldest = max(c.Oldest, oldest)
 	for table, all := range c.Versions {
@@ -151,13 +155,13 @@ func (c *catalog) tell(env nodes.Env, e Logged) {
 	env.Emit(e)
 }
 
-// tip is what a kept snapshot has.
+// tip returns the table versions of a retained snapshot.
 func (c *catalog) tip(at uint64) Tip {
 	tip := Tip{Number: at, Oldest: c.Oldest}
 	for _, t := range Tables() {
 		all := c.Versions[t.Name]
 		i := len(all) - 1
-		for all[i].Number > at { // the first is from before all that are kept
+		for all[i].Number > at { // ends at all[0], which is no newer than the oldest retained snapshot
 			i--
 		}
 		tip.Tables = append(tip.Tables, all[i])
@@ -165,7 +169,7 @@ func (c *catalog) tip(at uint64) Tip {
 	return tip
 }
 
-// Read looks a snapshot up.
+// Read answers a Look request. It refuses a snapshot that has expired or does not exist yet.
 func (c *catalog) Read(request any) (answer any, reads bool) {
 	b, reads := request.(Look)
 	switch {

@@ -9,24 +9,25 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// appendMost is how many rows of a table an append has at most, and valueMost how long a value of them is, in bytes.
+// Limits of an append: appendMost rows per table, and valueMost bytes per value.
 const (
 	appendMost = 10_000
 	valueMost  = 64 << 10
 )
 
-// A commit is a change on its way to the catalog.
+// A commit is an append, a delete or a compaction that an engine is executing.
 type commit struct {
 	id     string
-	digest uint64   // of the client's request; 0 for a compaction
-	client nodes.ID // "": nobody waits
-	begun  int      // by the engine's ticks
+	digest uint64   // hash of the client's request; 0 for a compaction
+	client nodes.ID // "" if no client waits for the reply
+	begun  int      // the engine's tick at the start
 	tables []string
-	// next makes the next version of a table; nil if there is none to be made any more.
+	// next returns the table's next version, given its current one. It returns nil if objects are missing from the
+	// view, or if a compaction has nothing left to do.
 	next func(v *view, table *Snapshot) *Snapshot
 
-	files    []Put // of rows, that are yet to be stored
-	proposed bool  // and nobody has said that nothing came of it
+	files    []Put // data files that are not stored yet
+	proposed bool  // an attempt was proposed to the catalog, and may have taken effect
 	then     func(env nodes.Env, answer any)
 
 	checks promised
@@ -35,7 +36,7 @@ type commit struct {
 // digestOf returns the digest of an [Append] or a [Delete]. The catalog stores it, so it must not change.
 func digestOf(request any) uint64 { return pack.Hash(fmt.Sprintf("%+q", request)) }
 
-// append checks rows and commits them.
+// append validates the rows of an Append, encodes them as data files, and starts the commit.
 func (e *engine) append(env nodes.Env, client nodes.ID, b Append) {
 	c := &commit{id: b.ID, digest: digestOf(b), client: client, begun: e.ticks}
 	added := map[string][]File{}
@@ -92,7 +93,7 @@ func (e *engine) append(env nodes.Env, client nodes.ID, b Append) {
 	e.begin(env, c)
 }
 
-// apart commits each table by itself, by mistake.
+// apart implements the bug table-by-table. It commits the first table and the remaining tables separately.
 func (e *engine) apart(env nodes.Env, c *commit) {
 	last := *c
 	first := *c
@@ -102,7 +103,8 @@ func (e *engine) apart(env nodes.Env, c *commit) {
 	e.begin(env, &first)
 }
 
-// write makes files of rows.
+// write encodes rows as data files of at most FileRows rows, adds the files to the commit's uploads, and returns their
+// metadata.
 func (c *commit) write(e *engine, t Table, rows []row) (files []File) {
 	for part := range slices.Chunk(rows, FileRows) {
 		data := t.write(c.id, part)
@@ -113,7 +115,7 @@ func (c *commit) write(e *engine, t Table, rows []row) (files []File) {
 	return files
 }
 
-// delete commits a predicate.
+// delete validates a Delete, and starts a commit that adds its predicate to the table.
 func (e *engine) delete(env nodes.Env, client nodes.ID, b Delete) {
 	_, known := TableOf(b.From)
 	switch {
@@ -141,7 +143,8 @@ func (e *engine) delete(env nodes.Env, client nodes.ID, b Delete) {
 	e.begin(env, c)
 }
 
-// begin has the catalog promise that objects of a commit are kept, or hears what has become of it.
+// begin opens a commit in the catalog, which then protects the commit's objects from garbage collection. If the commit
+// has already finished, the catalog returns its outcome, so begin also resolves a proposal that timed out.
 func (e *engine) begin(env nodes.Env, c *commit) {
 	if e.late(c) {
 		e.end(env, c, nil)
@@ -167,7 +170,8 @@ func (e *engine) begin(env nodes.Env, c *commit) {
 
 func (e *engine) late(c *commit) bool { return e.ticks-c.begun > patience }
 
-// end tells the client. Nothing is known if there is no answer; but where nothing was proposed, nothing came of this try.
+// end finishes a commit, and replies to its client. A nil answer means that the engine gave up. The client then gets
+// NotNow if no proposal can have taken effect, and no reply otherwise, because the outcome is unknown.
 func (e *engine) end(env nodes.Env, c *commit, answer any) {
 	if answer == nil && !c.proposed {
 		answer = replicated.NotNow{Why: "the catalog or the stores do not answer"}
@@ -186,7 +190,8 @@ func (e *engine) end(env nodes.Env, c *commit, answer any) {
 	}
 }
 
-// prepare makes the next version of each table, on top of what is there now, and stores what the commit brings.
+// prepare builds the next version of each of the commit's tables on top of the snapshot tip. It uploads the new
+// versions and data files, and then proposes the commit.
 func (e *engine) prepare(env nodes.Env, c *commit, tip Tip) {
 	if e.late(c) {
 		e.end(env, c, nil)
@@ -243,7 +248,8 @@ func (e *engine) prepare(env nodes.Env, c *commit, tip Tip) {
 	}
 }
 
-// changed says what a table has after a commit, and did not have before, and the other way round.
+// changed returns the Change from one table version to the next, with the added and the removed files. name is the
+// object name of the next version.
 func changed(before, after *Snapshot, name string) Change {
 	old, now := names(before.Files), names(after.Files)
 	return Change{
@@ -253,7 +259,8 @@ func changed(before, after *Snapshot, name string) Change {
 	}
 }
 
-// propose asks the catalog for the commit. Where a table has moved on, it is prepared again.
+// propose sends a prepared commit to the catalog. If another commit has changed one of its tables, the commit is
+// prepared again.
 func (e *engine) propose(env nodes.Env, c *commit, changes []Change, made []*Snapshot) {
 	c.checkProposed(changes)
 	before := c.proposed
@@ -288,7 +295,7 @@ func (e *engine) propose(env nodes.Env, c *commit, changes []Change, made []*Sna
 	})
 }
 
-// cleanUp takes silence for a failure, by mistake.
+// cleanUp implements the bug unknown-is-failed. It treats a timeout as a failure, and deletes the commit's objects.
 func (e *engine) cleanUp(env nodes.Env, c *commit, changes []Change) {
 	for _, x := range changes {
 		for _, name := range append([]string{x.Next}, x.Added...) {

@@ -9,33 +9,34 @@ import (
 )
 
 const (
-	turnFor = 14 // ticks that a commit has its tables for itself
-	holdFor = 12 // and that it waits for them, until its engine is told to ask again: longer would seem to be silence
-	backFor = 4  // and that others wait for that engine to do so: a round trip
+	turnFor = 14 // ticks for which a table is reserved for one commit
+	holdFor = 12 // ticks until a waiting commit gets NotYet; a longer wait would look like a dead leader
+	backFor = 4  // ticks for which later commits wait for the engine's retry, about one round trip
 )
 
-// Turns order the commits at the leader. Each needs a version of a table that nobody has replaced, so one at a time has a table:
-// while it is put in the log, or, if the table had moved on, until it is prepared again. The others wait, the first first; else who
-// is near would always be faster, and who is far could lose for ever.
+// turns is the leader's queue of commits. A commit succeeds only on top of the current version of each table, so a
+// table is reserved for one commit at a time: while the commit is proposed or, after a conflict, while its engine
+// prepares it again. Other commits wait in arrival order. Otherwise nearby engines would always win, and distant
+// engines could starve.
 type turns struct {
 	waiting []waiting
-	turn    map[string]turn // by table
+	turn    map[string]turn // reservations, by table
 }
 
-// A waiting commit has a place in the line. Nobody asks for one whose engine was told to ask again: if it does, it has the place back,
-// and if it does so at once, nobody has passed it.
+// A waiting is a commit in the queue. After its engine has got NotYet, the entry is vacant: it has no pending request.
+// A retry takes the same position again, and no other commit overtakes it if the retry arrives within backFor ticks.
 type waiting struct {
 	replicated.Asker
 	Commit
-	since int // when it was asked for, or when nobody did any more
+	since int // the tick at which the request arrived, or at which the entry became vacant
 }
 
 func (w *waiting) vacant() bool { return w.Asker == replicated.Asker{} }
 
-// first says whether a commit comes before those behind it.
+// first reports whether a waiting commit still blocks the commits behind it. A vacant entry does so for backFor ticks.
 func (d *leader) first(w *waiting) bool { return !w.vacant() || d.ticks-w.since < backFor }
 
-// answer tells an engine what becomes of its commit for now. From then on nobody asks for that.
+// answer replies to the pending request of a waiting commit, which makes its entry vacant.
 func (d *leader) answer(env nodes.Env, w *waiting, said any) {
 	d.l.Answer(env, w.Asker, said)
 	w.Asker, w.since = replicated.Asker{}, d.ticks
@@ -46,7 +47,7 @@ type turn struct {
 	until int
 }
 
-// queue has a commit wait for its turn.
+// queue adds a commit to the end of the queue, or puts a retry back in its vacant entry.
 func (d *leader) queue(a replicated.Asker, b Commit) {
 	i := slices.IndexFunc(d.waiting, func(o waiting) bool { return o.ID == b.ID && o.vacant() })
 	if i < 0 {
@@ -56,12 +57,12 @@ func (d *leader) queue(a replicated.Asker, b Commit) {
 	d.waiting[i] = waiting{a, b, d.ticks}
 }
 
-// admit puts in the log the commits whose turn it is, and answers those whose tables have moved on: no version comes back, so that the
-// log could say nothing else.
+// admit proposes each waiting commit whose tables are free, and reserves those tables for it. A commit with an outdated
+// parent version gets the current snapshot at once. That needs no log entry, because a replaced version never returns.
 func (d *leader) admit(env nodes.Env) {
 	all := d.waiting
 	d.waiting = nil
-	awaited := map[string]bool{} // tables that somebody before waits for
+	awaited := map[string]bool{} // tables that an earlier commit in the queue waits for
 	for _, w := range all {
 		switch {
 		case !d.c.Open[w.ID]:
@@ -81,7 +82,8 @@ func (d *leader) admit(env nodes.Env) {
 	}
 }
 
-// taken says whether a commit has to wait for one of its tables.
+// taken reports whether a commit must wait, because one of its tables is reserved for another commit or awaited by an
+// earlier one.
 func (d *leader) taken(b Commit, awaited map[string]bool) bool {
 	return slices.ContainsFunc(b.Changes, func(x Change) bool {
 		t := d.turn[x.Table]
@@ -89,8 +91,9 @@ func (d *leader) taken(b Commit, awaited map[string]bool) bool {
 	})
 }
 
-// hold has a commit wait on. Its engine hears in time that it is to ask again, so that it does not take the leader for dead; one that
-// has given up does not, and loses the place.
+// hold keeps a commit in the queue. After holdFor ticks it replies NotYet, so that the engine retries instead of
+// suspecting the leader. An entry that then stays vacant for another holdFor ticks is dropped, because its engine has
+// given up.
 func (d *leader) hold(env nodes.Env, w waiting, awaited map[string]bool) {
 	if d.ticks-w.since >= holdFor {
 		if w.vacant() {
@@ -106,7 +109,7 @@ func (d *leader) hold(env nodes.Env, w waiting, awaited map[string]bool) {
 	}
 }
 
-// leave ends the turn of a commit that its engine has given up, and its place in the line.
+// leave releases the reservations and the vacant queue entry of a commit that its engine has abandoned.
 func (d *leader) leave(env nodes.Env, id string) {
 	d.waiting = slices.DeleteFunc(d.waiting, func(w waiting) bool { return w.ID == id && w.vacant() })
 	maps.DeleteFunc(d.turn, func(_ string, t turn) bool { return t.id == id })

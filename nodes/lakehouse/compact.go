@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	smallMost  = 12 // files that are not full, before an engine puts them together by itself
+	smallMost  = 12 // an engine compacts a table that has more small files than this
 	smallFile  = FileRows / 2
-	deleteMost = 6 // deletes
+	deleteMost = 6 // an engine compacts a table that has more pending deletes than this
 )
 
 // CompactionMark is part of the id of every commit that compacts a table. Saved events contain it, so it must not change.
 const CompactionMark = " compacts "
 
-// tidy compacts a table that this engine has just changed, if it has many small files, or many deletes.
+// tidy compacts each table that this engine has just changed, if the table has too many small files or pending deletes.
 func (e *engine) tidy(env nodes.Env, versions []*Snapshot) {
 	for _, s := range versions {
 		small := 0
@@ -33,7 +33,8 @@ func (e *engine) tidy(env nodes.Env, versions []*Snapshot) {
 	}
 }
 
-// asked has a table compacted, and says that it is once somebody asks again.
+// asked handles a Compact request. It starts the compaction and replies NotYet, and replies Done to the first retry
+// after the compaction has finished.
 func (e *engine) asked(env nodes.Env, client nodes.ID, table string) {
 	switch done, begun := e.asks[table]; {
 	case done:
@@ -47,8 +48,8 @@ func (e *engine) asked(env nodes.Env, client nodes.ID, table string) {
 	env.Send(client, replicated.NotYet{Why: "it is being compacted"})
 }
 
-// compact puts the rows of a table into full files, without those that were deleted by the snapshot at which it began. What was
-// appended or deleted since then stays as it is, since the new files have that snapshot's number.
+// compact rewrites a table into full files, without the rows that were deleted as of the snapshot at which it started.
+// Later appends and deletes are kept. The new files carry that snapshot's number, so later deletes still apply to them.
 func (e *engine) compact(env nodes.Env, name string) {
 	e.commits++
 	e.tidying[name] = true
@@ -63,7 +64,7 @@ func (e *engine) compact(env nodes.Env, name string) {
 			}
 		}
 	}}
-	var before *Snapshot // as it was when this began
+	var before *Snapshot // the table version that was compacted
 	var files []File
 	c.next = func(v *view, table *Snapshot) *Snapshot {
 		if before == nil {
@@ -90,7 +91,8 @@ func (e *engine) compact(env nodes.Env, name string) {
 	e.begin(env, c)
 }
 
-// compacted makes files of what a table has now. They are stored with the next version.
+// compacted writes the undeleted rows of a table to new data files, which are uploaded with the next version. It
+// returns nil if objects are missing from the view.
 func (e *engine) compacted(c *commit, v *view, table *Snapshot) []File {
 	if !v.ready() {
 		return nil

@@ -12,10 +12,10 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// How long an engine works on a request before it gives up.
+// Timeouts after which an engine gives up on a request.
 const (
 	CommitTimeout = 2500 * time.Millisecond
-	QueryTimeout  = 1800 * time.Millisecond // for the catalog's answer
+	QueryTimeout  = 1800 * time.Millisecond // for the catalog's reply
 )
 
 // WhyLost is the text of a not_now for a query that needs an object which no store has.
@@ -24,41 +24,42 @@ const WhyLost = "no store has an object"
 const (
 	tick      = 50 * time.Millisecond
 	patience  = int(CommitTimeout / tick)
-	roundMost = 12 // a query may find out round by round which files it needs
+	roundMost = 12 // maximum rounds of fetching for a query, which may discover the files that it needs step by step
 
-	// What an answer costs, for each unit of bytes: those that were read, and those that came from another region for it.
+	// A query costs readPrice per unit bytes that it reads, plus carryPrice per unit bytes that it fetches from another
+	// region.
 	unit       = 1024
 	readPrice  = 1
 	carryPrice = 20
 )
 
-// An engine answers queries and makes commits. All that it knows it can do without.
+// An engine executes queries and commits. It has no durable state, so it can restart empty at any time.
 type engine struct {
 	bug string
 	n   *replicated.Node
 	me  nodes.Member
 	exchange
-	seen    map[uint64]Tip // snapshots that it has been told of, and that are kept as far as it knows
-	oldest  uint64         // that is kept
+	seen    map[uint64]Tip // cache of the snapshots that are not known to have expired
+	oldest  uint64         // the oldest retained snapshot, as far as the engine knows
 	session *session
-	deleted map[deletion]map[int64]bool // places that a delete took
-	tidying map[string]bool             // tables that it compacts
-	asks    map[string]bool             // those that somebody asked to be compacted, and whether they were
+	deleted map[deletion]map[int64]bool // cache of the positions of the rows that each delete removed
+	tidying map[string]bool             // tables that this engine is compacting
+	asks    map[string]bool             // tables with a Compact request; true once the compaction has finished
 	unsaid  []unsaid
 	ticks   int
-	commits uint64 // of its own
+	commits uint64 // counter for the ids of compactions
 }
 
-// Start begins with nothing.
+// Start initializes the engine's empty caches, and starts its timer.
 func (e *engine) Start(env nodes.Env) {
 	e.me, _ = env.Topology().Member(env.ID())
 	e.objects, e.avoid, e.seen, e.deleted = map[string]*known{}, map[nodes.ID]int{}, map[uint64]Tip{}, map[deletion]map[int64]bool{}
 	e.tidying, e.asks = map[string]bool{}, map[string]bool{}
-	e.commits = env.Rand().Uint64() >> 16 // so that none has the name of one of a former life
+	e.commits = env.Rand().Uint64() >> 16 // random, so that no id from before a restart is reused
 	env.After(tick, "stores")
 }
 
-// Receive handles a message.
+// Receive handles a client's request or a store's reply.
 func (e *engine) Receive(env nodes.Env, m nodes.Message) {
 	from, member := env.Topology().Member(m.From)
 	switch b := m.Body.(type) {
@@ -95,7 +96,8 @@ func (e *engine) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// Wake asks again where somebody is silent.
+// Wake handles the engine's tick. It retries requests to stores that timed out, and drops the NotNow replies that have
+// waited too long for a store.
 func (e *engine) Wake(env nodes.Env, _ string) {
 	e.ticks++
 	e.unsaid = slices.DeleteFunc(e.unsaid, func(u unsaid) bool { return e.ticks-u.since > silent })
@@ -103,24 +105,25 @@ func (e *engine) Wake(env nodes.Env, _ string) {
 	env.After(tick, "stores")
 }
 
-// learn notes what a snapshot is made of, and forgets those that have ended.
+// learn caches a snapshot's table versions, and removes expired snapshots from the cache.
 func (e *engine) learn(tip Tip) {
 	e.seen[tip.Number] = tip
 	e.oldest = max(e.oldest, tip.Oldest)
 	maps.DeleteFunc(e.seen, func(number uint64, _ Tip) bool { return number < e.oldest })
 }
 
-// A query is one under way.
+// A query is an SQL or Train request in progress.
 type query struct {
 	client  nodes.ID
 	at      uint64
 	run     func(v *view) (answer any, err error)
-	asked   bool // the catalog has just said what the snapshot is made of
+	asked   bool // the snapshot was looked up in the catalog for this query, not taken from the cache
 	rounds  int
-	carried int // bytes from other regions
+	carried int // bytes fetched from other regions
 }
 
-// ask answers a query on the snapshot that it names, or on the newest.
+// ask resolves the snapshot that a query names, or the newest one, and runs the query on it. A named snapshot may come
+// from the cache, but the newest one always comes from the catalog.
 func (e *engine) ask(env nodes.Env, q *query) {
 	at := q.at
 	if e.bug == newestKnown && at == 0 && len(e.seen) > 0 {
@@ -144,7 +147,8 @@ func (e *engine) ask(env nodes.Env, q *query) {
 	})
 }
 
-// answer runs a query, as often as it finds that something is missing.
+// answer runs a query and replies to its client. If objects are missing from memory, it fetches them and runs the query
+// again.
 func (e *engine) answer(env nodes.Env, q *query, tip Tip) {
 	v := e.view(tip)
 	var said any
@@ -184,7 +188,8 @@ func (e *engine) answer(env nodes.Env, q *query, tip Tip) {
 	}
 }
 
-// lacks ends a query that cannot have an object. If no store has it, the snapshot is gone, unless the catalog says that it is not.
+// lacks handles a query that failed to fetch an object. name is that object if no store has it. A cached snapshot has
+// then probably expired, so lacks checks with the catalog first. Otherwise the client gets NotNow.
 func (e *engine) lacks(env nodes.Env, q *query, tip Tip, name string, err error) {
 	if name != "" && !q.asked {
 		q.at, q.asked = tip.Number, true
@@ -197,15 +202,16 @@ func (e *engine) lacks(env nodes.Env, q *query, tip Tip, name string, err error)
 	e.cannot(env, q.client, replicated.NotNow{Why: err.Error()})
 }
 
-// An unsaid word is for a client, and waits for one from a store.
+// An unsaid is a NotNow reply that is held back until the engine hears from a store: see engine.cannot.
 type unsaid struct {
 	client nodes.ID
 	word   replicated.NotNow
 	since  int
 }
 
-// cannot tells a client that others are out of reach, once a store of this region has said anything. An engine that hears nobody is
-// itself what is wrong: it stays silent, so that its client asks another one.
+// cannot replies NotNow to a client, but only after a store has answered the engine. It pings the stores of its region
+// for that purpose. An engine that reaches no store is itself isolated, and sends no reply, so that the client fails
+// over.
 func (e *engine) cannot(env nodes.Env, client nodes.ID, word replicated.NotNow) {
 	e.unsaid = append(e.unsaid, unsaid{client, word, e.ticks})
 	for _, id := range Stores(env.Topology()) {
@@ -215,7 +221,7 @@ func (e *engine) cannot(env nodes.Env, client nodes.ID, word replicated.NotNow) 
 	}
 }
 
-// heard says what waited for a word from a store.
+// heard sends the replies that were held back until a store answered.
 func (e *engine) heard(env nodes.Env) {
 	for _, u := range e.unsaid {
 		env.Send(u.client, u.word)
@@ -223,7 +229,8 @@ func (e *engine) heard(env nodes.Env) {
 	e.unsaid = nil
 }
 
-// gather fetches objects, and then says how many bytes came from other regions; or why not all could be had, and which one is nowhere.
+// gather fetches objects, and then calls then with the number of bytes that came from other regions. err is set if a
+// fetch failed, and nowhere names an object that no store has.
 func (e *engine) gather(env nodes.Env, names []string, then func(env nodes.Env, carried int, nowhere string, err error)) {
 	left, carried, lacking := len(names), 0, ""
 	var err error

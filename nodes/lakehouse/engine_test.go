@@ -6,7 +6,7 @@ import (
 	"faultlab/nodes"
 )
 
-// A post notes whom an engine asks for an object.
+// A post is an Env that records the recipients of an engine's messages.
 type post struct {
 	nodes.Env
 	t     nodes.Topology
@@ -29,7 +29,7 @@ func world() *post {
 func TestObjectThatMismatchesItsNameCountsAsMissing(t *testing.T) {
 	data := []byte("a file")
 	name := NameOf(data)
-	for _, good := range []int{0, 1, 2, 3} { // stores that give something else first
+	for _, good := range []int{0, 1, 2, 3} { // the number of stores that return corrupt data first
 		p := world()
 		e := &engine{me: p.t.Members[3], exchange: exchange{objects: map[string]*known{}, avoid: map[nodes.ID]int{}}}
 		var got *known
@@ -57,7 +57,7 @@ func TestObjectThatMismatchesItsNameCountsAsMissing(t *testing.T) {
 func TestLateReplyDoesNotReviveExpiredSnapshot(t *testing.T) {
 	e := &engine{seen: map[uint64]Tip{}}
 	e.learn(Tip{Number: 9, Oldest: 7})
-	e.learn(Tip{Number: 5, Oldest: 4}) // was said before, and comes later
+	e.learn(Tip{Number: 5, Oldest: 4}) // an older reply that arrives late
 	if _, kept := e.seen[5]; kept || len(e.seen) != 1 || e.oldest != 7 {
 		t.Errorf("the engine goes by %v, from %d on", e.seen, e.oldest)
 	}

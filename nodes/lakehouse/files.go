@@ -13,20 +13,22 @@ import (
 	"github.com/parquet-go/parquet-go"
 )
 
-// FileRows is how many rows a file has at most. Each file is one row group, so that each has a name of its own by which it is checked,
-// and is passed over as a whole.
+// FileRows is the maximum number of rows in a data file. A file has one row group, so every row group is verified by
+// its own hash, and is skipped as a whole.
 const FileRows = 128
 
-// placeBits are those of a row's place that count the rows of one append; those above are the number of its snapshot.
+// placeBits is the number of low bits of a row's position that hold its index within its append. The higher bits hold
+// the number of the append's snapshot.
 const placeBits = 20
 
-// A row has a place among all that a table ever had, which it never loses.
+// A row is one row of a table. place is its position among all rows ever appended to the table, which compaction
+// preserves.
 type row struct {
 	place int64
 	cells []cell
 }
 
-// NameOf is how an object is called: the first half of its SHA-256.
+// NameOf returns the name of an object: the first half of its SHA-256 hash, in hexadecimal.
 func NameOf(data []byte) string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:16])
@@ -34,14 +36,14 @@ func NameOf(data []byte) string {
 
 const placeColumn = "_place"
 
-// A format is that of a table's files. Parquet has columns in the order of their names; leaves says where each of the table's went, the
-// place last.
+// A format is the Parquet layout of a table's files. Parquet sorts columns by name, so leaves has the Parquet index of
+// each of the table's columns, followed by that of the position column.
 type format struct {
 	schema *parquet.Schema
 	leaves []int
 }
 
-// formats are those of all tables. They are worked out when the first file is written or read, and not when the program starts.
+// formats returns the format of each table, by name. It computes them on first use, not when the program starts.
 var formats = sync.OnceValue(func() map[string]format {
 	all := map[string]format{}
 	for _, t := range Tables() {
@@ -50,7 +52,7 @@ var formats = sync.OnceValue(func() map[string]format {
 	return all
 })
 
-// kinds are how Parquet stores the types of columns.
+// kinds maps column types to Parquet types.
 var kinds = map[string]parquet.Node{"integer": parquet.Leaf(parquet.Int64Type), "real": parquet.Leaf(parquet.DoubleType), "text": parquet.String()}
 
 func (t Table) format() format {
@@ -68,7 +70,7 @@ func (t Table) format() format {
 	return format{parquet.NewSchema(t.Name, group), append(leaves, slices.Index(names, placeColumn))}
 }
 
-// write makes a file of rows. The commit stands in it, so that no two commits share a file.
+// write encodes rows as a Parquet file. The file contains the commit's id, so that two commits never share a file.
 func (t Table) write(commit string, rows []row) []byte {
 	leaves := formats()[t.Name].leaves
 	var out bytes.Buffer
@@ -96,7 +98,7 @@ func (t Table) write(commit string, rows []row) []byte {
 		all[i] = values
 	}
 	if _, err := w.WriteRows(all); err != nil {
-		panic(fmt.Sprintf("lakehouse: %s: %v", t.Name, err)) // it writes to memory, and rows were checked
+		panic(fmt.Sprintf("lakehouse: %s: %v", t.Name, err)) // cannot fail: valid rows are written to memory
 	}
 	if err := w.Close(); err != nil {
 		panic(fmt.Sprintf("lakehouse: %s: %v", t.Name, err))
@@ -104,7 +106,7 @@ func (t Table) write(commit string, rows []row) []byte {
 	return out.Bytes()
 }
 
-// read returns the rows of a file.
+// read decodes the rows of a Parquet file.
 func (t Table) read(data []byte) (rows []row, err error) {
 	leaves := formats()[t.Name].leaves
 	f, err := parquet.OpenFile(bytes.NewReader(data), int64(len(data)), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true), parquet.ReadBufferSize(512))

@@ -7,11 +7,11 @@ import (
 	"faultlab/nodes"
 )
 
-// What always holds of a node. A breach is a mistake of ours and never of the world, so it panics, and says what should hold and what
-// was seen. With a known mistake nothing is checked: that is for the lab to find by what clients see. Here is what holds of the catalog;
-// commits and queries have files of their own, and the last two checks are those of a store.
+// This file has the invariants of the catalog and of the stores. Those of commits and queries have their own files. A
+// violation is always a bug in this package, never the effect of a fault, so it panics with a description. Checks that
+// a known bug would trip are off while a bug is enabled, because the lab must find that bug in the clients' history.
 
-// Holds panics if the catalog's state is not one that its log can lead to.
+// Holds panics if the catalog's versions, objects and commits are inconsistent with each other.
 func (c *catalog) Holds() {
 	for _, table := range sorted(c.Versions) {
 		all := c.Versions[table]
@@ -52,7 +52,7 @@ func (c *catalog) checkAll() {
 	}
 }
 
-// checkChanges panics if a commit brings what is known, or takes away what is not there.
+// checkChanges panics if a commit adds an object that already exists, or removes one that its table does not contain.
 func (c *catalog) checkChanges(changes []Change) {
 	for _, x := range changes {
 		for _, name := range append([]string{x.Next}, x.Added...) {
@@ -70,7 +70,8 @@ func (c *catalog) checkChanges(changes []Change) {
 	}
 }
 
-// checkDrop panics if a store is told to delete an object that a snapshot or an open commit needs.
+// checkDrop panics if a sweep is about to delete an object that a retained snapshot or an open commit needs on that
+// store.
 func (d *leader) checkDrop(t nodes.Topology, store nodes.ID, has []Item, drop []string) {
 	for _, item := range has {
 		x, known := d.c.Objects[item.Name]
@@ -83,14 +84,14 @@ func (d *leader) checkDrop(t nodes.Topology, store nodes.ID, has []Item, drop []
 	}
 }
 
-// checkSaid panics if a store says that it has an object which it may yet forget.
+// checkSaid panics if a store is about to acknowledge an object that is not durable yet.
 func (s *store) checkSaid(name string) {
 	if _, has := s.objects[plain(s.bug, name)]; !has || s.owes {
 		panic("lakehouse: a store acknowledged object " + name + " before it was on disk")
 	}
 }
 
-// checkSize panics if a store has lost count of the bytes that it holds.
+// checkSize panics if a store's count of live bytes differs from the total size of its objects.
 func (s *store) checkSize() {
 	live := 0
 	for _, x := range s.objects {

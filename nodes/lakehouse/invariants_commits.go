@@ -7,18 +7,18 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// checkCell panics if a value is taken for null and is none, or the other way round.
+// checkCell panics if a null value was parsed as non-null, or the reverse.
 func checkCell(v Value, x cell) {
 	if (x.kind == null) != (v == Null || v == "") {
 		panic(fmt.Sprintf("lakehouse: the value %.40s was parsed as %.40s", v, x.value()))
 	}
 }
 
-// What is promised of a commit is noted apart from what its engine goes by.
+// promised tracks a commit for the invariant checks, independently of the fields that the engine decides by.
 type promised struct {
 	over   bool
-	silent bool            // nobody said what had come of a try
-	unsure map[string]bool // versions that were proposed, and may be there yet
+	silent bool            // a proposal got no definite reply
+	unsure map[string]bool // proposed versions that may have been committed
 }
 
 // checkHeard records the catalog's answer to an attempt. After a conflict the attempt can no longer take effect.
@@ -32,7 +32,8 @@ func (c *commit) checkHeard(changes []Change, answer any) {
 	}
 }
 
-// checkEnd panics if a commit ends twice, or if its client is not told what is known.
+// checkEnd panics if a commit ends twice, if it is reported as not applied although it may be applied, or if its client
+// gets no reply although it definitely failed.
 func (c *commit) checkEnd(answer any) {
 	_, nothing := answer.(replicated.NotNow)
 	switch {
@@ -46,7 +47,7 @@ func (c *commit) checkEnd(answer any) {
 	c.checks.over = true
 }
 
-// checkChange panics if the next version of a table is not what was there and what the commit says.
+// checkChange panics if a table's next version is inconsistent with the previous version and the Change between them.
 func (e *engine) checkChange(before, after *Snapshot, x Change) {
 	all := names(after.Files)
 	slices.Sort(all)

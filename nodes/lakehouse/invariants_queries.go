@@ -7,7 +7,8 @@ import (
 	"github.com/ncruces/go-sqlite3"
 )
 
-// checkFile panics if a file is not what its version says of it.
+// checkFile panics if a data file contradicts its metadata: its size, number of rows, row positions or column
+// statistics.
 func (e *engine) checkFile(t Table, f *File, data []byte, rows []row) {
 	if e.bug != "" {
 		return
@@ -24,6 +25,8 @@ func (e *engine) checkFile(t Table, f *File, data []byte, rows []row) {
 	}
 	for i, c := range t.Columns {
 		b := f.Bounds[i]
+		// The statistics must be exact, because queries skip files by them. Null, NaN and long strings have flags of
+		// their own. All other values must lie within the bounds, and both bounds must occur in the file.
 		none, nan, long, low, high := false, false, false, b.Min == "", b.Max == ""
 		for _, r := range rows {
 			switch x := r.cells[i]; {
@@ -50,7 +53,8 @@ func (e *engine) checkFile(t Table, f *File, data []byte, rows []row) {
 	}
 }
 
-// checkCost panics if an answer does not say what was read for it: each file of a table that was looked at was read, or skipped.
+// checkCost panics if a reply misreports the bytes read or the files skipped. Every file of a scanned table counts as
+// either read or skipped.
 func (v *view) checkCost(said any) {
 	r, ok := said.(Rows)
 	if !ok {
@@ -76,10 +80,11 @@ func (v *view) checkCost(said any) {
 	}
 }
 
-// compares has the operators that every column of numbers can be searched by.
+// compares is the bit mask of the comparison operators that can skip files for any numeric column.
 const compares = sqlite3.INDEX_CONSTRAINT_EQ | sqlite3.INDEX_CONSTRAINT_GT | sqlite3.INDEX_CONSTRAINT_GE | sqlite3.INDEX_CONSTRAINT_LT | sqlite3.INDEX_CONSTRAINT_LE
 
-// checkPlan panics if SQLite is to tell a value, and it is forgotten for which column; or if it could tell one, and is not asked.
+// checkPlan panics if a query plan ignores a comparison on a numeric column that could skip files, or if it takes more
+// arguments from SQLite than its index string has entries.
 func (t *virtual) checkPlan(idx *sqlite3.IndexInfo) {
 	args := 0
 	for i, u := range idx.ConstraintUsage {
@@ -97,7 +102,8 @@ func (t *virtual) checkPlan(idx *sqlite3.IndexInfo) {
 	}
 }
 
-// checkLook panics if a query looks at a file that can have nothing for it. Few are checked, since joins look at many.
+// checkLook panics if a query reads a file that it should have skipped. It checks only a sample, because joins read
+// many files.
 func (c *cursor) checkLook(f *File) {
 	e := c.t.now.view.e
 	k := e.objects[f.Name]
@@ -125,7 +131,7 @@ func (c *cursor) checkLook(f *File) {
 	}
 }
 
-// beside says whether a value is surely not what a query wants.
+// beside reports whether a value definitely fails an inequality constraint.
 func beside(x cell, w want) bool {
 	order, sure := x.compare(w.x)
 	return sure && (order == 0 && (w.op == sqlite3.INDEX_CONSTRAINT_LT || w.op == sqlite3.INDEX_CONSTRAINT_GT) ||
@@ -133,7 +139,7 @@ func beside(x cell, w want) bool {
 		order > 0 && (w.op == sqlite3.INDEX_CONSTRAINT_LT || w.op == sqlite3.INDEX_CONSTRAINT_LE))
 }
 
-// checkOrder panics if a query sees rows in another order than that of their places.
+// checkOrder panics if a cursor's rows are not in the order of their positions.
 func (c *cursor) checkOrder() {
 	for i := 1; i < len(c.rows); i++ {
 		if c.rows[i].place <= c.rows[i-1].place && c.t.now.view.e.bug == "" {

@@ -19,15 +19,16 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Catalog is the name of the group that knows the snapshots.
+// Catalog is the name of the Raft group that records the snapshots.
 const Catalog = "catalog"
 
-// Groups are the catalog alone: a node in each region.
+// Groups returns the only Raft group, the catalog, which has one node in each region.
 func Groups(t nodes.Topology) []replicated.Group {
 	return []replicated.Group{{Name: Catalog, Voters: at(t, 0)}}
 }
 
-// at returns the nodes that have a place in each region: the catalog's node has 0, the stores 1 and 2, and the engine 3.
+// at returns the node with the given index in each region. The catalog's node has index 0, the stores 1 and 2, and the
+// engine 3.
 func at(t nodes.Topology, place int) (all []nodes.ID) {
 	for _, region := range t.Regions() {
 		all = append(all, t.In(region)[place])
@@ -35,13 +36,14 @@ func at(t nodes.Topology, place int) (all []nodes.ID) {
 	return all
 }
 
-// Stores are all stores: first those that keep one half of the objects, one in each region, and then the others.
+// Stores returns all object stores: first the stores for one half of the objects, one per region, and then those for
+// the other half.
 func Stores(t nodes.Topology) []nodes.ID { return slices.Concat(at(t, 1), at(t, 2)) }
 
-// Engines are all engines.
+// Engines returns the query engines, one per region.
 func Engines(t nodes.Topology) []nodes.ID { return at(t, 3) }
 
-// Homes are the stores that are to keep an object: one in each region, and for a cold table in two of them.
+// Homes returns the stores that should hold an object: one in each region, or one fewer if the object's table is cold.
 func Homes(t nodes.Topology, name string, cold bool) []nodes.ID {
 	all := at(t, 1+int(name[0])%2)
 	if cold {
@@ -51,7 +53,7 @@ func Homes(t nodes.Topology, name string, cold bool) []nodes.ID {
 	return all
 }
 
-// System is the lakehouse, with its known mistakes.
+// System returns the lakehouse, including its known bugs.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
 		Name:   "lakehouse",
@@ -73,9 +75,9 @@ func System() nodes.System {
 		},
 		Patience: func(request any) (silence, whole time.Duration) {
 			switch request.(type) {
-			case Commit: // while it waits for its turn it hears so sooner
+			case Commit: // a queued commit gets NotYet before these timeouts
 				return time.Second, 1500 * time.Millisecond
-			case Look: // the client asks another engine after 2 s
+			case Look: // the client fails over to another engine after 2 s
 				return 0, QueryTimeout
 			}
 			return 0, 0
@@ -85,7 +87,7 @@ func System() nodes.System {
 			Append{}, Delete{}, Committed{}, SQL{}, Rows{}, Train{}, Model{}, Compact{}, List{}, Listed{}, Tip{}, Put{}, Stored{}, Fetch{}, Given{},
 			Inventory{}, Drop{}, Copy{}, Logged{}, Lacking{}, Swept{}, Dropped{}, Leave{},
 		},
-		DigestEvery: 8, // the log is short
+		DigestEvery: 8, // a run has few log entries
 		Bugs:        bugs,
 		Probes:      probes,
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return &member{bug: bug, n: n} },
@@ -97,14 +99,14 @@ func System() nodes.System {
 	})
 }
 
-// A member is what a node does beside the log, by its place.
+// A member is the unreplicated part of a node: a store, an engine or idle, depending on the node's index in its region.
 type member struct {
 	nodes.Node
 	bug string
 	n   *replicated.Node
 }
 
-// Start takes the part that the node's place says.
+// Start selects the node's role from the topology, and starts it.
 func (m *member) Start(env nodes.Env) {
 	t := env.Topology()
 	switch {
@@ -118,12 +120,12 @@ func (m *member) Start(env nodes.Env) {
 	m.Node.Start(env)
 }
 
-// idle is what a node of the catalog does beside the log.
+// idle is the unreplicated part of a catalog node, which does nothing.
 type idle struct{}
 
 func (idle) Start(nodes.Env)                  {}
 func (idle) Receive(nodes.Env, nodes.Message) {}
 func (idle) Wake(nodes.Env, string)           {}
 
-// sorted are the keys of a map in their order.
+// sorted returns the keys of a map in ascending order.
 func sorted[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

@@ -8,7 +8,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Kept is how long a snapshot is kept at least once there is a newer one, and Open how long a commit may take.
+// Kept is the minimum time for which a snapshot is retained after a newer one is committed. Open is the time after
+// which an unfinished commit is aborted.
 const (
 	Kept = 30 * time.Second
 	Open = 10 * time.Second
@@ -31,36 +32,37 @@ const (
 	SweptWithin = (2*tendEvery + sweepEvery) * tick
 )
 
-// A leader ends old snapshots, closes commits that nobody finishes, and sweeps the stores. What it counts by is lost with it, so that
-// after an election all is kept for longer.
+// A leader queues commits, expires old snapshots, aborts abandoned commits, and sweeps the stores. Its timers are not
+// replicated, so an election only lengthens the time for which snapshots and open commits are kept.
 type leader struct {
 	c      *catalog
 	l      *replicated.Lead
 	stores []nodes.ID
 	ticks  int
 	turns
-	open   map[string]int // when it first saw a commit under way
-	newest uint64         // snapshot that it has seen
-	newer  []newer        // those whose parents are yet to end
+	open   map[string]int // the tick at which this leader first saw each open commit
+	newest uint64         // the newest snapshot that this leader has seen
+	newer  []newer        // snapshots whose predecessors have not expired yet, oldest first
 
-	swept int // when the last sweep began
+	swept int // the tick at which the last sweep started
 	lists map[nodes.ID][]Item
 }
 
-// newer says when there was a snapshot, at the latest.
+// newer records the tick at which the leader first saw a snapshot.
 type newer struct {
 	number uint64
 	since  int
 }
 
-// Lead implements what package replicated asks of a state whose leader does more than its log says.
+// Lead returns the [replicated.Leader] that runs while this member leads the catalog.
 func (c *catalog) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 	d := &leader{c: c, l: l, stores: Stores(env.Topology()), turns: turns{turn: map[string]turn{}}}
 	d.Applied(env)
 	return d
 }
 
-// Asked begins a sweep, and puts what changes something in the log, commits in their turn.
+// Asked handles a request at the leader. A Sweep starts at once, a Commit joins the queue, and any other request is
+// proposed.
 func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	switch b := request.(type) {
 	case Sweep:
@@ -75,7 +77,7 @@ func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	}
 }
 
-// Applied notes when there is a newer snapshot, and lets the next commits have their turn.
+// Applied records the time of a new snapshot, and admits the next queued commits.
 func (d *leader) Applied(env nodes.Env) {
 	if d.c.Newest > d.newest {
 		d.newest = d.c.Newest
@@ -84,7 +86,8 @@ func (d *leader) Applied(env nodes.Env) {
 	d.admit(env)
 }
 
-// Tick does what is due.
+// Tick admits queued commits, and runs the periodic expiry and sweeps. It finishes a sweep after listWait ticks, even
+// if some stores have not replied.
 func (d *leader) Tick(env nodes.Env) {
 	d.ticks++
 	d.admit(env)
@@ -99,7 +102,7 @@ func (d *leader) Tick(env nodes.Env) {
 	}
 }
 
-// tend ends the snapshots and the commits whose time is over.
+// tend proposes to expire the snapshots and abort the open commits whose time is up.
 func (d *leader) tend(env nodes.Env) {
 	var b Tend
 	open := map[string]int{}
@@ -123,8 +126,9 @@ func (d *leader) tend(env nodes.Env) {
 	}
 }
 
-// sweep asks the stores what they have. Only then is it looked up what the catalog names: what is stored was promised before, so that
-// nothing can seem unused which was not yet there to be named.
+// sweep starts a garbage collection by requesting every store's inventory. The catalog is read only afterwards. A
+// commit is opened before its objects are stored, so that read includes the commit of every listed object, and no new
+// object looks unused.
 func (d *leader) sweep(env nodes.Env) {
 	d.swept, d.lists = d.ticks, map[nodes.ID][]Item{}
 	for _, id := range d.stores {
@@ -132,7 +136,7 @@ func (d *leader) sweep(env nodes.Env) {
 	}
 }
 
-// Told hears what a store has, or that an engine has given a commit up.
+// Told handles a store's inventory, or an engine's notice that it has abandoned a commit.
 func (d *leader) Told(env nodes.Env, message any) {
 	switch b := message.(type) {
 	case Leave:
@@ -147,7 +151,8 @@ func (d *leader) Told(env nodes.Env, message any) {
 	}
 }
 
-// judge has each store that answered forget what is of no use, and copy what it lacks.
+// judge finishes a sweep, after a linearizable read of the catalog. It makes each store that replied delete its
+// unneeded objects, and copy its missing objects from another store.
 func (d *leader) judge(env nodes.Env) {
 	lists := d.lists
 	d.lists = nil
@@ -188,8 +193,9 @@ func (d *leader) judge(env nodes.Env) {
 	})
 }
 
-// needs says whether a store is to keep an object: a kept snapshot has it, or its commit is under way. That of a cold table goes from
-// where it is not at home, once it is at home everywhere else.
+// needs reports whether a store must keep an object, because the object's commit is open or a retained snapshot
+// contains it. The surplus replica of a cold table's object is kept until all of the object's homes are in has, the
+// stores that hold it.
 func (c *catalog) needs(t nodes.Topology, store nodes.ID, item Item, has []nodes.ID) bool {
 	if c.Open[item.Commit] && c.bug != takesUnborn {
 		return true
@@ -202,8 +208,8 @@ func (c *catalog) needs(t nodes.Topology, store nodes.ID, item Item, has []nodes
 	return slices.Contains(homes, store) || slices.ContainsFunc(homes, func(id nodes.ID) bool { return !slices.Contains(has, id) })
 }
 
-// Busy has the leader count ticks.
+// Busy always returns true, because the leader needs every tick for its timers.
 func (d *leader) Busy() bool { return true }
 
-// Resign forgets all.
+// Resign does nothing, because all of the leader's state is discarded with it.
 func (d *leader) Resign(nodes.Env) {}

@@ -2,20 +2,20 @@ package lakehouse
 
 import "faultlab/nodes"
 
-// What clients ask, of any engine, and are answered.
+// Client requests, which any engine accepts, and their replies.
 type (
-	// Append adds rows to one table or several, all at once. With the same ID it does so once.
+	// Append atomically adds rows to one or more tables. It is applied at most once per ID.
 	Append struct {
 		ID   string               `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Rows map[string][][]Value `json:"rows" doc:"The rows, by table. A row has one value for each column."`
 	}
-	// Delete takes away the rows of a table that a predicate holds for now. With the same ID it does so once.
+	// Delete removes the rows of a table that currently match a predicate. It is applied at most once per ID.
 	Delete struct {
 		ID    string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		From  string `json:"from" doc:"The table."`
 		Where string `json:"where" doc:"An SQL expression over the table's columns, without a subquery or a function that can fail."`
 	}
-	// Committed answers both: they made that snapshot.
+	// Committed is the reply to Append and to Delete. It names the snapshot that the commit created.
 	Committed struct {
 		Snapshot uint64 `json:"snapshot" doc:"The snapshot that the commit created."`
 	}
@@ -24,7 +24,7 @@ type (
 		Text string `json:"text" doc:"The query, in SQLite's dialect."`
 		At   uint64 `json:"at,omitempty" doc:"The snapshot to read. 0 means the newest."`
 	}
-	// Rows answers it.
+	// Rows is the reply to SQL.
 	Rows struct {
 		At      uint64    `json:"at" doc:"The snapshot that was read."`
 		Rows    [][]Value `json:"rows" doc:"The result."`
@@ -32,14 +32,15 @@ type (
 		Skipped int       `json:"skipped" doc:"The number of files that were skipped because no row in them could match."`
 		Price   int       `json:"price" doc:"The cost of the query."`
 	}
-	// Train fits a line through the rows of a table: the target as a sum of columns, each with its weight, and of a constant.
+	// Train fits a linear regression to the rows of a table. The model predicts the target as a constant plus a
+	// weighted sum of columns.
 	Train struct {
 		Table  string   `json:"table" doc:"The table."`
 		Target string   `json:"target" doc:"The column to predict."`
 		By     []string `json:"by" doc:"The columns to predict it from."`
 		At     uint64   `json:"at,omitempty" doc:"The snapshot to read. 0 means the newest."`
 	}
-	// Model answers it.
+	// Model is the reply to Train.
 	Model struct {
 		At      uint64    `json:"at" doc:"The snapshot that was read."`
 		Weights []float64 `json:"weights" doc:"The constant, followed by the weight of each column."`
@@ -48,29 +49,29 @@ type (
 	}
 )
 
-// What an administrator asks: of any engine the first, of the catalog the next three, and of a store the last.
+// Admin requests. An engine handles Compact, the catalog handles Expire, Sweep and Cool, and a store handles List.
 type (
-	// Compact puts the rows of a table into few files, without those that were deleted.
+	// Compact rewrites a table into few files, without its deleted rows.
 	Compact struct {
 		Table string `json:"table" doc:"The table."`
 	}
-	// Expire ends all snapshots but the newest.
+	// Expire expires all snapshots except the newest.
 	Expire struct{}
-	// Sweep has the stores looked through now.
+	// Sweep starts garbage collection and repair on the object stores immediately.
 	Sweep struct{}
-	// Cool has the objects of a table kept on one store fewer.
+	// Cool reduces the number of replicas of a table's objects by one.
 	Cool struct {
 		Table string `json:"table" doc:"The table."`
 		Off   bool   `json:"off,omitempty" doc:"Restores the usual number of stores."`
 	}
-	// List asks a store for what it has.
+	// List requests the list of a store's objects.
 	List struct{}
-	// Listed answers it, and Inventory.
+	// Listed is the reply to List and to Inventory.
 	Listed struct {
 		Store   nodes.ID `json:"store" doc:"The store."`
 		Objects []Item   `json:"objects" doc:"Its objects."`
 	}
-	// An Item is an object that a store has, and the commit that brought it.
+	// An Item describes one object in a store.
 	Item struct {
 		Name   string `json:"name" doc:"The name of the object."`
 		Commit string `json:"commit" doc:"The commit that wrote the object."`
@@ -78,56 +79,58 @@ type (
 	}
 )
 
-// What engines ask the catalog.
+// Requests and messages for the catalog, and their replies.
 type (
-	// Begin promises that the objects of a commit are kept until it is done, or can no longer be. It is answered with the Tip; with
-	// Committed, if it is done.
+	// Begin opens a commit, which protects its objects from garbage collection until it is applied or aborted. The
+	// reply is the newest Tip, or the commit's outcome if it has already finished.
 	Begin struct {
 		ID     string `json:"id"`
-		Digest uint64 `json:"digest,omitempty"` // of the client's request; 0 matches any request
+		Digest uint64 `json:"digest,omitempty"` // hash of the client's request; 0 matches any request
 	}
-	// Look asks what a snapshot is made of, the newest if it is 0. It is answered with a Tip.
+	// Look requests the table versions of the snapshot At, or of the newest snapshot if At is 0. The reply is a Tip.
 	Look struct {
 		At uint64 `json:"at,omitempty"`
 	}
-	// A Tip is a snapshot: of each table the version that was there.
+	// A Tip describes a snapshot by the version of each table.
 	Tip struct {
 		Number uint64    `json:"number"`
-		Oldest uint64    `json:"oldest,omitempty"` // snapshot that is kept
+		Oldest uint64    `json:"oldest,omitempty"` // the oldest retained snapshot
 		Tables []Version `json:"tables"`
 	}
-	// A Version of a table is an object, named Name, that came with a snapshot. Nothing was ever in a table without a name.
+	// A Version refers to one version of a table. Name is the object that holds it, and Number the snapshot that
+	// introduced it. Name is empty for a table that has never been written.
 	Version struct {
 		Table  string `json:"table"`
 		Number uint64 `json:"number"`
 		Name   string `json:"name,omitempty"`
 	}
-	// Commit makes the next snapshot, unless a table is not any more as it was when the commit was prepared: then it is answered with
-	// the Tip.
+	// Commit creates the next snapshot. If one of its tables has changed since the commit was prepared, it has no
+	// effect, and the reply is the newest Tip.
 	Commit struct {
 		ID      string   `json:"id"`
 		Changes []Change `json:"changes"`
 	}
-	// A Change puts the next version of a table in place of its parent.
+	// A Change replaces the version Parent of a table with the version Next.
 	Change struct {
 		Table  string   `json:"table"`
 		Parent string   `json:"parent"`
 		Next   string   `json:"next"`
-		Added  []string `json:"added,omitempty"` // files that the parent does not have
-		Gone   []string `json:"gone,omitempty"`  // files that the next one does not
+		Added  []string `json:"added,omitempty"` // files that are in Next but not in Parent
+		Gone   []string `json:"gone,omitempty"`  // files that are in Parent but not in Next
 	}
-	// Leave tells the leader of the catalog that an engine has given a commit up, so that others need not wait for it.
+	// Leave notifies the catalog's leader that an engine has abandoned a commit, so that other commits need not wait
+	// for it.
 	Leave struct {
 		Commit string `json:"commit"`
 	}
-	// Tend is what the leader of the catalog puts in its log by itself.
+	// Tend is the housekeeping command that the catalog's leader proposes on its own.
 	Tend struct {
-		Oldest uint64   `json:"oldest,omitempty"` // snapshots before that one end
-		Close  []string `json:"close,omitempty"`  // commits that can no longer be done
+		Oldest uint64   `json:"oldest,omitempty"` // snapshots before this one expire
+		Close  []string `json:"close,omitempty"`  // open commits to abort
 	}
 )
 
-// What stores are asked by engines, by the leader of the catalog and by each other.
+// Requests to stores, from engines, the catalog's leader and other stores, and their replies.
 type (
 	// Put stores an object.
 	Put struct {
@@ -135,58 +138,61 @@ type (
 		Commit string `json:"commit"`
 		Data   []byte `json:"data"`
 	}
-	// Stored answers it, once the object is on disk.
+	// Stored is the reply to Put. It is sent once the object is on disk.
 	Stored struct {
 		Name string `json:"name"`
 	}
-	// Fetch asks for an object.
+	// Fetch requests an object.
 	Fetch struct {
 		Name string `json:"name"`
 	}
-	// Given answers it. Without data the store does not have it.
+	// Given is the reply to Fetch. Data is empty if the store does not have the object.
 	Given struct {
 		Name   string `json:"name"`
 		Commit string `json:"commit,omitempty"`
 		Data   []byte `json:"data,omitempty"`
 	}
-	// Inventory asks a store for what it has, for the sweep.
+	// Inventory requests the list of a store's objects for a sweep.
 	Inventory struct{}
-	// Drop has a store forget objects.
+	// Drop makes a store delete objects.
 	Drop struct {
 		Names []string `json:"names"`
 	}
-	// Copy has a store fetch an object from another one.
+	// Copy makes a store fetch an object from another store.
 	Copy struct {
 		Name string   `json:"name"`
 		From nodes.ID `json:"from"`
 	}
 )
 
-// Events.
+// Events that nodes emit.
 type (
-	// Logged tells of an entry of the catalog's log that changed something.
+	// Logged reports that the catalog has applied a commit, expired snapshots, aborted commits, or changed a table's
+	// replication.
 	Logged struct {
-		Entry   uint64   `json:"entry"` // rises by one
+		Entry   uint64   `json:"entry"` // increases by one with each event
 		Commit  string   `json:"commit,omitempty"`
-		Number  uint64   `json:"number,omitempty"` // the snapshot that it made
+		Number  uint64   `json:"number,omitempty"` // the snapshot that the commit created
 		Changes []Change `json:"changes,omitempty"`
-		Oldest  uint64   `json:"oldest"`           // the oldest snapshot that is kept
-		Closed  []string `json:"closed,omitempty"` // commits that can no longer be done
+		Oldest  uint64   `json:"oldest"`           // the oldest retained snapshot
+		Closed  []string `json:"closed,omitempty"` // commits that were aborted
 		Cool    string   `json:"cool,omitempty"`
 		Warm    string   `json:"warm,omitempty"`
 	}
-	// Lacking tells that an engine found an object of a snapshot nowhere, though all stores that may have it answered.
+	// Lacking reports that an engine needed an object of a snapshot, and that every store that may hold the object
+	// lacked it.
 	Lacking struct {
 		At   uint64 `json:"at"`
 		Name string `json:"name"`
 	}
-	// Swept tells of a sweep: how many stores answered, how many copies were missing there, and how many commits were under way.
+	// Swept reports a finished sweep: the numbers of stores that replied, of open commits, and of missing replicas to
+	// be copied.
 	Swept struct {
 		Stores int `json:"stores"`
 		Open   int `json:"open,omitempty"`
 		Copied int `json:"copied,omitempty"`
 	}
-	// Dropped tells how many objects a store was told to forget, and had.
+	// Dropped reports how many objects a store has deleted for one Drop request.
 	Dropped struct {
 		Objects int `json:"objects"`
 	}

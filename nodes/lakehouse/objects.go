@@ -9,44 +9,45 @@ import (
 )
 
 const (
-	silent       = 7   // ticks after which another store is asked, or the same one again to store
-	avoided      = 100 // ticks for which a store that was silent is asked after all others
-	attempts     = 3   // rounds over all stores in which somebody was silent
-	spared       = 1   // stores that may not have an object yet when a commit names it
-	keepsMost    = 400 // objects that an engine remembers while its tables are small
+	silent       = 7   // ticks without a reply until a fetch tries the next store, or a put is resent
+	avoided      = 100 // ticks for which a store that timed out is tried last
+	attempts     = 3   // rounds over an object's stores before a fetch fails
+	spared       = 1   // stores that need not have acknowledged an object before its commit is proposed
+	keepsMost    = 400 // objects that an engine caches while its tables are small
 	keepsPerFile = 6   // objects for each file of the largest table, because a query needs all its files at once
 )
 
-// An exchange is an engine's dealings with stores.
+// An exchange is an engine's state for object transfers: the uploads and downloads in progress, and the object cache.
 type exchange struct {
 	puts    []*putting
 	fetches []*fetching
 	objects map[string]*known
-	order   []string         // of objects, the oldest first
-	avoid   map[nodes.ID]int // stores that were silent, and the tick until which they are asked last
+	order   []string         // names of the cached objects, oldest first
+	avoid   map[nodes.ID]int // for each store that timed out, the tick until which it is tried last
 	largest int              // the most files in any table version that was read
 }
 
-// A known object is one that this engine has in memory. What it says is worked out at its first use.
+// A known is an object in an engine's cache. Its contents are decoded on first use.
 type known struct {
 	data    []byte
 	version *Snapshot
 	rows    []row
-	shown   []row  // those that were not deleted until then
-	until   uint64 // the last delete that holds for it
-	far     bool   // it came from another region
+	shown   []row  // the rows that remain after the deletes up to until
+	until   uint64 // the number of the last delete that shown reflects
+	far     bool   // the object was fetched from another region
 }
 
-// putting is an object on its way to its stores.
+// putting is an upload of an object to its stores.
 type putting struct {
 	Put
-	homes []nodes.ID // that are yet to answer
+	homes []nodes.ID // stores that have not acknowledged it yet
 	begun int
-	since int // when they were last asked
+	since int // the tick at which it was last sent
 	then  func(env nodes.Env, ok bool)
 }
 
-// put stores an object, and calls then once enough stores have it, or with false.
+// put uploads an object to its stores. It calls then with true once all but one have acknowledged it, or with false
+// after CommitTimeout.
 func (e *engine) put(env nodes.Env, b Put, then func(env nodes.Env, ok bool)) {
 	p := &putting{Put: b, homes: Homes(env.Topology(), b.Name, false), begun: e.ticks, then: then}
 	e.puts = append(e.puts, p)
@@ -74,17 +75,18 @@ func (e *engine) stored(env nodes.Env, from nodes.ID, b Stored) {
 	}
 }
 
-// fetching is an object on its way from a store, for all who wait for it.
+// fetching is a download of an object, which all callers that need the object share.
 type fetching struct {
 	name  string
-	asks  []nodes.ID // stores that are yet to be asked, in turn
-	asked nodes.ID   // the one that was asked last, and when
+	asks  []nodes.ID // stores that are still to be tried, in order
+	asked nodes.ID   // the store that was tried last, at the tick since
 	since int
-	none  map[nodes.ID]bool // those that do not have it
+	none  map[nodes.ID]bool // stores that replied without the object
 	then  []func(env nodes.Env, k *known, nowhere bool)
 }
 
-// fetch gets an object; nil if no store gives it, and nowhere if all of them say that they do not have it.
+// fetch downloads an object and calls then. k is nil if no store returned the object, and nowhere is true if all of its
+// stores replied without it.
 func (e *engine) fetch(env nodes.Env, name string, then func(env nodes.Env, k *known, nowhere bool)) {
 	for _, f := range e.fetches {
 		if f.name == name {
@@ -97,7 +99,7 @@ func (e *engine) fetch(env nodes.Env, name string, then func(env nodes.Env, k *k
 	e.next(env, f)
 }
 
-// nearest are the stores of an object by their distance, those last that were silent of late.
+// nearest returns an object's stores, sorted by round-trip time. Stores that recently timed out come last.
 func (e *engine) nearest(t nodes.Topology, name string) []nodes.ID {
 	all := Homes(t, name, false)
 	far := func(id nodes.ID) time.Duration {
@@ -111,7 +113,7 @@ func (e *engine) nearest(t nodes.Topology, name string) []nodes.ID {
 	return all
 }
 
-// next asks the next store.
+// next sends a fetch to the next store, or fails the fetch if no store is left.
 func (e *engine) next(env nodes.Env, f *fetching) {
 	if len(f.asks) == 0 {
 		e.fetched(env, f, nil, false)
@@ -121,7 +123,7 @@ func (e *engine) next(env nodes.Env, f *fetching) {
 	env.Send(f.asked, Fetch{f.name})
 }
 
-// given hears a store. What is not what its name says counts as missing.
+// given handles a store's reply to a Fetch. Data whose hash differs from the object's name counts as missing.
 func (e *engine) given(env nodes.Env, from nodes.Member, b Given) {
 	i := slices.IndexFunc(e.fetches, func(f *fetching) bool { return f.name == b.Name })
 	if i < 0 {
@@ -149,7 +151,7 @@ func (e *engine) fetched(env nodes.Env, f *fetching, k *known, nowhere bool) {
 	}
 }
 
-// tickObjects asks again where a store is silent.
+// tickObjects resends or fails the uploads that timed out, and moves each download that timed out to the next store.
 func (e *engine) tickObjects(env nodes.Env) {
 	for _, p := range slices.Clone(e.puts) {
 		if e.ticks-p.begun > patience {
@@ -168,7 +170,7 @@ func (e *engine) tickObjects(env nodes.Env) {
 	}
 }
 
-// remember keeps an object in memory, in place of the oldest.
+// remember adds an object to the cache, and evicts the oldest object if the cache is full.
 func (e *engine) remember(name string, k *known) {
 	if e.objects[name] == nil {
 		e.order = append(e.order, name)
@@ -180,7 +182,7 @@ func (e *engine) remember(name string, k *known) {
 	}
 }
 
-// without returns a list without a value.
+// without returns a copy of all from which every occurrence of x is removed.
 func without[T comparable](all []T, x T) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(y T) bool { return x == y })
 }

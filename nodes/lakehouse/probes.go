@@ -1,6 +1,6 @@
 package lakehouse
 
-// probes are all that a node can reach, beside those of package replicated.
+// probes lists the probes that a node can reach, in addition to those of package replicated.
 var probes = []string{
 	"lakehouse: a commit was found to be done after silence",
 	"lakehouse: a compaction gave up, since its files were gone",

@@ -7,56 +7,58 @@ import (
 	"github.com/ncruces/go-sqlite3"
 )
 
-// A Snapshot is one version of one table, and an object too: its files, in the order of their rows, and what was deleted from them.
+// A Snapshot is one version of one table, and is stored as an object. It lists the table's data files in row order, and
+// the deletes that apply to them.
 type Snapshot struct {
 	_       struct{} `cbor:",toarray"`
 	Table   string
-	Commit  string // that made it
-	Parent  string // the version before
+	Commit  string // the commit that created this version
+	Parent  string // the object name of the previous version
 	Files   []File
 	Deletes []Gone
 }
 
-// A File is one of a version. Its number is that of the snapshot whose state it has: the one that brought it, or the one that a
-// compaction read. 0: the version's own, which nobody knew when it was written.
+// A File is the metadata of a data file. Number is the snapshot whose state the file holds: the snapshot that appended
+// it, or the one that a compaction read. In the encoded form, 0 stands for the version's own snapshot, whose number was
+// not known when the version was written.
 type File struct {
 	_         struct{} `cbor:",toarray"`
 	Name      string
 	Number    uint64
-	Compacted bool // its rows have their whole places, and not those within their append
+	Compacted bool // the rows store their full positions, not just their indexes within an append
 	Rows      int
 	Size      int
-	Bounds    []Bounds // by column
+	Bounds    []Bounds // statistics of each column
 }
 
-// Bounds are what is known of a column in one file.
+// Bounds are the statistics of one column in one file.
 type Bounds struct {
 	_    struct{} `cbor:",toarray"`
-	Min  Value    // "": there is no value but null, NaN and what is too long to stand here
+	Min  Value    // "" if the column has only nulls, NaNs and long strings
 	Max  Value
-	Long bool // there is one that is too long
-	Null bool // there is null
+	Long bool // a string is too long to be recorded as a bound
+	Null bool // the column contains null
 	NaN  bool
 
-	low, high cell // Min and Max
+	low, high cell // Min and Max, parsed
 }
 
-// Gone is a delete: it holds for the files with lower numbers.
+// Gone is a pending delete. Its predicate applies to the files whose Number is lower than its own.
 type Gone struct {
 	_      struct{} `cbor:",toarray"`
 	Number uint64
 	Where  string
-	Files  []string // by mistake: for these alone
+	Files  []string // set only by the bug delete-by-file, which limits the delete to these files
 }
 
 func (d *Gone) holds(f *File) bool {
 	return f.Number < d.Number && (d.Files == nil || slices.Contains(d.Files, f.Name))
 }
 
-// longest is how long a string may be that stands in bounds, in bytes.
+// longest is the maximum length, in bytes, of a string that is recorded as a bound.
 const longest = 32
 
-// bounds says what is known of the columns of some rows.
+// bounds computes the statistics of each column for the rows of one file.
 func (t Table) bounds(bug string, rows []row) []Bounds {
 	all := make([]Bounds, len(t.Columns))
 	for i := range t.Columns {
@@ -89,16 +91,17 @@ func (t Table) bounds(bug string, rows []row) []Bounds {
 	return all
 }
 
-// encode writes a version as an object.
+// encode returns the bytes of the object that stores a table version.
 func (s *Snapshot) encode() []byte {
 	data, err := cbor.Marshal(s)
 	if err != nil {
-		panic(err) // plain values
+		panic(err) // cannot fail for plain data
 	}
 	return data
 }
 
-// know puts the version's own number where it says 0.
+// know completes a decoded version. It replaces each Number of 0 with the version's snapshot number, and parses the
+// bounds.
 func (s *Snapshot) know(number uint64) {
 	t, _ := TableOf(s.Table)
 	for i := range s.Files {
@@ -108,7 +111,7 @@ func (s *Snapshot) know(number uint64) {
 		}
 		for j, c := range t.Columns {
 			b := &f.Bounds[j]
-			b.low, _ = c.cell(b.Min) // which were written from cells
+			b.low, _ = c.cell(b.Min) // cannot fail: the bounds were encoded from cells
 			b.high, _ = c.cell(b.Max)
 		}
 	}
@@ -126,7 +129,7 @@ func names(files []File) (all []string) {
 	return all
 }
 
-// may says whether a column with these bounds may have what a query wants.
+// may reports whether a column with these bounds may contain a value that satisfies a constraint.
 func (b *Bounds) may(w want) bool {
 	if w.op == sqlite3.INDEX_CONSTRAINT_ISNULL {
 		return b.Null || b.NaN
@@ -137,7 +140,8 @@ func (b *Bounds) may(w want) bool {
 	if b.Min == "" {
 		return false
 	}
-	low, high := w, w // equal to something between both, or on one side of one of them
+	// For an equality, the value must lie between the bounds. For an inequality, one of the bounds must satisfy it.
+	low, high := w, w
 	if w.op == sqlite3.INDEX_CONSTRAINT_EQ {
 		low.op, high.op = sqlite3.INDEX_CONSTRAINT_LE, sqlite3.INDEX_CONSTRAINT_GE
 		return low.may(b.low) && high.may(b.high)

@@ -13,47 +13,49 @@ import (
 )
 
 const (
-	rowsMost   = 2000      // of an answer
-	workMost   = 2_000_000 // rows that a query may look at
+	rowsMost   = 2000      // rows in a result
+	workMost   = 2_000_000 // rows that a query may scan
 	stepsMost  = 50_000    // thousands of SQLite instructions that a query may run
 	lengthMost = 1 << 20   // bytes of a value that a query computes
-	answerMost = 16 << 20  // bytes of the values in an answer
+	answerMost = 16 << 20  // bytes of the values in a result
 
 	// The limits of a predicate keep it within SQLite's memory for any row.
 	predicateMost = 256 << 10 // bytes
 	concatsMost   = 16        // || operators
 	callsMost     = 100       // function calls
 
-	// What SQLite is told that it costs to look at all rows, and at those with a certain value.
+	// The costs that SQLite's planner is given for a full scan, and for a scan with an equality constraint.
 	allCost, someCost = 1000, 10
 )
 
-// A session is SQLite with the tables of whatever view is being read. Its memory is not Go's, and is given back with it.
+// A session is an SQLite connection whose virtual tables show the view that is being read. SQLite's memory is outside
+// Go's control, so a cleanup closes the connection once the session is unreachable.
 type session struct {
 	db  *sqlite3.Conn // nil after SQLite has run out of memory
 	now *now
 }
 
-// now is what the tables of a session show.
+// now is the state of the statement that a session is running, which its virtual tables share.
 type now struct {
 	view    *view
 	work    int
-	selects int    // of the query
-	calls   int    // of functions
-	only    string // the table that a predicate is about; "": it is a whole query
+	selects int    // number of SELECTs in the statement
+	calls   int    // number of function calls in the statement
+	only    string // for a delete predicate, the only table that it may read; "" for a query
 }
 
-// sql returns the engine's session.
+// sql returns the engine's SQLite session, and opens one if necessary.
 func (e *engine) sql() *session {
 	if e.session != nil && e.session.db != nil {
 		return e.session
 	}
 	db, err := sqlite3.Open(":memory:")
 	if err != nil {
-		panic(err) // in memory there is nothing to fail
+		panic(err) // opening an in-memory database cannot fail
 	}
 	shown := &now{}
-	s := &session{db, shown} // db must not lead back to it once a query is done, or its memory is never given back
+	// After a query, db must hold no reference that leads back to s. Otherwise the cleanup never runs.
+	s := &session{db, shown}
 	for _, t := range Tables() {
 		//lint:ignore SA1019 the method that is to take its place needs Go 1.27
 		err = errors.Join(err, sqlite3.CreateModule(db, t.Name, nil, func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*virtual, error) {
@@ -72,7 +74,8 @@ func (e *engine) sql() *session {
 	return s
 }
 
-// allows lets a query read the tables, and do nothing that could give another answer the next time.
+// allows is SQLite's authorizer. A query may only read the tables and call deterministic functions. A predicate may
+// read only its own table, have no subquery, and call only the functions in total.
 func (n *now) allows(action sqlite3.AuthorizerActionCode, first, second, _, _ string) sqlite3.AuthorizerReturnCode {
 	fine := false
 	switch action {
@@ -93,13 +96,14 @@ func (n *now) allows(action sqlite3.AuthorizerActionCode, first, second, _, _ st
 	return sqlite3.AUTH_DENY
 }
 
-// impure are the functions of SQLite whose answer does not depend on what they are given alone.
+// impure lists the SQLite functions whose result does not depend on their arguments alone.
 var impure = []string{
 	"random", "randomblob", "date", "time", "datetime", "julianday", "unixepoch", "strftime", "timediff", "current_date", "current_time",
 	"current_timestamp", "changes", "total_changes", "last_insert_rowid", "load_extension",
 }
 
-// total are the functions that a predicate may use: none of them fails, whatever the rows are that come after it was checked.
+// total lists the functions that a predicate may call. None of them fails for any input, so a validated predicate can
+// be evaluated on any row.
 var total = []string{"coalesce", "ifnull", "length", "lower", "nullif", "round", "trim", "upper"}
 
 // A stepLimit interrupts a query after the same amount of work on every machine. SQLite calls Err once for each row of
@@ -133,7 +137,8 @@ func (s *session) recoverMemory(err *error) {
 	}
 }
 
-// each runs a query on a view.
+// each runs one SQL statement on a view, and calls row for each row of the result. only is the table of a predicate, or
+// "" for a query.
 func (s *session) each(v *view, only, text string, row func(*sqlite3.Stmt) error) (err error) {
 	*s.now = now{view: v, only: only}
 	defer func() { s.now.view = nil }()
@@ -157,7 +162,7 @@ func (s *session) each(v *view, only, text string, row func(*sqlite3.Stmt) error
 	return errors.Join(err, stmt.Err())
 }
 
-// query answers a query. The error is why it cannot be answered.
+// query runs a client's query on a view. It returns an error if the query is invalid or exceeds a limit.
 func (s *session) query(v *view, text string) (rows [][]Value, err error) {
 	db, limit := s.db, &stepLimit{}
 	unlimited := db.SetInterrupt(limit)
@@ -184,7 +189,7 @@ func (s *session) query(v *view, text string) (rows [][]Value, err error) {
 	return rows, err
 }
 
-// Answer is the row that a statement of SQLite is at.
+// Answer returns the values of an SQLite statement's current row.
 func Answer(stmt *sqlite3.Stmt) []Value {
 	values := make([]Value, stmt.ColumnCount())
 	for i := range values {
@@ -204,7 +209,7 @@ func Answer(stmt *sqlite3.Stmt) []Value {
 	return values
 }
 
-// where returns the places of the rows that a predicate holds for.
+// where returns the positions of the rows that match a predicate.
 func (s *session) where(v *view, table, predicate string) (places map[int64]bool, err error) {
 	places = map[int64]bool{}
 	err = s.each(v, table, "select rowid from "+table+" where ("+predicate+"\n)", func(stmt *sqlite3.Stmt) error {
@@ -214,14 +219,15 @@ func (s *session) where(v *view, table, predicate string) (places map[int64]bool
 	return places, err
 }
 
-// predicate says why a text is no predicate over the columns of a table.
+// predicate validates a delete predicate over the columns of a table, and returns an error if it is not acceptable.
 func (s *session) predicate(table, text string) error {
 	if len(text) > predicateMost || strings.Count(text, "||") > concatsMost {
 		return fmt.Errorf("where has %d bytes and %d || operators at most", predicateMost, concatsMost)
 	}
 	empty := &view{e: &engine{}, tip: Tip{Tables: []Version{{Table: table}}}}
 	fine := func(*sqlite3.Stmt) error { return nil }
-	// As a column it can bring neither a clause of its own nor another column.
+	// Compile the text as a result column, where it cannot inject a clause. Below, as a condition, it cannot inject a
+	// second column.
 	column := "select (" + text + "\n) from " + table
 	if err := s.each(empty, table, column, fine); err != nil {
 		return err
@@ -232,20 +238,20 @@ func (s *session) predicate(table, text string) error {
 	if _, err := s.where(empty, table, text); err != nil {
 		return err
 	}
-	if s.each(empty, table, column+")", fine) == nil { // the syntax error is hidden
+	if s.each(empty, table, column+")", fine) == nil { // only an unclosed comment hides the extra parenthesis
 		return errors.New("where has an unclosed comment")
 	}
 	return nil
 }
 
-// virtual is a table as SQLite sees it.
+// virtual is a table of the lakehouse as an SQLite virtual table.
 type virtual struct {
 	now *now
 	Table
 }
 
-// BestIndex has SQLite tell what a query wants of columns, so that files can be passed over. What it costs is always the same, so that
-// a query is answered in the same way whatever the files are.
+// BestIndex selects the column constraints that SQLite passes to Filter, which uses them to skip files. The estimated
+// costs are constants, so the query plan does not depend on the table's files.
 func (t *virtual) BestIndex(idx *sqlite3.IndexInfo) error {
 	var plan strings.Builder
 	args := 0
@@ -273,24 +279,25 @@ func (t *virtual) BestIndex(idx *sqlite3.IndexInfo) error {
 	return nil
 }
 
-// Open begins to read.
+// Open returns a new cursor over the table.
 func (t *virtual) Open() (sqlite3.VTabCursor, error) { return &cursor{t: t}, nil }
 
-// A cursor reads the rows of a table in their order.
+// A cursor iterates over the rows of a table, in the order of their positions.
 type cursor struct {
 	t     *virtual
 	wants []want
-	rows  []row // that are left, of the files that were looked at
+	rows  []row // the remaining rows of the scan
 }
 
-// A want is what a query wants of a column.
+// A want is a query's constraint on one column, such as day >= 3.
 type want struct {
 	column int
 	op     sqlite3.IndexConstraintOp
 	x      cell
 }
 
-// Filter begins at the first row that may be wanted.
+// Filter starts a scan. It skips the files whose statistics rule out a match, and collects the rows that may match from
+// the others.
 func (c *cursor) Filter(_ int, plan string, args ...sqlite3.Value) error {
 	c.wants, c.rows = c.wants[:0], c.rows[:0]
 	for i := 0; i < len(plan); i += 2 {
@@ -336,7 +343,8 @@ func (c *cursor) Filter(_ int, plan string, args ...sqlite3.Value) error {
 	return nil
 }
 
-// may says whether a value may be wanted. SQLite looks again at those that may.
+// may reports whether a value may satisfy the constraint. False positives are harmless, because SQLite checks each row
+// again.
 func (w want) may(x cell) bool {
 	if w.op == sqlite3.INDEX_CONSTRAINT_ISNULL {
 		return x.kind == null || x.kind == float && x.f != x.f
@@ -358,19 +366,19 @@ func (w want) may(x cell) bool {
 	return order <= 0
 }
 
-// Next goes on to the next row.
+// Next advances to the next row.
 func (c *cursor) Next() error {
 	c.rows = c.rows[1:]
 	return nil
 }
 
-// EOF says that there is none.
+// EOF reports whether the scan has no rows left.
 func (c *cursor) EOF() bool { return len(c.rows) == 0 }
 
-// RowID is the place of a row, which is for ever.
+// RowID returns the position of the current row, which never changes.
 func (c *cursor) RowID() (int64, error) { return c.rows[0].place, nil }
 
-// Column gives a value. One that is not given is null.
+// Column sets the result to the n-th value of the current row. For null it sets nothing, which SQLite reads as NULL.
 func (c *cursor) Column(ctx sqlite3.Context, n int) error {
 	switch x := &c.rows[0].cells[n]; x.kind {
 	case whole:

@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// shelf is a view of one table of sales, in files of so many rows.
+// shelf returns a view in which the table sales has the given rows. The parameter each is the number of rows per file.
 func shelf(t *testing.T, rows []row, each int) *view {
 	e := &engine{n: &replicated.Node{}, exchange: exchange{objects: map[string]*known{}}, deleted: map[deletion]map[int64]bool{}}
 	sales, _ := TableOf("sales")
@@ -68,7 +68,7 @@ func TestDataFileRowsRoundTrip(t *testing.T) {
 	}
 }
 
-// However the rows are spread over files, a query has the same answer, and no file that matters is skipped.
+// A query has the same result however the rows are split into files, so pruning never skips a file with a matching row.
 func TestFilePruningMissesNoRow(t *testing.T) {
 	for text, skips := range map[string]int{
 		"select sale from sales where day=3":                                       9,

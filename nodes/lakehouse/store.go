@@ -9,25 +9,26 @@ import (
 	"faultlab/nodes"
 )
 
-// A store keeps objects: in memory, and in a log on disk, which it can read only as a whole, at its start.
+// A store is an object store. It serves all objects from memory, and persists them in a log that it reads only when it
+// starts.
 type store struct {
 	bug     string
 	objects map[string]object
 	log     nodes.Log
-	last    uint64 // record
-	live    int    // bytes of the objects
-	written int    // bytes in the log since its last snapshot
-	owes    bool   // something was written since the last sync
+	last    uint64 // index of the last record in the log
+	live    int    // total bytes of the objects
+	written int    // bytes appended since the log's last snapshot, or since the store started
+	owes    bool   // the log has writes that are not synced
 }
 
-const slack = 64 << 10 // bytes that the log may have beside the objects, and as much again
+const slack = 64 << 10 // the log is compacted once written exceeds twice the live bytes plus slack
 
 type object struct {
 	commit string
 	data   []byte
 }
 
-// A record of the log is an object, or without data says that it is gone.
+// A record is an entry of a store's log. It holds an object, or deletes the object if Data is empty.
 type record struct {
 	_      struct{} `cbor:",toarray"`
 	Name   string
@@ -35,7 +36,8 @@ type record struct {
 	Data   []byte
 }
 
-// Start reads what lies on disk. What is damaged is copied from other stores, as what is missing.
+// Start loads the objects from disk. If the log is damaged, it keeps the readable objects, and a later sweep restores
+// the others.
 func (s *store) Start(env nodes.Env) {
 	s.objects, s.log = map[string]object{}, env.Disk().Log("objects")
 	snapshot, first, records, err := s.log.Read()
@@ -45,7 +47,7 @@ func (s *store) Start(env nodes.Env) {
 			var r record
 			rest, err := cbor.UnmarshalFirst(data, &r)
 			if err != nil {
-				panic("lakehouse: decode an object store's record from disk: " + err.Error()) // checksummed below us
+				panic("lakehouse: decode an object store's record from disk: " + err.Error()) // the log verifies checksums
 			}
 			s.note(r)
 			data = rest
@@ -84,12 +86,12 @@ func (s *store) append(r record) {
 func marshal(r record) []byte {
 	data, err := cbor.Marshal(r)
 	if err != nil {
-		panic(err) // plain values
+		panic(err) // cannot fail for plain data
 	}
 	return data
 }
 
-// compact writes anew what the log is to hold.
+// compact replaces the log's records with a snapshot of the current objects.
 func (s *store) compact() {
 	var all []byte
 	for _, name := range sorted(s.objects) {
@@ -99,7 +101,7 @@ func (s *store) compact() {
 	s.written, s.owes = 0, true
 }
 
-// Receive handles a message. Clients can ask for a list alone.
+// Receive handles a request. Clients may send only List; all other requests must come from a node.
 func (s *store) Receive(env nodes.Env, m nodes.Message) {
 	if _, asks := m.Body.(List); asks {
 		env.Send(m.From, s.list(env))
@@ -116,7 +118,7 @@ func (s *store) Receive(env nodes.Env, m nodes.Message) {
 	case Fetch:
 		x := s.objects[plain(s.bug, b.Name)]
 		env.Send(m.From, Given{b.Name, x.commit, x.data})
-	case Given: // a copy
+	case Given: // the reply to the Fetch that a Copy caused
 		if NameOf(b.Data) == b.Name {
 			s.put(env, record{Name: b.Name, Commit: b.Commit, Data: b.Data})
 		}
@@ -129,7 +131,7 @@ func (s *store) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// Wake has nothing to do.
+// Wake does nothing, because a store has no timers.
 func (s *store) Wake(nodes.Env, string) {}
 
 func (s *store) put(env nodes.Env, r record) {
@@ -164,7 +166,8 @@ func (s *store) drop(env nodes.Env, names []string) {
 	env.Emit(Dropped{len(names)})
 }
 
-// plain is an object's name; by mistake there are two for each.
+// plain returns the name under which a store keeps an object. It differs from name only with the bug sweep-by-spelling,
+// in which compactions spell names in upper case.
 func plain(bug, name string) string {
 	if bug == bySpelling {
 		return strings.ToLower(name)

@@ -6,11 +6,12 @@ import (
 	"math/big"
 )
 
-// precision is that of real numbers in models: they are taken as whole multiples of its inverse, so that sums do not depend on the
-// order of rows, nor on anything else.
+// precision is the scale of the fixed-point numbers in models. Values are rounded to multiples of 1/precision, so that
+// sums are exact and independent of the order of rows.
 const precision = 1 << 16
 
-// fixed is a number as models take it; ok is false if it has no part in them: it is null, NaN, or too large.
+// fixed converts a cell to a fixed-point number. ok is false if a model cannot use the cell: it is null, text, NaN or
+// too large.
 func (x cell) fixed() (n int64, ok bool) {
 	const most = 1 << 40
 	f := x.f
@@ -23,13 +24,14 @@ func (x cell) fixed() (n int64, ok bool) {
 	return int64(math.Round(f * precision)), true
 }
 
-// train fits a model. The error is why there is none.
+// train fits a linear model to a table by least squares. It returns an error if the request is invalid, or if the rows
+// do not determine a model.
 func (v *view) train(b Train) (m Model, err error) {
 	t, known := TableOf(b.Table)
 	if !known {
 		return m, errors.New("there is no table " + b.Table)
 	}
-	var columns []int // the target last
+	var columns []int // indexes of the predictors, followed by that of the target
 	for _, name := range append(append([]string{}, b.By...), b.Target) {
 		i := t.column(name)
 		if i < 0 || t.Columns[i].Type == "text" {
@@ -45,7 +47,7 @@ func (v *view) train(b Train) (m Model, err error) {
 		return m, nil
 	}
 	width := len(columns) + 1
-	sums := make([]*big.Int, width*width) // of products: the constant, the columns, the target
+	sums := make([]*big.Int, width*width) // sums of pairwise products of the constant, the predictors and the target
 	for i := range sums {
 		sums[i] = new(big.Int)
 	}
@@ -74,7 +76,7 @@ func (v *view) train(b Train) (m Model, err error) {
 			for i, a := range values {
 				for j, b := range values[i:] {
 					sums[i*width+i+j].Add(sums[i*width+i+j], product.Mul(x.SetInt64(a), y.SetInt64(b)))
-					floats[i*width+i+j] += float64(raw(i) * raw(i+j)) // rounded alike on every processor
+					floats[i*width+i+j] += float64(raw(i) * raw(i+j)) // the conversion prevents a fused multiply-add
 				}
 			}
 		}
@@ -95,12 +97,13 @@ func (v *view) train(b Train) (m Model, err error) {
 	return m, nil
 }
 
-// solve finds the weights with the least squares, exactly, by elimination. It returns none if there is not one answer.
+// solve solves the normal equations exactly, by Gauss-Jordan elimination. It returns the weights and the mean squared
+// error, or nil if the solution is not unique.
 func solve(moments [][]*big.Rat, rows int) (weights []float64, squares float64) {
 	n := len(moments) - 1
 	var factor, part big.Rat
 	for i := range n {
-		if moments[i][i].Sign() == 0 { // what is left of a square is 0 only where the column depends on those before
+		if moments[i][i].Sign() == 0 { // a zero pivot means that the column depends linearly on earlier columns
 			return nil, 0
 		}
 		for j := range moments {

@@ -12,7 +12,8 @@ import (
 
 const idMost = intake.NameBytes
 
-// validate is [replicated.Design.Validate]. The engine checks rows and SQL when it parses them.
+// validate refuses a request that was sent to the wrong kind of node, or has an invalid id. The engine checks rows and
+// SQL when it parses them. validate implements [replicated.Design.Validate].
 func validate(n *replicated.Node, t nodes.Topology, request any) any {
 	role := n.Beside().(*member).Node
 	var id string

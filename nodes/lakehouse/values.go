@@ -8,16 +8,16 @@ import (
 	"strconv"
 )
 
-// A Table is what its rows are made of.
+// A Table is the schema of a table.
 type Table struct {
 	Name    string
 	Columns []Column
 }
 
-// A Column has a type of SQLite: "integer", "real" or "text".
+// A Column has a name and an SQLite type: "integer", "real" or "text".
 type Column struct{ Name, Type string }
 
-// Tables are all there are.
+// Tables returns the schemas of all tables.
 func Tables() []Table {
 	return []Table{
 		{"sales", []Column{{"sale", "integer"}, {"day", "integer"}, {"city", "text"}, {"price", "real"}}},
@@ -44,17 +44,17 @@ func (t Table) column(name string) int {
 	return -1
 }
 
-// A Value is a number, a string or null, as JSON writes it. In a column of real numbers "NaN" is not a string.
+// A Value is the JSON text of a number, a string or null. In a column of type real, the string "NaN" stands for NaN.
 type Value string
 
-// Null is the value of what is not known.
+// Null is the SQL value NULL.
 const Null Value = "null"
 
-// Text is a string as a value.
+// Text returns the Value of a string.
 func Text(s string) Value {
 	data, err := json.Marshal(s)
 	if err != nil {
-		panic(err) // of a string there is none
+		panic(err) // cannot fail for a string
 	}
 	return Value(data)
 }
@@ -67,7 +67,8 @@ func (v Value) MarshalJSON() ([]byte, error) {
 	return []byte(v), nil
 }
 
-// UnmarshalJSON implements json.Unmarshaler. The same value becomes the same text, however it was written.
+// UnmarshalJSON implements json.Unmarshaler. It normalizes the escapes in a string, so that equal strings have equal
+// Values.
 func (v *Value) UnmarshalJSON(data []byte) error {
 	switch data[0] {
 	case '"':
@@ -84,7 +85,7 @@ func (v *Value) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-const quoted = 40 // bytes of a value that stand in an error
+const quoted = 40 // maximum bytes of a value that an error quotes
 
 type kind uint8
 
@@ -95,7 +96,7 @@ const (
 	text
 )
 
-// A cell is a value in memory.
+// A cell is a parsed Value.
 type cell struct {
 	kind kind
 	n    int64
@@ -103,7 +104,7 @@ type cell struct {
 	s    string
 }
 
-// cell reads a value for a column.
+// cell parses a value for this column. It returns an error if the value does not have the column's type.
 func (c Column) cell(v Value) (x cell, err error) {
 	if v == Null || v == "" {
 		return x, nil
@@ -133,7 +134,7 @@ func (c Column) cell(v Value) (x cell, err error) {
 	return x, nil
 }
 
-// value writes a cell.
+// value encodes a cell as a Value.
 func (x cell) value() Value {
 	switch x.kind {
 	case whole:
@@ -146,7 +147,8 @@ func (x cell) value() Value {
 	return Null
 }
 
-// Float is a number that is not whole by its type, as a value.
+// Float returns the Value of a floating-point number. The text always has a decimal point or an exponent, so that it
+// differs from an integer. NaN and the infinities become strings.
 func Float(f float64) Value {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return Text(strconv.FormatFloat(f, 'g', -1, 64))
@@ -162,8 +164,8 @@ func Float(f float64) Value {
 
 func blob(b []byte) Value { return Text("x'" + hex.EncodeToString(b) + "'") }
 
-// compare orders two cells as SQLite does. It is sure of two numbers or two strings, but for whole numbers beside others that are so
-// large that they are not exact.
+// compare orders two cells as SQLite does. sure is false if the order may differ from SQLite's: for null or NaN, for a
+// string and a number, and for an integer and a float if either is too large to convert exactly.
 func (x cell) compare(y cell) (order int, sure bool) {
 	const exact = 1 << 53
 	switch {

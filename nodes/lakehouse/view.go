@@ -7,22 +7,24 @@ import (
 	"github.com/fxamacker/cbor/v2"
 )
 
-// A view is one snapshot, as far as this engine has its objects in memory. What it lacks it lists: whoever reads fetches that, and
-// reads again from the beginning.
+// A view reads one snapshot from the objects in the engine's cache. It lists the objects that are not cached in
+// missing. The caller then fetches them, and repeats the whole read.
 type view struct {
 	e       *engine
 	tip     Tip
 	missing []string
-	read    map[string]int // files that were looked at, with their sizes
+	read    map[string]int // the files that were read, with their sizes in bytes
 	skipped map[string]bool
-	before  uint64 // only files with lower numbers, and all rows of them: what a delete is about; 0: all
+	// before is the number of a delete that is being evaluated, or 0. If it is set, the view shows only the files with
+	// lower numbers, and includes their deleted rows.
+	before uint64
 }
 
 func (e *engine) view(tip Tip) *view {
 	return &view{e: e, tip: tip, read: map[string]int{}, skipped: map[string]bool{}}
 }
 
-// object is one that this engine has; nil if it does not.
+// object returns a cached object. If the object is not cached, it adds the name to v.missing and returns nil.
 func (v *view) object(name string) *known {
 	k := v.e.objects[name]
 	if k == nil && !slices.Contains(v.missing, name) {
@@ -31,7 +33,7 @@ func (v *view) object(name string) *known {
 	return k
 }
 
-// table is the version of a table in this snapshot; nil if it is missing.
+// table returns a table's version in this snapshot, or nil if that object is not cached.
 func (v *view) table(name string) *Snapshot {
 	x := v.tip.version(name)
 	if x.Name == "" {
@@ -45,7 +47,7 @@ func (v *view) table(name string) *Snapshot {
 		s := &Snapshot{}
 		if err := cbor.Unmarshal(k.data, s); err != nil {
 			panic(fmt.Sprintf("lakehouse: decode object %s as a table version: %v",
-				x.Name, err)) // its name is its hash
+				x.Name, err)) // cannot happen: the hash was verified
 		}
 		s.know(x.Number)
 		k.version = s
@@ -58,7 +60,7 @@ func (t *Tip) version(table string) Version {
 	return t.Tables[slices.IndexFunc(t.Tables, func(x Version) bool { return x.Table == table })]
 }
 
-// files are those that this view has of a table.
+// files returns the files of a table version that this view shows.
 func (v *view) files(t *Snapshot) []File {
 	if v.before == 0 {
 		return t.Files
@@ -66,7 +68,8 @@ func (v *view) files(t *Snapshot) []File {
 	return slices.DeleteFunc(slices.Clone(t.Files), func(f File) bool { return f.Number >= v.before })
 }
 
-// rows are those of a file that nobody has deleted.
+// rows returns the rows of a file that no delete has removed, or nil if the file is not cached. v.ready must have
+// succeeded, unless v.before is set.
 func (v *view) rows(t *Snapshot, f *File) []row {
 	k := v.object(f.Name)
 	if k == nil {
@@ -78,7 +81,7 @@ func (v *view) rows(t *Snapshot, f *File) []row {
 		rows, err := table.read(k.data)
 		if err != nil {
 			panic(fmt.Sprintf("lakehouse: decode object %s as a data file of table %s: %v",
-				f.Name, t.Table, err)) // its name is its hash
+				f.Name, t.Table, err)) // cannot happen: the hash was verified
 		}
 		for i := range rows {
 			if !f.Compacted {
@@ -111,13 +114,14 @@ func (v *view) rows(t *Snapshot, f *File) []row {
 	return k.shown
 }
 
-// A deletion is a delete from a table.
+// A deletion identifies a delete by its table and its snapshot number.
 type deletion struct {
 	table  string
 	number uint64
 }
 
-// ready works out which rows the deletes of this snapshot took, of those that this engine has not seen yet. It says whether it could.
+// ready evaluates each of the snapshot's deletes that the engine has not evaluated yet, and caches the positions of the
+// deleted rows. It returns false if objects are missing.
 func (v *view) ready() bool {
 	for _, x := range v.tip.Tables {
 		t := v.table(x.Table)
