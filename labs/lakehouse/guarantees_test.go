@@ -144,7 +144,7 @@ func TestListingsRevealUnknownCommits(t *testing.T) {
 	for _, g := range guarantees(top) {
 		if g.ID == "T1" || g.ID == "T5" {
 			if r := g.Checker.Check(s.History); r.Verdict != history.Pass {
-				t.Errorf("%s is %v: %s", g.ID, r.Verdict, r.Reason)
+				t.Errorf("%s: got verdict %v, want pass; reason: %s", g.ID, r.Verdict, r.Reason)
 			}
 		}
 	}
@@ -273,7 +273,7 @@ func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
 			}
 			r := g.Checker.Check(s.History)
 			if c.breaks == "" && r.Verdict != history.Pass || c.breaks == g.ID && r.Verdict != history.Fail {
-				t.Errorf("%s: %s is %v: %s", c.about, g.ID, r.Verdict, r.Reason)
+				t.Errorf("%s: %s got verdict %v, want pass without a mutation and fail with one; reason: %s", c.about, g.ID, r.Verdict, r.Reason)
 			} else if c.breaks != "" {
 				t.Log(r.Reason)
 			}

@@ -23,7 +23,7 @@ func expectSales(t *testing.T, c *requesttest.Cluster, want int) {
 	t.Helper()
 	got := requesttest.Each[lakehouse.Rows](c, "eb", lakehouse.SQL{Text: "select count(*) from sales"})
 	if got.Rows[0][0] != whole(want) {
-		t.Errorf("sales has %v rows, want %d", got.Rows, want)
+		t.Errorf("number of rows in sales: got %v, want %d", got.Rows, want)
 	}
 }
 
@@ -75,7 +75,7 @@ func TestOracleAcceptsNulInText(t *testing.T) {
 	defer p.close()
 	p.do(salesIn("a", "u\x00'", 1))
 	if got := p.query("select city from sales"); got[0][0] != lakehouse.Text("u\x00'") {
-		t.Errorf("the oracle has %v", got)
+		t.Errorf("city in the oracle: got %v, want the text with its NUL byte and quote", got)
 	}
 }
 

@@ -37,7 +37,7 @@ func TestObjectThatMismatchesItsNameCountsAsMissing(t *testing.T) {
 		e.fetch(p, name, func(_ nodes.Env, k *known, nowhere bool) { got, answered, gone = k, true, nowhere })
 		for i := range 3 {
 			if answered {
-				t.Fatalf("after %d stores that gave something else the engine has an answer: %v", i, got)
+				t.Fatalf("the fetch finished after only %d corrupt replies: got %v, want no result yet", i, got)
 			}
 			b := Given{Name: name, Data: []byte("another file")}
 			if i == good {
@@ -49,7 +49,7 @@ func TestObjectThatMismatchesItsNameCountsAsMissing(t *testing.T) {
 			}
 		}
 		if !answered || gone != (good == 3) || (got == nil) != gone || got != nil && string(got.data) != string(data) {
-			t.Errorf("%d stores gave something else, and the engine has %v, and takes the object to be nowhere: %v", good, got, gone)
+			t.Errorf("after %d corrupt replies: got object %v and nowhere = %v, want the data unless all 3 were corrupt", good, got, gone)
 		}
 	}
 }
@@ -59,7 +59,7 @@ func TestLateReplyDoesNotReviveExpiredSnapshot(t *testing.T) {
 	e.learn(Tip{Number: 9, Oldest: 7})
 	e.learn(Tip{Number: 5, Oldest: 4}) // an older reply that arrives late
 	if _, kept := e.seen[5]; kept || len(e.seen) != 1 || e.oldest != 7 {
-		t.Errorf("the engine goes by %v, from %d on", e.seen, e.oldest)
+		t.Errorf("got cached snapshots %v and oldest snapshot %d, want only snapshot 9 and oldest 7", e.seen, e.oldest)
 	}
 }
 
@@ -68,6 +68,6 @@ func TestCommitFromOldLogMatchesAnyRetry(t *testing.T) {
 	c.Do(nil, Begin{ID: "open"})
 	c.Done["done"] = 1
 	if got := c.Do(nil, Begin{"done", 7}); got != (Committed{1}) || len(c.Digests) > 0 {
-		t.Errorf("the retry got %v, and the catalog has the digests %v", got, c.Digests)
+		t.Errorf("retry: got reply %v and digests %v, want snapshot 1 and no digests", got, c.Digests)
 	}
 }

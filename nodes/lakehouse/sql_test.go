@@ -56,15 +56,15 @@ func TestDataFileRowsRoundTrip(t *testing.T) {
 	for i := range rows {
 		for j, x := range rows[i].cells {
 			if y := back[i].cells[j]; x != y && !(x.f != x.f && y.f != y.f) || back[i].place != rows[i].place {
-				t.Errorf("row %d, column %d: %v became %v", i, j, x, y)
+				t.Errorf("row %d, column %d: wrote %v, read %v, want the same value and position", i, j, x, y)
 			}
 		}
 	}
 	if again := sales.write("c1/1", rows); NameOf(again) != NameOf(data) {
-		t.Error("the same rows of the same commit make another file")
+		t.Error("writing the same rows for the same commit gave different files")
 	}
 	if other := sales.write("c1/2", rows); NameOf(other) == NameOf(data) {
-		t.Error("two commits share a file")
+		t.Error("writing the same rows for two commits gave the same file")
 	}
 }
 
@@ -91,13 +91,13 @@ func TestFilePruningMissesNoRow(t *testing.T) {
 		}
 		got, err := parts.e.sql().query(parts, text)
 		if err != nil || !reflect.DeepEqual(got, want) || len(want) == 0 && !strings.Contains(text, "=null") {
-			t.Errorf("%s: %v, and %v from one file; %v", text, got, want, err)
+			t.Errorf("%s: got %v from 10 files, want %v as from one file; error: %v", text, got, want, err)
 		}
 		for name := range parts.read {
 			delete(parts.skipped, name)
 		}
 		if len(parts.skipped) != skips {
-			t.Errorf("%s skips %d of 10 files, and should skip %d", text, len(parts.skipped), skips)
+			t.Errorf("%s: got %d of 10 files skipped, want %d", text, len(parts.skipped), skips)
 		}
 	}
 }
@@ -111,11 +111,11 @@ func TestImpureQueryIsRejected(t *testing.T) {
 		"select count(*) from sales a, sales b, sales c", "select a.sale from sales a, sales b", "select zeroblob(100000000)",
 	} {
 		if rows, err := v.e.sql().query(v, text); err == nil {
-			t.Errorf("%q is answered with %v", text, rows)
+			t.Errorf("query %q: got rows %v, want an error", text, rows)
 		}
 	}
 	if rows, err := v.e.sql().query(v, "select count(*) from sales -- all"); err != nil || rows[0][0] != "300" {
-		t.Error("after refusals:", rows, err)
+		t.Error("counting after the rejected queries: want 300 and no error, got", rows, err)
 	}
 }
 
@@ -129,7 +129,7 @@ func TestPredicateMayOnlyFilterRows(t *testing.T) {
 		"1) limit 1 /*": false, "1 /* all */": true, "1" + strings.Repeat("+length(city)", callsMost+1): false,
 	} {
 		if err := v.e.sql().predicate("sales", text); (err == nil) != fine {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("predicate %q was wrongly accepted or rejected: got error %v", text, err)
 		}
 	}
 	places, err := v.e.sql().where(v, "sales", "day<3")
@@ -148,10 +148,10 @@ func TestExpensiveQueryIsRejected(t *testing.T) {
 		"file":   "vacuum into '" + t.TempDir() + "/copy'",
 	} {
 		if _, err := v.e.sql().query(v, text); err == nil {
-			t.Errorf("%s: the query was answered", name)
+			t.Errorf("%s: got a result, want an error", name)
 		}
 		if rows, err := v.e.sql().query(v, "select count(*) from sales"); err != nil || rows[0][0] != "400" {
-			t.Errorf("%s: the next query got %v, %v", name, rows, err)
+			t.Errorf("%s: the next query got rows %v and error %v, want a count of 400", name, rows, err)
 		}
 	}
 }
@@ -165,7 +165,7 @@ func TestDeepPredicateIsRejectedOrEvaluated(t *testing.T) {
 				continue
 			}
 			if _, err := v.e.sql().where(v, "sales", text); err != nil {
-				t.Errorf("%d times %q: %v", depth, term, err)
+				t.Errorf("evaluating an accepted predicate with %d times %q: %v", depth, term, err)
 			}
 		}
 	}
