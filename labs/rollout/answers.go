@@ -15,8 +15,8 @@ import (
 // This file judges the answers that users got.
 
 const (
-	forgotten      = r.Lease + time.Second                 // after a rollback, no user gets the version
-	comparedWithin = r.JudgedWithin + 250*time.Millisecond // after the shadow step, all differences are known
+	forgotten      = r.Lease + time.Second                 // time after a rollback until no user gets the version
+	comparedWithin = r.JudgedWithin + 250*time.Millisecond // time after the shadow step until all differences are known
 )
 
 // wrongly returns the failure for an answer. The formatted text follows the user and the version.
@@ -26,7 +26,8 @@ func (f *facts) wrongly(a *ask, format string, args ...any) history.Result {
 		seconds(op.Call), op.Node, a.in.User, op.Client, a.out.Version, fmt.Sprintf(format, args...))
 }
 
-// oneVersion skips the versions whose programs are unknown: those that an administrator released to third-party nodes.
+// oneVersion checks V1. It skips the versions whose programs are unknown: those that an administrator released to
+// third-party nodes.
 func oneVersion(f *facts) history.Result {
 	versions, answers := map[int]bool{}, 0
 	for i := range f.asks {

@@ -12,7 +12,7 @@ import (
 	r "faultlab/nodes/rollout"
 )
 
-// idOf is the name of what an operator asks.
+// idOf returns the ID of an operator's request, or "" if the request has none.
 func idOf(in any) string {
 	switch b := in.(type) {
 	case r.Publish:
@@ -27,7 +27,7 @@ func idOf(in any) string {
 	return ""
 }
 
-// entryOf is the entry that an operator was told of.
+// entryOf returns the log entry in a reply to an operator, or 0 if the reply has none.
 func entryOf(out any) uint64 {
 	switch b := out.(type) {
 	case r.Published:
@@ -44,8 +44,8 @@ func entryOf(out any) uint64 {
 	return 0
 }
 
-// configLinearizable judges the replies that operators got. Where the controllers have reported their log, it also compares
-// the replies with the log.
+// configLinearizable checks V7 on the replies that operators got. If the controllers have reported their log, it also
+// compares the replies with the log.
 func configLinearizable(f *facts) history.Result {
 	res := repliesInOrder(f.h)
 	if res.Verdict == history.Fail || !f.logged {
@@ -54,10 +54,10 @@ func configLinearizable(f *facts) history.Result {
 	return linearizable(f)
 }
 
-// repliesInOrder checks that the entries in operators' replies are one order that agrees with real time.
+// repliesInOrder checks that the entries in operators' replies form a single order that agrees with real time.
 func repliesInOrder(h *history.History) history.Result {
 	made, seen, replies := map[uint64]*history.Op{}, map[uint64]*history.Op{}, 0
-	first := map[string]int{} // by id: the first submission, whose reply a duplicate repeats later
+	first := map[string]int{} // by id, the first submission; a later duplicate repeats its reply
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if id := idOf(op.In); id != "" {
@@ -141,25 +141,25 @@ func freezeHolds(f *facts) history.Result {
 	return judging.Enough(res, freezes, 1, "freezes took effect")
 }
 
-// thaws says that an entry is one of those that are taken while all is frozen.
+// thaws reports whether an entry is allowed during a freeze.
 func thaws(e, before *entry) bool {
 	switch e.What {
 	case "Rollback", "Return", "Freeze":
 		return true
-	case "Advance": // that took a version back for its answers
+	case "Advance": // allowed only if it stopped the version
 		return e.Trial == 0 && e.Proven == before.Proven
 	}
 	return false
 }
 
-// A change is an entry, as the model has it; a look is a read of the state.
+// Inputs of the linearizability model. A change appends the entry with that number, and a look reads the state.
 type (
 	change uint64
 	look   struct{}
 )
 
-// linearizable wants one order of all changes and looks. A change of the log's own is an operation that began before all and
-// was over when a controller first told of it.
+// linearizable checks that the log's entries and the operators' reads are linearizable. An entry that no client
+// requested becomes an operation that lasts from the start of the run until a controller first reported the entry.
 func linearizable(f *facts) history.Result {
 	model := linear.Model[uint64]{
 		Name: "a log of changes", Init: 1,
@@ -203,7 +203,7 @@ func linearizable(f *facts) history.Result {
 			}
 		case r.Publish, r.Start, r.Rollback, r.Freeze:
 			if n == 0 {
-				continue // it was refused, or came to nothing, or was under way already
+				continue // it created no entry: it was refused or lost, or its rollback was already in progress
 			}
 			if told := entryOf(op.Out); told != 0 && told != n {
 				return history.Refuted([]int{i}, "%s was acknowledged as log entry %d, but was logged as entry %d",
@@ -235,7 +235,7 @@ func linearizable(f *facts) history.Result {
 	}.Check(&clients)
 }
 
-// shows says whether what an operator was told is what the log says at that entry.
+// shows reports whether a reply to State matches the log at the reply's entry.
 func (f *facts) shows(at r.At) bool {
 	e := f.entry(at.Entry)
 	if e == nil {

@@ -14,46 +14,46 @@ import (
 	r "faultlab/nodes/rollout"
 )
 
-// facts holds what the checks need to know about a history: the content of each log entry, and the answer that each
-// user should have got. Users are assigned to versions by the rules in REFERENCE.md, without the nodes' code.
+// facts is the data that the checks derive from a history: the content of each log entry, and the answer that each user
+// should have got. It assigns users to versions by the rules in REFERENCE.md, without the nodes' code.
 type facts struct {
 	h        *history.History
 	regions  []string
 	failover time.Duration
 	logged   bool // the nodes have reported their log; third-party nodes do not
 	versions map[int]r.Version
-	entries  []entry // in their order, without gaps from the first that is known
-	asks     []ask   // that were answered, in the order of call
+	entries  []entry // the known log entries, sorted by number
+	asks     []ask   // answered user requests, in the order in which they were sent
 	rollouts []*trial
 	runs     map[run]result
 	loaded   map[int]*r.Program
-	often    map[int]bool // versions that fail one request in four, of those that were looked at
+	often    map[int]bool // cache for failsOften, by version
 }
 
 var seconds = judging.Seconds
 
-// An entry is what the log says from then on.
+// An entry is one change in the controllers' log, with the resulting rollout state.
 type entry struct {
 	r.Changed
-	at time.Duration // when a controller first said so
+	at time.Duration // when a controller first reported the entry
 }
 
-// An ask is a request of a user that was answered.
+// An ask is a user's request that was answered.
 type ask struct {
 	op      int
 	in      r.Ask
 	out     r.Answer
-	entry   *entry // that it was answered at; nil if nobody said what that is
-	region  int    // the user's
-	trial   bool   // the user tries the version that was under way then
-	variant string // that the user should get of the version that it got
+	entry   *entry // the entry that the answer names; nil if no controller reported it
+	region  int    // the index of the user's region
+	trial   bool   // the rollout step at that entry includes the user
+	variant string // the user's correct variant for the version that answered
 }
 
 type run struct {
 	version int
 	variant string
 	input   string
-	off     bool // without flags
+	off     bool // run without flags, as in a shadow test
 }
 
 type result struct {
@@ -94,7 +94,7 @@ func factsOf(t nodes.Topology) func(*history.History) *facts {
 	}
 }
 
-// readLog puts the log together from what controllers have said of it.
+// readLog reconstructs the log from the controllers' Changed events.
 func (f *facts) readLog() {
 	seen := map[uint64]bool{1: true}
 	for i := range f.h.Events {
@@ -129,12 +129,13 @@ func (f *facts) ask(op int, in r.Ask, out r.Answer) ask {
 	return a
 }
 
-// The steps, and how many of ten thousand users of the first region the second and the third reach.
-const whole = 3 // the step at which all of the first region has the version
+// whole is the first step that includes all users of the first region.
+const whole = 3
 
+// shares has the share of the first region's users that each earlier step includes, in units of 1/10,000.
 var shares = [whole]uint64{0, 500, 2500}
 
-// tries says whether a step of a version has come to a user.
+// tries reports whether a step of a version's rollout includes a user.
 func (f *facts) tries(version, step int, user uint64) bool {
 	region := int(user % uint64(len(f.regions)))
 	if step >= whole {
@@ -143,7 +144,7 @@ func (f *facts) tries(version, step int, user uint64) bool {
 	return region == 0 && bucket("ring", version, user) < shares[step]
 }
 
-// variant is what a user gets of a version.
+// variant returns the A/B variant that a user should get for a version.
 func (f *facts) variant(version int, user uint64) string {
 	if bucket("variant", version, user) < 100*uint64(f.versions[version].Config.B) {
 		return "b"
@@ -151,7 +152,7 @@ func (f *facts) variant(version int, user uint64) string {
 	return "a"
 }
 
-// bucket is FNV-1a of PURPOSE/VERSION/USER, modulo ten thousand.
+// bucket returns the 64-bit FNV-1a hash of PURPOSE/VERSION/USER, modulo 10,000.
 func bucket(purpose string, version int, user uint64) uint64 {
 	var buf [64]byte
 	text := append(append(buf[:0], purpose...), '/')
@@ -163,7 +164,7 @@ func bucket(purpose string, version int, user uint64) uint64 {
 	return hash % 10_000
 }
 
-// run is what a version gives for an input.
+// run returns the correct result of a version for an input. If off is true, the version runs without its flags.
 func (f *facts) run(version int, variant, input string, off bool) result {
 	key := run{version, variant, input, off}
 	if known, ok := f.runs[key]; ok {
@@ -196,13 +197,13 @@ func (f *facts) runWith(version int, variant, input string, flags map[string]int
 // A trial is the rollout of one version.
 type trial struct {
 	version int
-	steps   []*entry      // with which each step began
-	ended   *entry        // with which it was over; nil if it is not
-	proven  bool          // it passed all steps
-	until   time.Duration // when it was over
+	steps   []*entry      // the entry at which each step started
+	ended   *entry        // the entry that ended the rollout; nil if it did not end
+	proven  bool          // the version passed all steps and became stable
+	until   time.Duration // when the rollout ended
 }
 
-// trials are all rollouts, in their order.
+// trials returns all rollouts in the log, in order.
 func (f *facts) trials() (all []*trial) {
 	var now *trial
 	for i := range f.entries {
@@ -227,5 +228,6 @@ func (f *facts) faultFree(from, to time.Duration) bool {
 	return judging.FaultFree{Of: judging.Any &^ judging.Administers, Grace: f.failover}.Between(f.h, from, to)
 }
 
-// asked says whether a change of that name was asked for by a client of the history.
+// asked reports whether a change with this ID comes from a client in the history, not from the leader or an admin
+// operation.
 func asked(id string) bool { return id != "" && !strings.HasPrefix(id, admin) }

@@ -19,8 +19,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	return standard.Tiered(slices.Concat(safety(known), availability(t)), checks(t, known))
 }
 
-// safety returns the guarantees other than availability and recovery. Those that are Inside need the controllers' log: no
-// reply says which version was at which step at an entry, or whose change an entry is.
+// safety returns the guarantees other than availability and recovery. Those marked Inside need the controllers' log,
+// because replies show neither a version's rollout step at an entry nor the request that caused an entry.
 func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 	return []labs.Guarantee{
 		{
@@ -84,7 +84,7 @@ func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 
 // checks returns the implementation checks.
 func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
-	// Admin operations have no deadline, because a rollback or a release is rightly rejected at times.
+	// Admin operations have no deadline, because the controllers may correctly reject a rollback or a release.
 	return append(standard.Raft(t, r.Groups(t), standard.RaftIDs{Elections: "V9", Votes: "V10", KeepUp: "V11"}),
 		labs.Guarantee{
 			ID: "V14", Name: "sticky-version", Inside: true,

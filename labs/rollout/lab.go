@@ -1,5 +1,5 @@
 // Package rollout is the lab of the rollout system in nodes/rollout: its topology, the requests of users and operators,
-// and its guarantees and implementation checks V1 to V17, A1 to A3, R1 and R2. README.md describes the design, and
+// and its guarantees and implementation checks V1 to V17, A1 to A3, R1, R2 and R4. README.md describes the design, and
 // REFERENCE.md lists the guarantees.
 package rollout
 
@@ -24,7 +24,7 @@ var readme string
 //go:embed REFERENCE.md
 var reference string
 
-// Lab returns the lab.
+// Lab returns the lab of the rollout system.
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "rollout",
@@ -34,18 +34,18 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1, // 1 judges R1 by kind
+		Edition:  1, // edition 1 judges R1 for each kind of request
 		Outcome:  outcome,
 		Writes:   isControl,
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
-		FailureIsFinal: true, // a change has a name, under which it is done once; and an answer to a user changes nothing
+		FailureIsFinal: true, // a change is applied at most once per id, and a user's request changes nothing
 
 		Operations: operations,
 		Resolve:    crew.Resolve,
 		Guarantees: guarantees,
-		// Cuts of a region, bad releases and rollbacks have turns of their own, for most promises speak of them; and so has the
-		// loss of all controllers at once.
+		// The added faults give extra weight to the scenarios that most guarantees need: isolated regions, bad
+		// releases, rollbacks, and the loss of all controllers at once.
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=7s",
 			"partition:region:for=10s", "ops:bad-release", "ops:rollback",
 			"kill:role:for=8s", "power-loss:role:for=6s", "duplicate:late"),
@@ -55,7 +55,8 @@ func Lab() labs.Lab {
 	})
 }
 
-// topology is a controller and four servers in each region, or more servers. The servers of a pool stand in two zones.
+// topology returns three regions, each with one controller and at least four servers. The servers of each pool are
+// spread over two zones.
 func topology(n int) (nodes.Topology, error) {
 	if n == 0 {
 		n = 15
@@ -79,15 +80,16 @@ func topology(n int) (nodes.Topology, error) {
 	return t, nil
 }
 
-// crew is all controllers. Most of what strikes at a role takes them all.
+// crew is the role that consists of all controllers. Most faults that target a role pick this one, and so affect all
+// controllers at once.
 var crew = labs.Crew{Role: "all controllers", Has: func(id nodes.ID) bool { return controls(string(id)) }}
 
 func ground(t nodes.Topology) nemesis.Ground { return crew.Ground(t, r.Groups(t), 2) }
 
 func controls(id string) bool { return strings.HasPrefix(id, "k") }
 
-// outcome says what a reply means. Whoever is told that nothing came of it yet may have been heard before, but users change
-// nothing.
+// outcome classifies a reply. A user's request or a Compare changes nothing, so NotNow means that it failed. For an
+// operator's change, NotNow stays unknown, because an earlier attempt may have been applied.
 func outcome(in, out any) history.Outcome {
 	if _, asks := in.(r.Ask); asks {
 		if _, answered := out.(r.Answer); !answered {
@@ -102,8 +104,8 @@ func isCompare(in any) bool {
 	return compares
 }
 
-// isControl reports whether an operation is for the controllers. All of these count as writes for the cues of faults,
-// because releases change only every few seconds.
+// isControl reports whether an operation is for the controllers. All such operations count as writes for faults that a
+// write triggers, because real changes happen only every few seconds.
 func isControl(op *history.Op) bool {
 	_, byUser := op.In.(r.Ask)
 	return !byUser

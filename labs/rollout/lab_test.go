@@ -32,7 +32,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 40 * time.Second, Nemesis: faults}, "rollout: a request waited for the log")
 }
 
-// All controllers are gone: users are served as ever, and nothing can be released.
+// While all controllers are down, users are still served, and no version can be released.
 func TestUsersAreServedWithoutControllers(t *testing.T) {
 	for seed := uint64(1); seed <= 2; seed++ {
 		run := trial.Do(t, labs.Options{Seed: seed, Plan: labstest.Plan(t, "no-controllers"), Time: 35 * time.Second})

@@ -6,7 +6,7 @@ import (
 	r "faultlab/nodes/rollout"
 )
 
-// protocol declares the requests that external nodes get.
+// protocol returns the requests that an external implementation of a node must serve.
 func protocol() []labs.Endpoint {
 	return append([]labs.Endpoint{
 		standard.Endpoint("Runs the version that is rolled out to the user on an input.",

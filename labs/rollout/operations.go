@@ -12,9 +12,9 @@ import (
 	r "faultlab/nodes/rollout"
 )
 
-const drawn = 30 // releases and rollbacks that the nemesis can draw of each sort
+const drawn = 30 // number of distinct good releases, bad releases and rollbacks that the nemesis picks from
 
-// operations are what an administrator may ask of the service, beside what every group of consensus can be asked for.
+// operations lists the admin operations: those of every Raft group, and those of the rollout system.
 var operations = append(labs.Administered(r.Groups),
 	labs.Operation{
 		Kind: "ops", Name: "release", About: "a good version is released, replacing any rollout in progress",
@@ -49,7 +49,7 @@ var operations = append(labs.Administered(r.Groups),
 	},
 )
 
-// admin begins the names of what an administrator asks, which is in no client's history.
+// admin is the prefix of the IDs of admin operations, which do not appear in the clients' history.
 const admin = "admin "
 
 func numbered(what string) func(nodes.Topology) []nemesis.Aim {
@@ -61,7 +61,8 @@ func numbered(what string) func(nodes.Topology) []nemesis.Aim {
 	}
 }
 
-// release makes a version of the number that an aim has. It has no name: whoever is told that all is frozen asks again.
+// release returns a function that builds the Publish request for a target, whose number determines the version. The
+// request has no ID, so that it can succeed when it is retried after a freeze.
 func release(faults []fault) func(nemesis.Aim) any {
 	return func(a nemesis.Aim) any {
 		_, number, _ := strings.Cut(a.Group, " ")

@@ -9,28 +9,29 @@ import (
 )
 
 const (
-	releaseEvery = 300 // requests of the releaser's client, which are ten seconds
-	lookEvery    = 15  // half a second
+	releaseEvery = 300 // requests of the releaser's client between releases, about 10 s
+	lookEvery    = 15  // requests between reads of the state, about 0.5 s
 	patience     = 450
 )
 
-// A releaser is an operator who releases a version every ten seconds, one in three bad, and watches over it: if it gave what
-// it was not meant to when it was given copies of requests, or takes too long, it is taken back.
+// A releaser is an operator that releases a version about every 10 s, and monitors its rollout. Every third version is
+// bad. The releaser rolls a version back if its shadow test shows unintended differences, or if the rollout takes too
+// long.
 type releaser struct {
 	rand    *rand.Rand
 	n       int
 	since   int // requests since the last release
 	entry   uint64
 	program string
-	version int // that was published; 0: none is under way
-	last    int // the highest number that it had
+	version int // the version being released; 0 if there is none
+	last    int // the number of the last version that this releaser published
 	started bool
-	tried   int  // when it was first seen to be past its copies, in requests since the release; 0: it was not
-	looked  bool // at what it gave otherwise
-	amiss   bool // that was not meant
+	tried   int  // the value of since when the shadow step was first seen to be over; 0 until then
+	looked  bool // the results of the shadow test were requested
+	amiss   bool // the shadow test showed an unintended difference
 }
 
-// next is what the releaser asks now; nil: nothing.
+// next returns the releaser's next request, or nil if none is due.
 func (o *releaser) next(c *labs.Client) any {
 	o.since++
 	switch {
@@ -56,7 +57,7 @@ func (o *releaser) next(c *labs.Client) any {
 	return nil
 }
 
-// done hears what came of it.
+// done updates the releaser's state with the result of an operation.
 func (o *releaser) done(op *history.Op) {
 	switch out := op.Out.(type) {
 	case r.Published:
@@ -80,17 +81,17 @@ func (o *releaser) done(op *history.Op) {
 		o.entry = out.Entry
 	default:
 		switch op.In.(type) {
-		case r.Publish: // all is frozen, for a moment
+		case r.Publish: // probably a short freeze, so publish again soon
 			o.since = releaseEvery - lookEvery
-		case r.Start, r.Rollback: // another one is under way, or this one is not any more
+		case r.Start, r.Rollback: // probably another rollout is in progress, or this one has ended
 			o.version = 0
-		case r.Compare: // the controller has forgotten, and will not remember
+		case r.Compare: // the controller has lost the results, and a retry would not help
 			o.looked = true
 		}
 	}
 }
 
-// freezes has all frozen now and then, for a moment.
+// freezes is an operator that occasionally freezes deployments for a short time. It returns nil if no request is due.
 func freezes(c *labs.Client) any {
 	switch c.Number % 400 {
 	case 200:
@@ -101,8 +102,8 @@ func freezes(c *labs.Client) any {
 	return nil
 }
 
-// meddles asks for what mostly cannot be: the rollback of a version that is not under way, and the start of one that is not
-// there.
+// meddles is an operator whose requests should usually be refused: it rolls back and starts version 1, which is one of
+// the founding versions. It returns nil if no request is due.
 func meddles(c *labs.Client) any {
 	switch c.Number % 300 {
 	case 100:

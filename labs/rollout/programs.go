@@ -9,15 +9,15 @@ import (
 	r "faultlab/nodes/rollout"
 )
 
-// This file makes versions. A good one changes what some inputs are answered with. Bad ones really fail, some only with
-// their flag on, which copies of requests do not have.
+// This file generates versions. A good version changes the outputs for some inputs. A bad version has a real defect in
+// its program or configuration. Some defects appear only with a flag on, so the shadow test misses them.
 
-// inputs is how many there are: k0, k1 and so on.
+// inputs is the number of distinct inputs, which are k0, k1 and so on.
 const inputs = 100
 
 func input(n int) string { return fmt.Sprint("k", n) }
 
-// A fault is what is wrong with a version.
+// A fault is the defect of a version.
 type fault string
 
 const (
@@ -31,10 +31,11 @@ const (
 	spins   fault = "loops on 25% of the inputs, with its flag on"
 )
 
-// bad are all faults there are. Those that show only with the flag on come twice, for no others are tried on users.
+// bad lists the defects of bad versions. Those that need a flag are listed twice, because only they get past the shadow
+// test and then fail on users' requests.
 var bad = []fault{divides, flagged, loops, spins, slow, flagged, wrong, fields, spins}
 
-// version makes one: what it changes, and its flags, are drawn.
+// version generates a version with the defect f, and with random flags and output changes.
 func version(rand *rand.Rand, f fault) (program string, config r.Config) {
 	config = r.Config{B: 10 * (1 + rand.IntN(9)), Flags: map[string]int{}}
 	for _, name := range []string{"mode", "fast", "beta"} {
@@ -63,7 +64,8 @@ func version(rand *rand.Rand, f fault) (program string, config r.Config) {
 			breaks = "if n % 4 == 0 and flags.get(\"mode\"):\n        for i in range(1000000):\n            sum += i"
 		}
 	}
-	// What a flag does is another thing in each version, so that whoever reads it with the wrong one is found out.
+	// A flag has a different effect in each version, so that running a program with another version's flags changes its
+	// output.
 	lines := []string{
 		"def answer(input, variant, flags):",
 		"    n = int(input[1:])",
@@ -83,8 +85,8 @@ func version(rand *rand.Rand, f fault) (program string, config r.Config) {
 	return strings.Join(append(lines, "    return sum", ""), "\n"), config
 }
 
-// meant says whether a release was to change what an input is answered with. The one in fifty that is not is what an operator
-// finds among the differences.
+// meant reports whether a difference in a program's output for an input is intended. Only the two inputs that the
+// defect wrong affects are unintended, and the releaser looks for them in the results of the shadow test.
 func meant(program, input string) bool {
 	return !strings.Contains(program, "n % 50 == 17") || !slices.Contains([]string{"k17", "k67"}, input)
 }

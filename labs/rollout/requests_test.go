@@ -13,9 +13,9 @@ func FuzzRequests(f *testing.F) {
 
 func waitsForClient(request, _ any) bool {
 	switch in := request.(type) {
-	case design.Ask: // for the changes that lead to the entry
+	case design.Ask: // waits for the changes that lead to the entry Seen
 		return in.Seen > 1
-	case design.Compare: // for shadow requests
+	case design.Compare: // waits for shadow requests
 		return true
 	}
 	return false

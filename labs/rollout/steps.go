@@ -15,9 +15,9 @@ import (
 
 const (
 	failsOften    = 25                                      // percent of the inputs
-	stoppedWithin = 2*r.JudgedWithin + 500*time.Millisecond // after enough users have tried a version that fails often
-	cutNoticed    = r.SilentAfter + 500*time.Millisecond    // until then the leader may rely on reports from before a cut
-	followsWithin = 2 * time.Second                         // a server learns of a log entry
+	stoppedWithin = 2*r.JudgedWithin + 500*time.Millisecond // from a failing version's 50th request until its rollback
+	cutNoticed    = r.SilentAfter + 500*time.Millisecond    // time in which the leader may rely on reports from before a cut
+	followsWithin = 2 * time.Second                         // time for a server to learn of a log entry
 )
 
 func evidenceFirst(f *facts) history.Result {
@@ -125,7 +125,7 @@ func (f *facts) badTries() map[int][]*history.Op {
 	return tries
 }
 
-// failsOften reports whether a version fails at least failsOften percent of the inputs.
+// failsOften reports whether a version fails on at least failsOften percent of the inputs.
 func (f *facts) failsOften(version int) bool {
 	if often, known := f.often[version]; known {
 		return often
@@ -220,7 +220,7 @@ func waitsForRegions(f *facts) history.Result {
 	return judging.EnoughInFault(res, judged, 1, "faults cut off a region or stopped all controllers")
 }
 
-// behind names the servers that lag behind the log at the end of the run.
+// behind describes each server that lags behind the log at the end of the run.
 func (f *facts) behind() (all []string) {
 	last, due := map[string]uint64{}, uint64(0)
 	for i := range f.entries {

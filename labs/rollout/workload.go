@@ -13,23 +13,23 @@ import (
 )
 
 const (
-	usersMost  = 60 // whom a client speaks for at a time
-	userStays  = 30 // requests, on average
+	usersMost  = 60 // users that one client acts for at a time
+	userStays  = 30 // average number of requests per user
 	stateEvery = 100
 
-	comparedLast = 5 // versions that are asked about in the end
+	comparedLast = 5 // latest versions whose shadow results are read in the final phase
 )
 
-// A workload has clients ask for users. Some are operators too: see operator.go.
+// A workload makes clients send requests on behalf of users. The first clients are also operators: see operator.go.
 type workload struct {
 	layout    *r.Layout
 	users     map[nodes.ID][]*user
-	operators []func(c *labs.Client) any // the first clients: what each asks next as an operator; nil: nothing now
+	operators []func(c *labs.Client) any // for each of the first clients, its next operator request or nil
 	releaser  *releaser
 	final     map[nodes.ID]int
 }
 
-// A user has a number, and remembers the highest entry that it was answered at.
+// A user has a number, and remembers the highest entry in any answer that it got.
 type user struct {
 	number uint64
 	seen   uint64
@@ -41,10 +41,11 @@ func newWorkload(t nodes.Topology, rand *rand.Rand) labs.Workload {
 	return w
 }
 
-// Roles returns the number of clients that include all operators.
+// Roles returns the minimum number of clients, which is one per operator.
 func (w *workload) Roles() int { return len(w.operators) }
 
-// Next has a client ask for one of its users, or as an operator.
+// Next returns a client's next request, as an operator or for one of its users. In the final phase, each client reads
+// the state, and the releaser also reads the latest shadow test results.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final {
 		if n := w.final[c.ID]; n > 0 && c.Place() == 0 {
@@ -69,7 +70,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	}, true
 }
 
-// user is one of those whom a client speaks for. Their numbers are of its region.
+// user picks one of a client's users, and occasionally replaces the oldest with a new one. A user's number maps to the
+// client's region.
 func (w *workload) user(c *labs.Client) *user {
 	all := w.users[c.ID]
 	if len(all) < usersMost || c.Rand.IntN(userStays) == 0 {
@@ -82,14 +84,15 @@ func (w *workload) user(c *labs.Client) *user {
 	return all[c.Rand.IntN(len(all))]
 }
 
-// toControllers is a request to the controller of the client's region, and then to the others.
+// toControllers addresses a request to the controller of the client's region, and after a timeout to the other
+// controllers.
 func (w *workload) toControllers(c *labs.Client, body any) labs.Request {
 	all := w.layout.Controllers
 	first := slices.Index(w.layout.Regions, c.Region)
 	return labs.Request{Body: body, To: slices.Concat(all[first:], all[:first]), Wait: 700 * time.Millisecond, Deadline: 2 * time.Second}
 }
 
-// Done notes what users have seen, and what operators were told.
+// Done records the entry that a user has seen, and passes the first client's results to the releaser.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if a, ok := op.Out.(r.Answer); ok {
 		for _, u := range w.users[c.ID] {

@@ -5,7 +5,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The known mistakes. Each is one branch in the code, where the real mistake was made.
+// Names of the known bugs. Each bug is a branch in the code, at the place where a real implementation would have it.
 const (
 	skipsRings    = "config-skips-rings"
 	diesOfConfig  = "dies-of-config"

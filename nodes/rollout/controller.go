@@ -11,36 +11,37 @@ import (
 
 const (
 	judgeEvery = 250 * time.Millisecond
-	liveTicks  = 6 // a server that has reported within so many is there
+	liveTicks  = 6 // a server counts as live for this many judgeEvery ticks after its last report
 )
 
-// A controller hears what servers report. The one that leads enters in the log what follows from it. None of what is
-// reported is replicated: who takes the lead goes by what it has heard itself.
+// A controller collects the servers' reports. The leading controller uses them to propose changes to the rollout state.
+// Reports are not replicated: servers send them to every controller, and a new leader uses those that it has received.
 type controller struct {
 	bug     string
 	n       *replicated.Node
 	layout  *Layout
 	ticks   int
 	reports map[nodes.ID]*report
-	differ  map[int]*differences // by version
-	busy    bool                 // something is on its way to the log
+	differ  map[int]*differences // results of shadow tests, by version
+	busy    bool                 // a proposal is in flight
 }
 
 type report struct {
 	Report
-	at int // the tick
+	at int // the tick at which the report arrived
 }
 
-// Differences are what a version gave otherwise than the proven one.
+// differences is the result of a version's shadow test: the number of shadow requests, and the outputs that differed
+// from those of the stable version.
 type differences struct {
 	copies int
 	found  map[[3]string]bool
 }
 
-// Start begins to judge.
+// Start starts the timer for judging reports.
 func (c *controller) Start(env nodes.Env) { env.After(judgeEvery, "judge") }
 
-// Receive handles a message.
+// Receive records a server's Report, or answers an operator's Compare.
 func (c *controller) Receive(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
 	case Report:
@@ -74,7 +75,8 @@ func (c *controller) hear(from nodes.ID, r Report) {
 	}
 }
 
-// Wake judges what was heard.
+// Wake handles the controller's tick. The leader proposes the next change to the rollout state, if one is due and no
+// proposal is in flight.
 func (c *controller) Wake(env nodes.Env, timer string) {
 	env.After(judgeEvery, timer)
 	c.ticks++
@@ -86,11 +88,11 @@ func (c *controller) Wake(env nodes.Env, timer string) {
 	}
 }
 
-// decide returns what is to be entered in the log next, nil if nothing is.
+// decide returns the next change that the leader should propose, or nil if none is due.
 func (c *controller) decide(s *state) any {
 	for _, region := range s.regions {
 		pool, wished := s.Wishes[region]
-		due := wished && !s.Frozen // a freeze refuses the turn, which must not hold up a rollback
+		due := wished && !s.Frozen // a freeze would refuse the Turn, and retrying it would block a rollback
 		if due && c.ready(s, region, pool, c.used(s)...) && c.ready(s, region, 1-pool, c.used(s)...) {
 			return Turn{region, pool}
 		}
@@ -115,12 +117,13 @@ func (c *controller) decide(s *state) any {
 	return nil
 }
 
-// silent says that nobody is heard from in a region. A version that users try there is taken back: it may be what is wrong.
+// silent reports whether no server of a region has reported recently. It returns false just after the controller has
+// started. A new version with users in a silent region is rolled back, because it may have caused the outage.
 func (c *controller) silent(region string) bool {
 	return c.ticks > 2*liveTicks && len(c.live(region, 0))+len(c.live(region, 1)) == 0
 }
 
-// used are the versions that users get.
+// used returns the numbers of the stable version and of the version being rolled out, if any.
 func (c *controller) used(s *state) []int {
 	if s.Trial != nil {
 		return []int{s.Proven.Number, s.Trial.Number}
@@ -128,7 +131,8 @@ func (c *controller) used(s *state) []int {
 	return []int{s.Proven.Number}
 }
 
-// follows says whether the servers that the next step needs have the version: the pool that its users are sent to.
+// follows reports whether a rollout may enter a step: the pool that will serve the step's users must have loaded the
+// new version. The version becomes stable only if no region is silent.
 func (c *controller) follows(s *state, step int) bool {
 	if step == whole+len(s.regions) {
 		return !slices.ContainsFunc(s.regions, c.silent)
@@ -137,8 +141,8 @@ func (c *controller) follows(s *state, step int) bool {
 	return c.ready(s, region, 1-s.Pools[region], s.Trial.Number)
 }
 
-// returned says whether the version that is gone back to is loaded by all who are to answer with it. A region that nobody
-// hears from is not waited for.
+// returned reports whether a rollback of the stable version can finish, because every region's idle pool has loaded the
+// previous version. It does not wait for a pool that has no live server, but at least one pool must be ready.
 func (c *controller) returned(s *state) bool {
 	ready := 0
 	for _, region := range s.regions {
@@ -150,14 +154,14 @@ func (c *controller) returned(s *state) bool {
 			if slices.ContainsFunc(c.live(region, pool), func(r *report) bool { return slices.Contains(r.Loaded, s.Before.Number) }) {
 				return true
 			}
-		case len(c.live(region, pool)) > 0 || c.ticks <= 2*liveTicks: // who has just started has not heard from all
+		case len(c.live(region, pool)) > 0 || c.ticks <= 2*liveTicks: // a new controller may still lack reports
 			return false
 		}
 	}
 	return ready > 0
 }
 
-// live are the last reports of a pool's servers that are there.
+// live returns the latest report of each live server in a pool.
 func (c *controller) live(region string, pool int) (all []*report) {
 	for _, id := range c.layout.Pools[region][pool] {
 		if r := c.reports[id]; r != nil && c.ticks-r.at <= liveTicks {
@@ -167,7 +171,8 @@ func (c *controller) live(region string, pool int) (all []*report) {
 	return all
 }
 
-// ready says whether a pool has servers, and all that are there have these versions in memory and know how things are now.
+// ready reports whether a pool has a live server, and all of its live servers know the latest entry and have loaded the
+// given versions.
 func (c *controller) ready(s *state, region string, pool int, versions ...int) bool {
 	live := c.live(region, pool)
 	return len(live) > 0 && !slices.ContainsFunc(live, func(r *report) bool {
@@ -175,7 +180,7 @@ func (c *controller) ready(s *state, region string, pool int, versions ...int) b
 	})
 }
 
-// score is what servers have tried in a step.
+// score collects the servers' results for the rollout step that started at the entry since.
 func (c *controller) score(since uint64) (s Score) {
 	for _, region := range c.layout.Regions {
 		for _, id := range c.layout.Servers(region) {

@@ -8,7 +8,7 @@ import (
 	"faultlab/nodes/internal/describe"
 )
 
-// description is [replicated.Design.Describe].
+// description describes a value for a trace. It implements [replicated.Design.Describe].
 func description(v any) (d nodes.Description) {
 	switch v := v.(type) {
 	case Follow:

@@ -8,31 +8,32 @@ import (
 )
 
 const (
-	renewEvery = time.Second // while a version is under way
-	keepMost   = 16          // pictures on disk before the older ones go
+	renewEvery = time.Second // interval between lease renewals during a rollout
+	keepMost   = 16          // pictures in a server's log before the log is compacted
 )
 
-// A follower keeps up with the log of the controllers. What it says it knows is on its disk first.
+// A follower is the part of a server that follows the controllers' rollout state. It syncs each picture to disk before
+// the server uses or reports it.
 type follower struct {
 	log  nodes.Log
 	kept int
 
-	// Until when the version under way may be used without asking again: both by this server's clock, which may jump, and
-	// by its timer, which may go off late.
+	// The lease on the version being rolled out. It is valid only while the clock is before until and a timer has not
+	// cleared held. Both are needed, because the clock may jump and the timer may fire late.
 	until time.Time
 	held  bool
-	// awaited says that a version has just come under way, and the leader has yet to confirm it.
+	// awaited is true if a rollout has just started, and the server is waiting for its first lease.
 	awaited bool
 }
 
-// recover reads the last picture that this server had.
+// recover restores the server's last picture from disk.
 func (s *server) recover(env nodes.Env) {
 	s.log = env.Disk().Log("picture")
 	snapshot, _, records, err := s.log.Read()
 	if s.kept = len(records); s.kept > 0 {
 		snapshot = records[s.kept-1]
 	}
-	if err != nil { // what lies before the damage is older, and good; the next picture takes the place of all
+	if err != nil { // the picture before the damage is old but valid; the next one replaces the whole log
 		env.Logf("the rollout state on disk is damaged: %v", err)
 		s.kept = keepMost
 	}
@@ -41,19 +42,19 @@ func (s *server) recover(env nodes.Env) {
 	}
 	var p Picture
 	if err := json.Unmarshal(snapshot, &p); err != nil {
-		panic("rollout: decode the rollout state on disk: " + err.Error()) // checksummed below us
+		panic("rollout: decode the rollout state on disk: " + err.Error()) // the log verifies checksums
 	}
 	s.adopt(env, p)
 }
 
-// take goes over to a picture if it is newer, and keeps it.
+// take persists and adopts a picture, if it is newer than the server's current one.
 func (s *server) take(env nodes.Env, p Picture) {
 	if p.Entry <= s.p.Entry {
 		return
 	}
 	data, err := json.Marshal(p)
 	if err != nil {
-		panic(err) // plain values
+		panic(err) // cannot fail for plain data
 	}
 	n := s.log.Append(data)
 	if s.kept++; s.kept > keepMost {
@@ -63,13 +64,14 @@ func (s *server) take(env nodes.Env, p Picture) {
 	env.Disk().Sync()
 	env.Emit(Follows{p.Entry})
 	if s.copies > 0 {
-		s.report(env) // what was found is of the version that was under way until now
+		s.report(env) // these shadow results belong to the old picture's version
 	}
 	s.adopt(env, p)
 	s.report(env)
 }
 
-// adopt has this server go by a picture. Of another version under way it knows nothing but that there is one.
+// adopt makes p the server's current picture. If p starts the rollout of another version, the server has no lease for
+// it yet, and requests one.
 func (s *server) adopt(env nodes.Env, p Picture) {
 	before := s.p
 	s.p = p
@@ -82,7 +84,8 @@ func (s *server) adopt(env nodes.Env, p Picture) {
 	s.tryEarly()
 }
 
-// follow waits for the next picture.
+// follow long-polls the leader for the next picture, and repeats after every reply. After a timeout, it also tries to
+// catch up from a neighbour.
 func (s *server) follow(env nodes.Env) {
 	asked := env.Now()
 	s.n.Ask(env, Controllers, Follow{After: s.p.Entry, Wait: true}, func(env nodes.Env, answer any) {
@@ -97,7 +100,8 @@ func (s *server) follow(env nodes.Env) {
 	})
 }
 
-// renew asks the leader whether the version under way is still that.
+// renew requests a new lease on the version being rolled out from the leader. It repeats every renewEvery until the
+// rollout ends.
 func (s *server) renew(env nodes.Env) {
 	if s.p.Trial == nil {
 		return
@@ -119,8 +123,8 @@ func (s *server) renew(env nodes.Env) {
 	})
 }
 
-// grant lets the version under way be used for a time from when the leader was asked: a quorum has confirmed since then that
-// it led, so that no rollback was committed before.
+// grant starts a lease on the version being rolled out. The lease counts from asked, when the request was sent. A
+// quorum confirmed the leader after that time, so the reply reflects every rollback that was committed before it.
 func (s *server) grant(env nodes.Env, asked time.Time) {
 	until := asked.Add(Lease)
 	left := until.Sub(env.Now())
@@ -132,10 +136,11 @@ func (s *server) grant(env nodes.Env, asked time.Time) {
 	s.woken(env)
 }
 
-// leased says whether the version under way may be used now.
+// leased reports whether the server holds a valid lease on the version being rolled out.
 func (s *server) leased(env nodes.Env) bool { return s.held && env.Now().Before(s.until) }
 
-// catchUp asks a neighbour what it knows.
+// catchUp requests the picture of another server of the region. Successive calls go through the servers in turn, and
+// send nothing on this server's own turn.
 func (s *server) catchUp(env nodes.Env) {
 	mates := s.layout.Servers(s.region)
 	s.turn++
@@ -144,7 +149,8 @@ func (s *server) catchUp(env nodes.Env) {
 	}
 }
 
-// told hears what a neighbour knows. Whether a version under way still is, only the leader can say.
+// told adopts a neighbour's picture if it is newer. That grants no lease, because only the leader knows whether a
+// rollout is still in progress.
 func (s *server) told(env nodes.Env, p Picture) {
 	if s.bug == leaseFromMate && p.Entry >= s.p.Entry {
 		s.take(env, p)

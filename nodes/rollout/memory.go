@@ -9,34 +9,34 @@ import (
 	"faultlab/nodes"
 )
 
-// Loading a version takes a server a while, and now and then a long one. The times are made up: these programs are small, and
-// what a real server loads and warms up is not.
+// Simulated times to load a version, which is occasionally slow. The programs here load instantly, so these delays
+// model a real server's loading and warm-up.
 const (
 	loadLeast = 100 * time.Millisecond
 	loadMost  = 300 * time.Millisecond
 	loadSlow  = 2 * time.Second
-	slowEach  = 8 // one of so many is slow
+	slowEach  = 8 // one load in slowEach takes loadSlow
 )
 
-// A memory is the versions that a server has loaded.
+// A memory holds the versions that a server has loaded.
 type memory struct {
 	loaded  map[int]*loaded
-	loading bool           // the next one is on its way
-	flags   map[string]int // by mistake: all that were ever set
-	up      bool           // it has what it needs to answer others; until then it is as silent as a server that is down
+	loading bool           // a version is being loaded
+	flags   map[string]int // all flags ever set; used only by the bug gone-is-unchanged
+	up      bool           // the needed versions were loaded; until then, forwarded requests are ignored
 }
 
-// A loaded is a version in memory; err says why it cannot be run.
+// A loaded is a version in a server's memory. If err is set, the version cannot run.
 type loaded struct {
 	*Program
 	version *Version
 	flags   Flags
-	off     Flags // none of them
+	off     Flags // no flags, for shadow requests
 	err     error
 }
 
-// needs are the versions that this server is to have: the one under way, the proven one, and the one that is gone back to, if
-// the traffic is to come here then.
+// needs returns the versions that this server must load: the version being rolled out, and the stable version. During a
+// rollback of the stable version, a server of the idle pool also needs the previous version.
 func (s *server) needs() (all []*Version) {
 	if s.p.Trial != nil {
 		all = append(all, &s.p.Trial.Version)
@@ -47,8 +47,8 @@ func (s *server) needs() (all []*Version) {
 	return append(all, &s.p.Proven)
 }
 
-// remember begins to load what this server needs now and lacks, and forgets what it does not need. A server that has missed
-// how a version came to be proven answers nobody until it has it.
+// remember starts loading the versions that a new picture needs, and unloads the others. If the server missed the
+// rollout of the new stable version, it counts as not up until it has loaded the needed versions.
 func (s *server) remember(env nodes.Env, before Picture) {
 	if s.loaded == nil {
 		s.loaded = map[int]*loaded{}
@@ -81,7 +81,7 @@ func (s *server) lacking() *Version {
 	return nil
 }
 
-// loadNext sets the time at which what is lacking is loaded.
+// loadNext starts the timer for loading the next missing version. If no version is missing, it marks the server as up.
 func (s *server) loadNext(env nodes.Env) {
 	switch {
 	case s.loading:
@@ -99,7 +99,7 @@ func (s *server) loadNext(env nodes.Env) {
 	env.After(takes, "load")
 }
 
-// load has what is lacking in memory.
+// load loads the next missing version when its simulated loading time has passed, and reports to the controllers.
 func (s *server) load(env nodes.Env) {
 	s.loading = false
 	v := s.lacking()
@@ -118,7 +118,7 @@ func (s *server) load(env nodes.Env) {
 	s.report(env)
 }
 
-// flagsOf are the flags that a version runs with.
+// flagsOf returns the flags that a version runs with. They are the version's own, unless a known bug is enabled.
 func (s *server) flagsOf(v *Version) Flags {
 	flags := v.Config.Flags
 	switch t := s.p.Trial; {
@@ -138,7 +138,8 @@ func (s *server) flagsOf(v *Version) Flags {
 	return FlagsOf(flags)
 }
 
-// stopped says that this server has met too many flags and does nothing any more, by mistake.
+// stopped implements the bug dies-of-config. It reports whether the server has stopped, because the version being
+// rolled out has too many flags.
 func (s *server) stopped() bool {
 	return s.bug == diesOfConfig && s.p.Trial != nil && len(s.p.Trial.Config.Flags) > MaxFlags
 }

@@ -2,15 +2,16 @@ package rollout
 
 import "faultlab/nodes/replicated"
 
-// What clients ask of servers, and the answers. Any of them may be answered with replicated.NotNow.
+// Users' requests to servers, and their replies. A server may also reply with replicated.NotNow.
 type (
-	// Ask has the version that a user gets answer an input. Seen is the highest entry that the user was ever answered at.
+	// Ask runs the version that is rolled out to the user on an input. Seen is the highest entry in any earlier reply
+	// to that user.
 	Ask struct {
 		User  uint64 `json:"user" doc:"The user."`
 		Input string `json:"input" doc:"The input."`
 		Seen  uint64 `json:"seen,omitempty" doc:"The highest log entry in any earlier reply to this user."`
 	}
-	// Answer answers it.
+	// Answer is the reply to Ask.
 	Answer struct {
 		Output  string `json:"output" doc:"The program's output."`
 		Version int    `json:"version" doc:"The version that ran."`
@@ -19,228 +20,236 @@ type (
 	}
 )
 
-// What operators ask. ID names a request, so that it is done once; If, where it is given, is the entry that the operator has
-// seen last: at any other the request is refused.
+// Operators' requests, and their replies. A request is applied at most once per ID. If the field If is set, the request
+// is refused unless If is the latest entry.
 type (
-	// Publish makes a version known. With Start its rollout begins at once, and one that is under way ends.
+	// Publish registers a new version. If Start is set, the version's rollout starts at once, and cancels any rollout
+	// in progress.
 	Publish struct {
 		ID      string `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Program string `json:"program" doc:"The source of the program."`
 		Config  Config `json:"config" doc:"The configuration."`
 		Start   bool   `json:"start,omitempty" doc:"Starts the rollout at once, and ends a rollout that is under way."`
 	}
-	// Published answers it.
+	// Published is the reply to Publish.
 	Published struct {
 		Version int    `json:"version" doc:"The number of the version."`
 		Entry   uint64 `json:"entry" doc:"The position of the change in the controllers' log."`
 	}
-	// Start begins the rollout of a version.
+	// Start starts the rollout of a published version.
 	Start struct {
 		ID      string `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Version int    `json:"version" doc:"The version."`
 		If      uint64 `json:"if,omitempty" doc:"If not 0, the request is refused if anything has changed since this entry."`
 	}
-	// Started answers it.
+	// Started is the reply to Start.
 	Started struct {
 		Entry uint64 `json:"entry" doc:"The position of the change in the controllers' log."`
 	}
-	// Rollback takes a version back: the one that is under way, or the last proven one, for the one before it. 0 is
-	// whichever of the two it would be.
+	// Rollback cancels the rollout in progress. If there is none, it replaces the stable version with the previous one.
+	// A Version other than 0 must name the version that would be rolled back.
 	Rollback struct {
 		ID      string `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Version int    `json:"version,omitempty" doc:"The version to roll back. 0 means the version being rolled out, or else the stable version."`
 	}
-	// RolledBack answers it.
+	// RolledBack is the reply to Rollback.
 	RolledBack struct {
 		Entry uint64 `json:"entry" doc:"The position of the change in the controllers' log."`
 	}
-	// Freeze has everything but rollbacks refused, until it is taken off.
+	// Freeze starts or ends a deployment freeze, during which all changes except rollbacks are refused.
 	Freeze struct {
 		ID string `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		On bool   `json:"on" doc:"Whether the freeze is to be active."`
 		If uint64 `json:"if,omitempty" doc:"If not 0, the request is refused if anything has changed since this entry."`
 	}
-	// Frozen answers it.
+	// Frozen is the reply to Freeze.
 	Frozen struct {
 		Entry uint64 `json:"entry" doc:"The position of the change in the controllers' log."`
 	}
-	// Flip asks that a region's traffic go to a pool, "blue" or "green". It is answered with replicated.Done once it does,
-	// and with replicated.NotYet before.
+	// Flip switches a region's traffic to a pool, "blue" or "green". The reply is replicated.NotYet until the switch
+	// has happened, and then replicated.Done.
 	Flip struct {
 		Region string `json:"region" doc:"The region."`
 		To     string `json:"to" doc:"The pool: blue or green."`
 	}
-	// State asks how far things are.
+	// State requests the current state of the rollout.
 	State struct{}
-	// At answers it: the last entry, the step that is under way, how many of a hundred answers of the version under way
-	// were good when it last passed a step, and whether all is frozen.
+	// At is the reply to State. Score is the percentage of successful requests in the last rollout step that was
+	// judged, whether the version passed that step or was stopped.
 	At struct {
 		Entry  uint64 `json:"entry" doc:"The last entry of the controllers' log."`
 		Step   string `json:"step,omitempty" doc:"The current step of the rollout."`
 		Score  int    `json:"score" doc:"The percentage of good answers when the new version last passed a step."`
 		Frozen bool   `json:"frozen" doc:"A freeze is active."`
 	}
-	// Compare asks a controller what a version gave otherwise than the proven one, when it was given copies of requests.
+	// Compare requests the results of a version's shadow test from a controller.
 	Compare struct {
 		Version int `json:"version" doc:"The version."`
 	}
-	// Compared answers it: the input, and the answers of the proven version and of the new one.
+	// Compared is the reply to Compare. Each difference consists of the input, the stable version's output and the new
+	// version's output.
 	Compared struct {
 		Answers int         `json:"answers" doc:"The number of answers that were compared."`
 		Differ  [][3]string `json:"differ" doc:"Each difference: the input, the stable version's output and the new version's output."`
 	}
 )
 
-// Name returns the name under which it is done once.
+// Name returns the name under which the request is applied at most once.
 func (b Publish) Name() replicated.Once { return named(b.ID) }
 
-// Name returns the name under which it is done once.
+// Name returns the name under which the request is applied at most once.
 func (b Start) Name() replicated.Once { return named(b.ID) }
 
-// Name returns the name under which it is done once.
+// Name returns the name under which the request is applied at most once.
 func (b Rollback) Name() replicated.Once { return named(b.ID) }
 
-// Name returns the name under which it is done once.
+// Name returns the name under which the request is applied at most once.
 func (b Freeze) Name() replicated.Once { return named(b.ID) }
 
 func named(id string) replicated.Once { return replicated.Once{Session: id} }
 
-// A Version is a program and how it is set up.
+// A Version is a numbered program with its configuration.
 type Version struct {
 	Number  int    `json:"number"`
 	Program string `json:"program"`
 	Config  Config `json:"config"`
 }
 
-// A Config sets a version up: the flags that are on, and how many of a hundred users get variant b of it, the others a.
+// A Config is a version's configuration: its feature flags, and the percentage of users who get variant b instead of a.
 type Config struct {
 	Flags map[string]int `json:"flags,omitempty" doc:"The flags that are on."`
 	B     int            `json:"b,omitempty" doc:"The percentage of users who get the variant b."`
 }
 
-// A Picture is all that a server needs to know, as of an entry.
+// A Picture is the rollout state that servers follow, as of one entry. Entry numbers count the changes to this state,
+// and are not Raft indexes.
 type Picture struct {
 	Entry  uint64         `json:"entry"`
-	Proven Version        `json:"proven"`           // what everybody gets who gets no other
-	Before *Version       `json:"before,omitempty"` // the one proven before it
-	Trial  *Trial         `json:"trial,omitempty"`  // the one whose rollout is under way
-	Back   bool           `json:"back,omitempty"`   // Before is to take the place of Proven, once it is loaded
-	Pools  map[string]int `json:"pools"`            // by region, the pool that takes its traffic: 0 is blue, 1 green
+	Proven Version        `json:"proven"`           // the stable version
+	Before *Version       `json:"before,omitempty"` // the previous stable version; set only while Back is true
+	Trial  *Trial         `json:"trial,omitempty"`  // the version being rolled out, if any
+	Back   bool           `json:"back,omitempty"`   // a rollback is in progress: Before replaces Proven once it is loaded
+	Pools  map[string]int `json:"pools"`            // by region, the pool for regular traffic: 0 is blue, and 1 is green
 	Frozen bool           `json:"frozen,omitempty"`
 }
 
-// A Trial is a version that has yet to pass some steps.
+// A Trial is a version that is being rolled out, with its current step.
 type Trial struct {
 	Version
 	Step  int    `json:"step"`
-	Since uint64 `json:"since"` // the entry with which the step began
+	Since uint64 `json:"since"` // the entry at which the step started
 }
 
-// What servers ask of group K.
+// Servers' requests to the controllers' group, and their replies.
 type (
-	// Follow asks for the picture, if it is newer than After. With Wait it waits for one.
+	// Follow requests the Picture, if it is newer than the entry After. If Wait is set, the reply is delayed until
+	// there is a newer one.
 	Follow struct {
 		After uint64 `json:"after"`
 		Wait  bool   `json:"wait,omitempty"`
 	}
-	// Current answers it: there is nothing newer.
+	// Current is the reply to a Follow without Wait if there is no newer picture.
 	Current struct {
 		Entry uint64 `json:"entry"`
 	}
 )
 
-// What the leader of group K enters in its log by itself.
+// Changes that the controllers' leader proposes on its own, and their reply.
 type (
-	// Advance has a version pass the step that began at Since, or stops it there, on what its answers were.
+	// Advance ends the rollout step that started at the entry Since. The version moves to the next step or, if Stop is
+	// set, is rolled back. Score is the evidence for the decision.
 	Advance struct {
 		Since uint64 `json:"since"`
 		Stop  bool   `json:"stop,omitempty"`
 		Score Score  `json:"score"`
 	}
-	// Turn sends a region's traffic to a pool.
+	// Turn switches a region's traffic to a pool.
 	Turn struct {
 		Region string `json:"region"`
 		Pool   int    `json:"pool"`
 	}
-	// Return ends a rollback of the proven version: the one before it is loaded.
+	// Return finishes a rollback of the stable version, after the servers have loaded the previous version.
 	Return struct {
-		Entry uint64 `json:"entry"` // at which that was so
+		Entry uint64 `json:"entry"` // the entry at which the leader found the servers ready
 	}
-	// Entered answers all of them.
+	// Entered is the reply to Advance, Turn and Return.
 	Entered struct {
 		Entry uint64 `json:"entry"`
 	}
 )
 
-// What servers tell each other.
+// Messages between servers.
 type (
-	// Pass has another server answer.
+	// Pass forwards a user's request to another server.
 	Pass struct {
-		Number uint64 `json:"number"` // the asking server's own number for it
-		Hops   int    `json:"hops"`   // how often it has been passed on
+		Number uint64 `json:"number"` // chosen by the sender, to match the reply
+		Hops   int    `json:"hops"`   // how often the request has been forwarded
 		Ask
 	}
-	// Passed answers it; Why is not empty if it could not.
+	// Passed is the reply to Pass. Why is set if the server could not answer the request.
 	Passed struct {
 		Number uint64 `json:"number"`
 		Why    string `json:"why,omitempty"`
 		Final  bool   `json:"final,omitempty"` // the program failed, so a retry would fail too
 		Answer
 	}
-	// Copy gives the version under way a request that the proven one has answered.
+	// Copy is a shadow request: a request that the stable version has answered, with its output and running time. The
+	// receiver runs the version being rolled out on it.
 	Copy struct {
 		User    uint64 `json:"user"`
 		Input   string `json:"input"`
 		Version int    `json:"version"`
-		Since   uint64 `json:"since"` // the step that it is for
+		Since   uint64 `json:"since"` // the entry at which the shadow step started
 		Output  string `json:"output"`
 		Steps   int    `json:"steps"`
 	}
-	// Catch asks a neighbour for its picture, if that is newer than After.
+	// Catch requests a neighbour's picture. The neighbour replies only if its picture's entry is at least After.
 	Catch struct {
 		After uint64 `json:"after"`
 	}
 )
 
-// A Report is what a server tells the controllers twice a second.
+// A Report is the status that a server sends to all controllers, twice per second and after it loads a version or
+// adopts a picture.
 type Report struct {
 	Region string      `json:"region"`
 	Entry  uint64      `json:"entry"`
-	Loaded []int       `json:"loaded"` // versions
+	Loaded []int       `json:"loaded"` // numbers of the loaded versions
 	Tried  Tried       `json:"tried"`
-	Differ [][3]string `json:"differ,omitempty"` // found since the last report
-	Of     int         `json:"of,omitempty"`     // the version that they are of
-	Copies int         `json:"copies,omitempty"` // that it was given since the last report
+	Differ [][3]string `json:"differ,omitempty"` // shadow test differences found since the last report
+	Of     int         `json:"of,omitempty"`     // the version that Differ and Copies refer to
+	Copies int         `json:"copies,omitempty"` // shadow requests run since the last report
 }
 
-// Tried is the event of what a server has tried the version under way on, in the step that began at Since. Each request
-// was put to the proven version too.
+// Tried holds one server's results in the rollout step that started at the entry Since. New and Proven count the same
+// requests, because both versions run each of them. Servers also emit Tried as an event.
 type Tried struct {
 	Since  uint64 `json:"since"`
 	New    Tally  `json:"new"`
 	Proven Tally  `json:"proven"`
 }
 
-// A Tally counts answers.
+// A Tally counts the results of one version.
 type Tally struct {
 	Answers int      `json:"answers"`
-	Errors  int      `json:"errors"`          // beside the answers
-	Steps   [][2]int `json:"steps,omitempty"` // how many steps, and how many answers took so many, the fewest steps first
+	Errors  int      `json:"errors"`          // failed requests, which Answers does not include
+	Steps   [][2]int `json:"steps,omitempty"` // histogram of running times: sorted pairs of Starlark steps and count
 }
 
-// A Score is on what a version passed a step, or was stopped: what each server had tried by then.
+// A Score is the evidence on which a version passes a step or is stopped. Tried[i] holds the results of Servers[i].
 type Score struct {
 	Servers []string `json:"servers,omitempty"`
 	Tried   []Tried  `json:"tried,omitempty"`
 }
 
-// Changed is the event of an entry that changed something, as each controller applies it.
+// Changed is the event that each controller emits when it applies a change to the rollout state. It describes the state
+// after the change.
 type Changed struct {
 	Entry  uint64         `json:"entry"`
 	What   string         `json:"what"`           // the type of the request
-	ID     string         `json:"id,omitempty"`   // its name
+	ID     string         `json:"id,omitempty"`   // the request's ID
 	Made   *Version       `json:"made,omitempty"` // the version that was published
-	Proven int            `json:"proven"`         // from here on
+	Proven int            `json:"proven"`         // the stable version
 	Trial  int            `json:"trial,omitempty"`
 	Step   int            `json:"step,omitempty"`
 	Since  uint64         `json:"since,omitempty"`
@@ -248,10 +257,10 @@ type Changed struct {
 	Frozen bool           `json:"frozen,omitempty"`
 	Pools  map[string]int `json:"pools"`
 	Score  *Score         `json:"score,omitempty"`
-	Good   int            `json:"good"` // what At calls the score
+	Good   int            `json:"good"` // the value of At.Score
 }
 
-// Follows is the event of a server that has taken over a picture.
+// Follows is the event that a server emits when it has persisted a newer picture.
 type Follows struct {
 	Entry uint64 `json:"entry"`
 }

@@ -1,6 +1,6 @@
 package rollout
 
-// probes are all that a node can reach, beside those of package replicated.
+// probes lists the probes that a node can reach, in addition to those of package replicated.
 var probes = []string{
 	"rollout: a request waited for the log",
 	"rollout: a server caught up from a neighbour",

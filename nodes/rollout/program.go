@@ -13,26 +13,25 @@ import (
 )
 
 const (
-	// MaxSteps is how many steps a program may take for one request. A step stands for time: a program is compared with
-	// another by the steps that they take, which are the same on every machine.
+	// MaxSteps is the maximum number of Starlark steps that a program may take for one request. Steps are the measure
+	// of running time, because they are the same on every machine.
 	MaxSteps = 10_000
-	// MaxProgram is how many bytes a program may have.
+	// MaxProgram is the maximum size of a program, in bytes.
 	MaxProgram = 64 << 10
-	// MaxFlags is how many flags a server takes of one version.
+	// MaxFlags is the maximum number of flags of a version that a server can run.
 	MaxFlags = 100
 
-	textBytesMax = 64 << 10 // of an input, and of an output
+	textBytesMax = 64 << 10 // maximum size of an input or an output
 )
 
-// A Program is a version that is loaded. What it gives for an input depends on nothing but the input, the variant and the
-// flags.
+// A Program is a loaded Starlark program. Its output depends only on the input, the variant and the flags.
 type Program struct {
 	answer starlark.Callable
 	thread starlark.Thread
-	known  map[request]answer // answersMax at most
+	known  map[request]answer // cache of results, with at most answersMax entries
 }
 
-// answersMax is how many answers are kept of a program that is loaded.
+// answersMax is the maximum number of results that a Program caches.
 const answersMax = 1024
 
 type request struct {
@@ -46,11 +45,11 @@ type answer struct {
 	err    error
 }
 
-// Load reads a program in Starlark, which has a function
+// Load compiles a Starlark program and runs its top level. The program must define the function
 //
 //	def answer(input, variant, flags):
 //
-// that takes the input, "a" or "b", and a dict of the flags that are on, and returns a string or a number.
+// which takes the input, the variant "a" or "b", and a dict of feature flags, and returns a string or an integer.
 func Load(text string) (*Program, error) { return load(text, execMetered) }
 
 // execMetered runs the top level of a program, whose built-ins and operators may do only a limited amount of work.
@@ -96,21 +95,21 @@ func load(text string, exec func(*starlark.Thread, string) (starlark.StringDict,
 	return p, nil
 }
 
-// Flags are what a program is told is on, ready to be given to it.
+// Flags is a set of feature flags, in the form that is passed to a program.
 type Flags struct{ dict *starlark.Dict }
 
-// FlagsOf makes them.
+// FlagsOf converts a map of feature flags to Flags.
 func FlagsOf(flags map[string]int) Flags {
 	d := starlark.NewDict(len(flags))
 	for _, name := range slices.Sorted(maps.Keys(flags)) {
-		_ = d.SetKey(starlark.String(name), starlark.MakeInt(flags[name])) // a string can be a key
+		_ = d.SetKey(starlark.String(name), starlark.MakeInt(flags[name])) // cannot fail: strings are hashable
 	}
 	d.Freeze()
 	return Flags{d}
 }
 
-// Answer says what the program gives for a request, and how many steps that takes. It is run once for requests that are the
-// same.
+// Answer runs the program on a request, and returns its output and the number of Starlark steps that it took. Results
+// are cached, so a repeated request usually does not run the program again.
 func (p *Program) Answer(input, variant string, flags Flags) (output string, steps int, err error) {
 	r := request{input, variant, flags.dict}
 	a, known := p.known[r]

@@ -19,7 +19,7 @@ func TestFailingProgramIsIsolatedAndBounded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // a failure leaves nothing behind
+	for range 2 { // the second round checks that a failure has no lasting effect
 		for _, c := range []struct{ input, want string }{
 			{"loop", "too many steps"}, {"divide", "division by zero"}, {"list", "it returned a list"}, {"k1", ""},
 		} {

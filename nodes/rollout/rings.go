@@ -9,22 +9,23 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// Who gets what is a hash of the user's number: nothing is kept of a user. Each purpose has a salt of its own, so that
-// who is in a small ring says nothing of who gets which variant.
+// A hash of the user's number selects the user's version and variant, so servers keep no per-user state. The two hashes
+// have different salts, so that membership in a canary is independent of the variant.
 
-// The steps of a rollout, by number: a version is first given copies of requests, then asked by some users of the first
-// region, then by all of it, and then by one region after the other.
+// The steps of a rollout. A version first gets shadow traffic, then two growing shares of the first region's users,
+// then that whole region, and then each further region.
 const (
 	shadow = iota
 	few
 	some
-	whole // of the first region; the next ones follow
+	whole // the whole first region; step whole+i adds region i
 )
 
-// shares of the first region's users, in ten thousand, that the steps before whole reach.
+// shares has the share of the first region's users that each step before whole includes, in units of 1/10,000.
 var shares = [...]uint64{shadow: 0, few: 500, some: 2500}
 
-// StepName names a step, with the regions in their order: "shadow", "A 5 %", "A 25 %", "A", "B", "C".
+// StepName returns the name of a step. For the regions A, B and C, the names are "shadow", "A 5 %", "A 25 %", "A", "B"
+// and "C".
 func StepName(step int, regions []string) string {
 	switch {
 	case step == shadow:
@@ -35,7 +36,7 @@ func StepName(step int, regions []string) string {
 	return regions[step-whole]
 }
 
-// bucket is a user's place among ten thousand, for one purpose and version.
+// bucket hashes a user to a number from 0 to 9,999. purpose and version are the salt.
 func bucket(purpose string, version int, user uint64) uint64 {
 	text := make([]byte, 0, 48)
 	text = append(append(text, purpose...), '/')
@@ -44,10 +45,10 @@ func bucket(purpose string, version int, user uint64) uint64 {
 	return pack.Hash(string(text)) % 10_000
 }
 
-// home is the place of a user's region in the order of regions.
+// home returns the index of a user's region.
 func home(user uint64, regions int) int { return int(user % uint64(regions)) }
 
-// reached says whether a step of a version's rollout has come to a user.
+// reached reports whether a step of a version's rollout includes a user.
 func reached(version, step int, user uint64, regions int) bool {
 	region := home(user, regions)
 	if step >= whole {
@@ -56,7 +57,7 @@ func reached(version, step int, user uint64, regions int) bool {
 	return region == 0 && bucket("ring", version, user) < shares[step]
 }
 
-// variant is what a user gets of a version: "b" for so many of a hundred, and "a" for the others.
+// variant returns a user's A/B variant for this version: "b" for Config.B percent of the users, and "a" for the others.
 func (v *Version) variant(user uint64, bug string) string {
 	purpose := "variant"
 	if bug == oneHash {
@@ -68,15 +69,15 @@ func (v *Version) variant(user uint64, bug string) string {
 	return "a"
 }
 
-// A Layout says what each member is, by its name: ka to kc are controllers, one in each region; the others are servers, half
-// of each region's in either pool.
+// A Layout assigns roles to the nodes. A node whose name starts with k is a controller, and each region has one. The
+// other nodes of a region are servers, split evenly between two pools.
 type Layout struct {
-	Regions     []string // in the order in which a version comes to them
+	Regions     []string // in the order in which a rollout reaches them
 	Controllers []nodes.ID
-	Pools       map[string][2][]nodes.ID // by region: the blue one, and the green one
+	Pools       map[string][2][]nodes.ID // by region, the blue pool and the green pool
 }
 
-// NewLayout reads a topology.
+// NewLayout returns the layout of a topology.
 func NewLayout(t nodes.Topology) *Layout {
 	l := &Layout{Regions: t.Regions(), Pools: map[string][2][]nodes.ID{}}
 	for _, region := range l.Regions {

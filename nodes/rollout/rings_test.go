@@ -2,8 +2,8 @@ package rollout
 
 import "testing"
 
-// Who gets what is a hash, so shares are as stated only if the hash spreads users evenly, whatever their numbers and for
-// every version.
+// A hash assigns users to canaries and variants. The shares are as configured only if that hash spreads the users
+// evenly for every version.
 func TestRingsAndVariantsGetConfiguredShares(t *testing.T) {
 	const users, regions = 100_000, 3
 	near := func(n, ofTenThousand int) bool {

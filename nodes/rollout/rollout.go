@@ -20,26 +20,27 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Controllers is the name of the group that keeps the log.
+// Controllers is the name of the Raft group that replicates the rollout state.
 const Controllers = "K"
 
-// Lease is how long a server uses a version that is not proven without asking again.
+// Lease is how long a server may use the version being rolled out, counted from its last successful request to the
+// leader.
 const Lease = 3 * time.Second
 
 // The lab derives its bounds from these constants, so that its checks follow a change of the timers.
 const (
 	// JudgedWithin is the longest time from a server's answer until the leader has judged it, without network delay.
 	JudgedWithin = reportEvery + judgeEvery
-	// SilentAfter is the age of its last report at which a server counts as gone.
+	// SilentAfter is the time without a report after which a controller no longer counts a server as live.
 	SilentAfter = liveTicks * judgeEvery
 )
 
-// Groups are the controllers alone.
+// Groups returns the only Raft group, which consists of the controllers.
 func Groups(t nodes.Topology) []replicated.Group {
 	return []replicated.Group{{Name: Controllers, Voters: NewLayout(t).Controllers}}
 }
 
-// System is the service, with its known mistakes.
+// System returns the rollout system, including its known bugs.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
 		Name:   "rollout",
@@ -68,7 +69,7 @@ func System() nodes.System {
 	})
 }
 
-// regionsOf are the regions of the controllers, in their order: kb stands in B.
+// regionsOf returns the controllers' regions in order. It derives them from the names: kb is in region B.
 func regionsOf(g replicated.Group) (all []string) {
 	for _, id := range g.Voters {
 		all = append(all, string(id[1:2][0]-'a'+'A'))
@@ -76,14 +77,14 @@ func regionsOf(g replicated.Group) (all []string) {
 	return all
 }
 
-// A role is what a node does beside its part in the log: it is a controller or a server.
+// A role is the unreplicated part of a node, which is either a controller or a server.
 type role struct {
 	bug string
 	n   *replicated.Node
 	nodes.Node
 }
 
-// Start takes the part that the node's name says.
+// Start selects the node's role by its name, and starts it.
 func (r *role) Start(env nodes.Env) {
 	l := NewLayout(env.Topology())
 	if slices.Contains(l.Controllers, env.ID()) {
@@ -94,7 +95,8 @@ func (r *role) Start(env nodes.Env) {
 	r.Node.Start(env)
 }
 
-// Receive handles a message. Of what nodes tell each other a client can tell nothing.
+// Receive passes a message to the controller or server. It refuses an Ask or a Compare that was sent to the wrong kind
+// of node, and drops any other message that comes from a client.
 func (r *role) Receive(env nodes.Env, m nodes.Message) {
 	switch m.Body.(type) {
 	case Ask:

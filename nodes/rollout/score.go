@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// On what a version passes a step: so many answers, no more errors than the proven version has on the same requests, but for
-// two in a hundred, and no more than a fifth more time in the middle.
+// Thresholds for passing a rollout step. The new version needs enough answers, and its error rate and median running
+// time must be close to those of the stable version on the same requests.
 const (
-	// Enough is how many answers it takes.
+	// Enough is the number of successful answers that a version needs in each step.
 	Enough = 50
 	// ErrorsWithin is by how many percentage points a version's error rate may exceed the proven version's.
 	ErrorsWithin = 2
@@ -16,16 +16,17 @@ const (
 	TimeWithin = 20
 )
 
-// A Verdict is what a score says of a version.
+// A Verdict is the result of judging a version's Score.
 type Verdict int
 
 const (
-	Open Verdict = iota // too little is known
+	Open Verdict = iota // there are too few results to decide
 	Healthy
 	Sick
 )
 
-// Verdict judges a score.
+// Verdict compares the new version's results with those of the stable version. It returns Sick if the error rate or the
+// median running time is too high, and Open if there are too few results.
 func (s Score) Verdict() Verdict {
 	tried, proven := s.sum()
 	asked, before := tried.Answers+tried.Errors, proven.Answers+proven.Errors
@@ -42,7 +43,7 @@ func (s Score) Verdict() Verdict {
 	return Healthy
 }
 
-// sum adds up what all servers have tried.
+// sum returns the totals over all servers, for the new version and for the stable version.
 func (s Score) sum() (tried, proven Tally) {
 	for _, t := range s.Tried {
 		tried.merge(t.New)
@@ -51,7 +52,7 @@ func (s Score) sum() (tried, proven Tally) {
 	return tried, proven
 }
 
-// good is how many of a hundred answers were no errors.
+// good returns the percentage of the new version's requests that succeeded.
 func (s Score) good() int {
 	tried, _ := s.sum()
 	return 100 * tried.Answers / max(1, tried.Answers+tried.Errors)
@@ -65,7 +66,7 @@ func (t *Tally) merge(other Tally) {
 	}
 }
 
-// count notes that n answers took so many steps.
+// count adds n answers with the given number of steps to the histogram.
 func (t *Tally) count(steps, n int) {
 	i, known := slices.BinarySearchFunc(t.Steps, steps, func(s [2]int, steps int) int { return cmp.Compare(s[0], steps) })
 	if !known {
@@ -74,7 +75,7 @@ func (t *Tally) count(steps, n int) {
 	t.Steps[i][1] += n
 }
 
-// median is how many steps the answer in the middle took.
+// median returns the median running time of the answers, in Starlark steps.
 func (t *Tally) median() int {
 	seen := 0
 	for _, s := range t.Steps {

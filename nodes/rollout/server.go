@@ -12,14 +12,15 @@ import (
 
 const (
 	reportEvery = 500 * time.Millisecond
-	serverTick  = 50 * time.Millisecond // while requests wait
-	waitTicks   = 8                     // for which a request waits for what the log says; a client asks another server before that
-	hopsMost    = 2                     // a region may turn to its other pool while a request is on its way
-	silentTicks = 2                     // after which a server that was passed a request is taken for dead
-	avoidFor    = 2                     // reports of this server during which it is passed none
+	serverTick  = 50 * time.Millisecond // the timer runs only while requests are pending
+	waitTicks   = 8                     // ticks to wait for a picture or a lease; clients retry elsewhere sooner
+	hopsMost    = 2                     // a region may switch pools while a request is being forwarded
+	silentTicks = 2                     // ticks without a reply after which a forwarded request goes to another server
+	avoidFor    = 2                     // report intervals for which a server that timed out is avoided
 )
 
-// A server answers users, of whatever version each gets, or passes them on to the servers whose turn it is.
+// A server answers each user with the version that is rolled out to that user, or forwards the request to the pool that
+// serves that version.
 type server struct {
 	bug    string
 	n      *replicated.Node
@@ -27,29 +28,29 @@ type server struct {
 	region string
 	pool   int
 
-	p Picture // what this server knows
+	p Picture // the latest rollout state that this server knows
 	follower
 	memory
 	trials
 
 	next    uint64
-	jobs    []*job           // requests that wait for the log, or for another server
-	turn    int              // whose of the others is next
-	avoid   map[nodes.ID]int // servers that were silent, until which of the reports
+	jobs    []*job           // requests that wait for a picture, a lease or another server
+	turn    int              // round-robin counter for choosing another server
+	avoid   map[nodes.ID]int // for each server that timed out, the value of reports until which it is avoided
 	reports int
 	awake   bool
 }
 
-// A job is a request that this server sees to.
+// A job is a user's request that this server is handling.
 type job struct {
 	Ask
-	client nodes.ID   // or the server that passed it on
-	number uint64     // whose number for it is this
-	hops   int        // how often it was passed on
-	waits  int        // ticks that it may yet wait for the log
-	own    uint64     // this server's number for it, where another server has it; 0: none has
-	asked  []nodes.ID // servers that have had it
-	quiet  int        // ticks since the last of them was asked
+	client nodes.ID   // the client, or the server that forwarded the request
+	number uint64     // the forwarding server's number for the request
+	hops   int        // how often the request was forwarded before it arrived
+	waits  int        // remaining ticks that it may wait for a picture or a lease
+	own    uint64     // this server's number for the forwarded request; 0 if it was not forwarded
+	asked  []nodes.ID // servers that it was forwarded to
+	quiet  int        // ticks since it was last forwarded
 }
 
 func newServer(bug string, n *replicated.Node, l *Layout, env nodes.Env) *server {
@@ -61,21 +62,21 @@ func newServer(bug string, n *replicated.Node, l *Layout, env nodes.Env) *server
 	return s
 }
 
-// Start takes up what this server knew, and begins to follow the log.
+// Start restores the server's picture from disk, and starts following the leader and sending reports.
 func (s *server) Start(env nodes.Env) {
-	s.next = env.Rand().Uint64() >> 16 // so that no answer to a former life matches
+	s.next = env.Rand().Uint64() >> 16 // random, so that no reply from before a restart matches
 	s.recover(env)
 	s.follow(env)
 	env.After(reportEvery, "report")
 }
 
-// Receive handles a message.
+// Receive handles a user's request, or a message from another server.
 func (s *server) Receive(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
 	case Ask:
 		s.see(env, &job{Ask: b, client: m.From, waits: waitTicks})
 	case Pass:
-		if s.up { // or it is silent, as if it were not there
+		if s.up { // otherwise send no reply, so that the sender tries another server
 			s.see(env, &job{Ask: b.Ask, client: m.From, waits: waitTicks, number: b.Number, hops: b.Hops})
 		}
 	case Passed:
@@ -92,7 +93,7 @@ func (s *server) Receive(env nodes.Env, m nodes.Message) {
 	s.rest(env)
 }
 
-// Wake handles a timer.
+// Wake handles the server's timers for reports, polls, leases, loading and pending requests.
 func (s *server) Wake(env nodes.Env, timer string) {
 	switch timer {
 	case "report":
@@ -121,7 +122,9 @@ func (s *server) rest(env nodes.Env) {
 	}
 }
 
-// see sees to a request, once this server knows what its user has seen, and what the leader says of the version under way.
+// see starts to handle a request. The request waits if the server lags behind the entry that the user has seen, or if
+// the user is due for a new version whose first lease is pending. If the server still lags after the wait, it rejects
+// the request.
 func (s *server) see(env nodes.Env, j *job) {
 	behind := j.Seen > s.p.Entry && s.bug != forgetsSeen || s.p.Entry == 0
 	switch {
@@ -139,14 +142,15 @@ func (s *server) see(env nodes.Env, j *job) {
 	}
 }
 
-// reached says whether a user is one of those who try the version under way.
+// reached reports whether the current rollout step includes a user.
 func (s *server) reached(user uint64) bool {
 	t := s.p.Trial
 	return t != nil && (reached(t.Number, t.Step, user, len(s.layout.Regions)) ||
 		s.bug == shadowAnswers && t.Step == shadow && reached(t.Number, few, user, len(s.layout.Regions)))
 }
 
-// serve has a request answered by a server of the pool whose turn it is; if none answers, by this one.
+// serve forwards a request to the pool that serves the user's version. It runs the request locally if this server
+// belongs to that pool and is up, or if no server of the pool is left to try.
 func (s *server) serve(env nodes.Env, j *job) {
 	trial := s.reached(j.User) && s.leased(env)
 	pool := s.p.Pools[s.region]
@@ -156,7 +160,8 @@ func (s *server) serve(env nodes.Env, j *job) {
 	if (pool != s.pool || !s.up) && s.pass(env, j, pool, false) {
 		return
 	}
-	// What was gone back to may not be in memory here yet. Then even a server that was silent a moment ago is worth a try.
+	// After a rollback, this server may not have loaded the stable version yet. Then even a server that recently timed
+	// out is worth a try.
 	if s.loaded[s.p.Proven.Number] == nil && s.bug != eighthServer && s.bug != turnsEarly && s.pass(env, j, pool, true) {
 		return
 	}
@@ -172,9 +177,9 @@ func (s *server) serve(env nodes.Env, j *job) {
 	s.answer(env, j, Passed{Answer: *a})
 }
 
-// pass gives a request to a server of a pool that has not had it; ok is false if there is none. One that knows less of the log
-// than this one waits until it has caught up, or it would pass the request back. Those that were silent are left out, unless all
-// are to be asked.
+// pass forwards a request to a server of a pool that has not been tried yet, and reports whether it found one. It
+// raises Seen to this server's entry, so that a lagging receiver catches up instead of forwarding the request back.
+// Servers that recently timed out are skipped, unless all is true.
 func (s *server) pass(env nodes.Env, j *job, pool int, all bool) (ok bool) {
 	mates := s.layout.Pools[s.region][pool]
 	ask := j.Ask
@@ -196,15 +201,15 @@ func (s *server) pass(env nodes.Env, j *job, pool int, all bool) (ok bool) {
 	return false
 }
 
-// passed tells a client what another server says.
+// passed relays another server's reply to a forwarded request.
 func (s *server) passed(env nodes.Env, b Passed) {
 	i := slices.IndexFunc(s.jobs, func(j *job) bool { return j.own == b.Number })
-	if i >= 0 { // or it was answered otherwise
+	if i >= 0 { // otherwise the request was answered or forwarded again
 		s.answer(env, s.jobs[i], b)
 	}
 }
 
-// answer ends a request.
+// answer finishes a request, and sends the result to the client or to the forwarding server.
 func (s *server) answer(env nodes.Env, j *job, result Passed) {
 	s.jobs = slices.DeleteFunc(s.jobs, func(o *job) bool { return o == j })
 	switch {
@@ -220,12 +225,13 @@ func (s *server) answer(env nodes.Env, j *job, result Passed) {
 	}
 }
 
-// tick goes on with requests that another server is silent about, or that have waited for long enough.
+// tick handles timeouts. It resumes the requests that have waited too long for a picture or a lease, and serves a
+// forwarded request again if the other server has not replied.
 func (s *server) tick(env nodes.Env) {
 	for _, j := range slices.Clone(s.jobs) {
 		if j.own == 0 {
 			if j.waits--; j.waits == 0 {
-				s.awaited = false // the leader is silent: its version under way is none
+				s.awaited = false // no lease arrived, so fall back to the stable version
 				s.retry(env, j)
 			}
 			continue
@@ -238,13 +244,13 @@ func (s *server) tick(env nodes.Env) {
 	}
 }
 
-// retry sees to a request that waited.
+// retry handles a waiting request again.
 func (s *server) retry(env nodes.Env, j *job) {
 	s.jobs = slices.DeleteFunc(s.jobs, func(o *job) bool { return o == j })
 	s.see(env, j)
 }
 
-// woken sees to all that waited for the log.
+// woken retries all requests that were waiting for a picture or a lease.
 func (s *server) woken(env nodes.Env) {
 	for _, j := range slices.Clone(s.jobs) {
 		if j.own == 0 {

@@ -7,7 +7,7 @@ import (
 	"faultlab/nodes"
 )
 
-// A desk is an Env that keeps what its server sends.
+// A desk is an Env that records the messages that its server sends.
 type desk struct {
 	nodes.Env
 	id   nodes.ID
@@ -26,8 +26,8 @@ func (d *desk) Topology() (t nodes.Topology) {
 	return t
 }
 
-// A user tries a version as soon as the first server knows: the one that has it, and has not heard yet, waits for the log
-// and does not pass the request back.
+// The first server forwards a canary user's request as soon as it knows of the canary step. A receiver that does not
+// know of the step yet must catch up, and must not forward the request back.
 func TestLaggingServerDoesNotForwardRequestBack(t *testing.T) {
 	serve := func(id nodes.ID, entry uint64, step int, ask any) []any {
 		d := &desk{id: id}

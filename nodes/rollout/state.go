@@ -11,25 +11,26 @@ import (
 )
 
 const (
-	draftsMost = 8 // versions that were published and can be started
-	pastMost   = 4 // versions that were proven before, and can be gone back to
+	draftsMost = 8 // maximum number of published versions that wait to be started
+	pastMost   = 4 // maximum number of earlier stable versions that are kept for rollbacks
 )
 
-// A state is what group K replicates. Servers are given its [Picture], which nobody changes once it has been given: what
-// changes is made anew.
+// A state is the replicated state of the controllers' group. Its [Picture] is shared with the servers that receive it,
+// so the data that the picture refers to is immutable: a change replaces it with a copy.
 type state struct {
 	bug     string
 	regions []string
 
 	Picture
-	Published int            // the last number
-	Drafts    []Version      // published, and not started yet
-	Past      []Version      // proven before, the last one at the end
-	Wishes    map[string]int // pools that regions are to be turned to, once they are ready
-	Good      int            // see At
+	Published int            // the highest version number so far
+	Drafts    []Version      // versions that are published but not started
+	Past      []Version      // earlier stable versions, the most recent last
+	Wishes    map[string]int // pending Flip requests: by region, the pool to switch to once it is ready
+	Good      int            // the value of At.Score
 }
 
-// Founding returns the versions that were there before all others. The last of them is proven, and the others were before.
+// Founding returns the versions that a cluster starts with. The last is the stable version, and the others are its
+// predecessors.
 func Founding() (all []Version) {
 	for n := range 3 {
 		all = append(all, Version{Number: n + 1, Program: fmt.Sprintf(`def answer(input, variant, flags):
@@ -60,7 +61,7 @@ func newState(bug string, regions []string) *state {
 	return s
 }
 
-// Do does a request, and tells what it changed.
+// Do applies a request, and emits a Changed event if it created a new entry.
 func (s *state) Do(env nodes.Env, request any) any {
 	before := s.Entry
 	c := Changed{What: strings.TrimPrefix(fmt.Sprintf("%T", request), "rollout.")}
@@ -77,6 +78,7 @@ func (s *state) Do(env nodes.Env, request any) any {
 
 func (s *state) do(request any, c *Changed) any {
 	refused := func(format string, args ...any) any { return replicated.Refused{Why: fmt.Sprintf(format, args...)} }
+	// A freeze must never block the removal of a bad version, nor its own end.
 	if _, back := request.(Rollback); s.Frozen && !back && !s.thaws(request) {
 		return refused("all is frozen")
 	}
@@ -86,6 +88,7 @@ func (s *state) do(request any, c *Changed) any {
 		if _, err := load(b.Program, execLogged); err != nil {
 			return refused("it does not load: %v", err)
 		}
+		// The idle pools are loading the previous version, and the rollback is about to switch all regions to them.
 		if b.Start && s.Back {
 			return refused("a rollback is under way")
 		}
@@ -132,6 +135,8 @@ func (s *state) do(request any, c *Changed) any {
 	case Flip:
 		return s.flip(b, refused)
 	case Advance:
+		// The leader decided on an earlier state. An operator may have cancelled the rollout since, or the same
+		// decision may have been applied already.
 		if s.Trial == nil || s.Trial.Since != b.Since {
 			return refused("that step is over")
 		}
@@ -150,6 +155,8 @@ func (s *state) do(request any, c *Changed) any {
 		s.Entry++
 		s.turn(b.Region)
 	case Return:
+		// The leader found the idle pools ready at b.Entry. A later entry, such as a Turn, may have changed which pools
+		// those are.
 		if !s.Back || b.Entry != s.Entry {
 			return refused("that is over")
 		}
@@ -165,7 +172,8 @@ func (s *state) do(request any, c *Changed) any {
 	return Entered{s.Entry}
 }
 
-// thaws says that a request takes the freeze off, or stops a version for its answers: a rollback by nobody.
+// thaws reports whether a request other than Rollback is allowed during a freeze: the end of the freeze, the leader's
+// decision to stop a version, or the completion of a rollback.
 func (s *state) thaws(request any) bool {
 	f, freezes := request.(Freeze)
 	a, advances := request.(Advance)
@@ -177,7 +185,8 @@ func (s *state) begin(v Version) {
 	s.Trial = &Trial{Version: v, Step: shadow, Since: s.Entry}
 }
 
-// end takes the version under way back. The regions that it had come to turn to the pool that they had before.
+// end cancels the rollout in progress, if any. The regions that it had fully reached switch back to their previous
+// pools.
 func (s *state) end() {
 	if s.Trial == nil {
 		return
@@ -188,7 +197,8 @@ func (s *state) end() {
 	s.Trial = nil
 }
 
-// advance begins the next step of the version under way. After the last one it is proven.
+// advance moves the version being rolled out to its next step. After the last step, that version becomes the stable
+// version.
 func (s *state) advance() {
 	t := *s.Trial
 	t.Step++
@@ -204,7 +214,7 @@ func (s *state) advance() {
 	s.Trial = &t
 }
 
-// turn sends a region's traffic to its other pool.
+// turn switches a region's traffic to its other pool.
 func (s *state) turn(region string) {
 	s.Pools = maps.Clone(s.Pools)
 	s.Pools[region] = 1 - s.Pools[region]
@@ -246,7 +256,7 @@ func (s *state) flip(b Flip, refused func(string, ...any) any) any {
 	return replicated.NotYet{Why: "it turns once the pool is ready"}
 }
 
-// Read shows the state, whole or in short.
+// Read answers State with a summary of the rollout, and Follow with the whole picture.
 func (s *state) Read(request any) (answer any, reads bool) {
 	switch b := request.(type) {
 	case State:
@@ -267,7 +277,7 @@ func (s *state) Read(request any) (answer any, reads bool) {
 	return nil, false
 }
 
-// Holds panics if the state is none that can be.
+// Holds panics if the rollout state is inconsistent.
 func (s *state) Holds() {
 	switch t := s.Trial; {
 	case s.Proven.Program == "":

@@ -8,32 +8,33 @@ import (
 	"faultlab/nodes"
 )
 
-// Trials are what a server has tried the version under way on, in this step.
+// trials holds a server's results for the version being rolled out.
 type trials struct {
 	tried  Tried
-	said   Tried // when it was last told
+	said   Tried // the results that were last emitted as an event
 	differ map[[3]string]bool
 	news   [][3]string // differences found since the last report
-	copies int         // copies given to it since then
-	early  []Copy      // that wait
+	copies int         // shadow requests run since the last report
+	early  []Copy      // shadow requests that wait for a picture or for their version to load
 }
 
 const earlyMost = 1000
 
-// begin counts anew when a step begins.
+// begin resets the server's results when a new rollout step has started.
 func (s *server) begin() {
 	t := s.p.Trial
 	switch {
 	case t == nil || t.Since == s.tried.Since:
 		return
-	case t.Step == shadow, s.differ == nil: // after a boot copies of a former step may still come
+	case t.Step == shadow, s.differ == nil: // after a restart, shadow requests of an earlier step may still arrive
 		s.differ = map[[3]string]bool{}
 	}
 	s.tried = Tried{Since: t.Since}
 }
 
-// run answers a request: by the version under way if its user tries that, and it does not fail. It returns an error if
-// this server cannot.
+// run executes a request on this server. It always runs the stable version. If trial is set, it also runs the new
+// version, whose answer it returns unless that version fails or is not loaded. It returns an error if neither version
+// answers.
 func (s *server) run(env nodes.Env, j *job, trial bool) (*Answer, error) {
 	v := &s.p.Proven
 	output, steps, err := s.ask(v, j.Ask)
@@ -55,7 +56,7 @@ func (s *server) run(env nodes.Env, j *job, trial bool) (*Answer, error) {
 	return &Answer{Output: output, Version: v.Number, Variant: v.variant(j.User, s.bug), Entry: s.p.Entry}, nil
 }
 
-// ask has the proven version answer.
+// ask runs a request on v, the stable version. It fails if v is not loaded.
 func (s *server) ask(v *Version, a Ask) (output string, steps int, err error) {
 	l := s.loaded[v.Number]
 	if old := slices.Sorted(maps.Keys(s.loaded)); l == nil && len(old) > 0 && s.bug == eighthServer {
@@ -70,7 +71,7 @@ func (s *server) ask(v *Version, a Ask) (output string, steps int, err error) {
 	return l.Answer(a.Input, v.variant(a.User, s.bug), l.flags)
 }
 
-// try has the version under way answer, and counts it; nil: it failed.
+// try runs a request on the version being rolled out, and counts the result. It returns nil if the version fails.
 func (s *server) try(l *loaded, a Ask) *Answer {
 	variant, output, steps, err := l.version.variant(a.User, s.bug), "", 0, l.err
 	if err == nil {
@@ -88,7 +89,7 @@ func (s *server) try(l *loaded, a Ask) *Answer {
 	return &Answer{Output: output, Version: l.version.Number, Variant: variant, Entry: s.p.Entry}
 }
 
-// copy gives a request to a server of the idle pool, for the version under way.
+// copy sends a shadow request to a server of the region's idle pool.
 func (s *server) copy(env nodes.Env, c Copy) {
 	idle := s.layout.Pools[s.region][1-s.p.Pools[s.region]]
 	s.turn++
@@ -99,8 +100,8 @@ func (s *server) copy(env nodes.Env, c Copy) {
 	}
 }
 
-// copied tries the version under way on a copy. Its flags are off, and nobody is told but the controllers. A copy waits for
-// a version that is not in memory yet.
+// copied runs a shadow request on the version being rolled out, with its flags off. Only the controllers get the
+// result. The request is queued if the server does not know of the rollout yet, or has not loaded the version.
 func (s *server) copied(c Copy) {
 	t := s.p.Trial
 	if c.Since > s.p.Entry || t != nil && t.Number == c.Version && s.loaded[c.Version] == nil {
@@ -108,7 +109,7 @@ func (s *server) copied(c Copy) {
 		return
 	}
 	if t == nil || t.Number != c.Version {
-		return // it is over
+		return // that rollout has ended
 	}
 	l := s.loaded[c.Version]
 	output, steps, err := "", 0, l.err
@@ -125,7 +126,7 @@ func (s *server) copied(c Copy) {
 	}
 }
 
-// tryEarly tries the copies that came too early.
+// tryEarly retries the queued shadow requests.
 func (s *server) tryEarly() {
 	early := s.early
 	s.early = nil
@@ -143,7 +144,7 @@ func (t *Tally) add(steps int, err error) {
 	t.count(steps, 1)
 }
 
-// report tells the controllers what this server has in memory, and what it has tried.
+// report sends the server's entry, loaded versions and results to all controllers.
 func (s *server) report(env nodes.Env) {
 	if s.p.Entry == 0 || s.stopped() {
 		return

@@ -8,7 +8,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// validate is [replicated.Design.Validate].
+// validate refuses a malformed request, or a program that does not load. It implements [replicated.Design.Validate].
 func validate(_ *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Ask:
