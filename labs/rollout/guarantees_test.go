@@ -66,7 +66,7 @@ func TestEachCheckFailsOnItsSmallestViolation(t *testing.T) {
 		all := guarantees(top)
 		res := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == c.id })].Checker.Check(&c.h)
 		if t.Logf("%s: %s", c.id, res.Reason); res.Verdict != history.Fail {
-			t.Errorf("%s is %v", c.id, res.Verdict)
+			t.Errorf("%s: got verdict %v, want fail", c.id, res.Verdict)
 		}
 	}
 }

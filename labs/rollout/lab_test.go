@@ -38,7 +38,7 @@ func TestUsersAreServedWithoutControllers(t *testing.T) {
 		run := trial.Do(t, labs.Options{Seed: seed, Plan: labstest.Plan(t, "no-controllers"), Time: 35 * time.Second})
 		for _, j := range run.Judged {
 			if j.Verdict == history.Fail || j.ID == "A3" && j.Verdict != history.Pass {
-				t.Errorf("seed %d: %s %v: %s", seed, j.ID, j.Verdict, j.Reason)
+				t.Errorf("seed %d: %s got verdict %v, want no failure and a pass for A3; reason: %s", seed, j.ID, j.Verdict, j.Reason)
 			}
 		}
 	}

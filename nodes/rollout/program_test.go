@@ -26,11 +26,11 @@ func TestFailingProgramIsIsolatedAndBounded(t *testing.T) {
 			output, steps, err := p.Answer(c.input, "b", FlagsOf(map[string]int{"fast": 7}))
 			switch {
 			case c.want == "" && (err != nil || output != "k1b7"):
-				t.Errorf("%s: %q, %v", c.input, output, err)
+				t.Errorf("input %s: got output %q and error %v, want k1b7", c.input, output, err)
 			case c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)):
-				t.Errorf("%s: %v", c.input, err)
+				t.Errorf("input %s: got error %v, want the failure that this input causes", c.input, err)
 			case steps == 0 || steps > MaxSteps+1:
-				t.Errorf("%s took %d steps", c.input, steps)
+				t.Errorf("input %s: got %d steps, want 1 to MaxSteps+1", c.input, steps)
 			}
 		}
 	}
@@ -42,7 +42,7 @@ func TestFailingProgramIsIsolatedAndBounded(t *testing.T) {
 		"load(\"os\", \"exit\")":        "load not implemented",
 	} {
 		if _, err := Load(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("Load(%q): got error %v, want one that names the defect", text, err)
 		}
 	}
 }
@@ -54,7 +54,7 @@ func TestWorkAndOutputOfProgramAreLimited(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, _, err := p.Answer("", "a", FlagsOf(nil)); err == nil {
-			t.Errorf("%s succeeded", result)
+			t.Errorf("program that returns %s: got no error, want a limit to be exceeded", result)
 		}
 	}
 }

@@ -16,7 +16,7 @@ func TestRingsAndVariantsGetConfiguredShares(t *testing.T) {
 			user := n * regions
 			first, second := reached(version, few, user, regions), reached(version, some, user, regions)
 			if first && !second {
-				t.Fatalf("version %d: user %d falls out of the ring when it grows", version, user)
+				t.Fatalf("version %d: user %d is in the small canary, but not in the large one", version, user)
 			}
 			if first {
 				inRing++
@@ -31,14 +31,14 @@ func TestRingsAndVariantsGetConfiguredShares(t *testing.T) {
 				}
 			}
 			if !reached(version, whole, user, regions) || reached(version, whole, user+1, regions) || reached(version, shadow, user, regions) {
-				t.Fatalf("version %d has not come to the whole first region, or to more", version)
+				t.Fatalf("version %d: the step whole must reach exactly the first region, and the shadow step no user", version)
 			}
 		}
 		if !near(inRing, 500) || !near(inBoth, 2500) || !near(b, 3000) {
-			t.Errorf("version %d: of %d users %d and %d are in the rings, and %d get variant b", version, users, inRing, inBoth, b)
+			t.Errorf("version %d, %d users: got canaries of %d and %d, and %d with variant b, want about 5%%, 25%% and 30%%", version, users, inRing, inBoth, b)
 		}
 		if bInRing < inRing*26/100 || bInRing > inRing*34/100 {
-			t.Errorf("version %d: of %d users in the small ring %d get variant b", version, inRing, bInRing)
+			t.Errorf("version %d, %d users in the small canary: got %d with variant b, want 26%% to 34%%", version, inRing, bInRing)
 		}
 	}
 }

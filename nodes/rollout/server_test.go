@@ -47,7 +47,7 @@ func TestLaggingServerDoesNotForwardRequestBack(t *testing.T) {
 	}
 	sent = serve("a1", 43, shadow, sent[0])
 	if _, asks := sent[0].(Catch); len(sent) != 1 || !asks {
-		t.Errorf("%+v", sent)
+		t.Errorf("the lagging server sent %+v, want one Catch", sent)
 	}
 }
 
@@ -58,7 +58,7 @@ func TestLoadingServerDoesNotRejectRequests(t *testing.T) {
 		s.p, s.up = Picture{Entry: 1}, up
 		s.serve(d, &job{client: "c1", asked: d.Topology().IDs()}) // no other server has replied
 		if replied := len(d.sent) > 0; replied != up {
-			t.Errorf("with up=%v, the server sent %+v", up, d.sent)
+			t.Errorf("up = %v: the server sent %+v, want a reply only if it is up", up, d.sent)
 		}
 	}
 }
