@@ -28,7 +28,7 @@ const (
 // may have ended each session.
 type facts struct {
 	h         *history.History
-	t         nodes.Topology    // for the knobs
+	t         nodes.Topology    // supplies the run's knob values
 	tokens    map[string]*issue // issued tokens and SAML responses, by their text
 	sessions  map[string]*login
 	codes     map[string]int           // by authorization code, the index of the operation that returned it
@@ -357,7 +357,8 @@ func describe(op *history.Op) string {
 	return fmt.Sprintf("client %s's %s at %s", op.Client, what, judging.Seconds(op.Call))
 }
 
-// minimum returns a sample minimum. Before edition 3 the workload had fewer thefts and forgeries, and half as many sufficed.
+// minimum returns the number of samples that a check requires. That is n, or half of n for a history from before
+// edition 3, when the workload had fewer thefts and forgeries.
 func (f *facts) minimum(n int) int {
 	if f.h.Edition < 3 {
 		return n / 2
