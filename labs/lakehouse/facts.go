@@ -17,7 +17,7 @@ import (
 // facts is the data that several checks derive from a history.
 type facts struct {
 	h *history.History
-	t nodes.Topology // for the knobs
+	t nodes.Topology // supplies the run's knob values
 
 	// From the clients' operations.
 	commits map[string][]*history.Op // the attempts of each commit, by id
