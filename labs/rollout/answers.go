@@ -19,7 +19,8 @@ const (
 	comparedWithin = r.JudgedWithin + 250*time.Millisecond // time after the shadow step until all differences are known
 )
 
-// wrongly returns the failure for an answer. The formatted text follows the user and the version.
+// wrongly returns a failed result for an answer. Its reason names the user and the version, and ends with the
+// formatted text.
 func (f *facts) wrongly(a *ask, format string, args ...any) history.Result {
 	op := &f.h.Ops[a.op]
 	return history.Refuted([]int{a.op}, "at %s, server %s answered user %d (client %s) with version %d%s",

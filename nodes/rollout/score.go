@@ -10,9 +10,9 @@ import (
 const (
 	// Enough is the number of successful answers that a version needs in each step.
 	Enough = 50
-	// ErrorsWithin is by how many percentage points a version's error rate may exceed the proven version's.
+	// ErrorsWithin is the margin, in percentage points, by which a version's error rate may exceed the stable version's.
 	ErrorsWithin = 2
-	// TimeWithin is by how many percent a version's median time may exceed the proven version's.
+	// TimeWithin is the margin, in percent, by which a version's median running time may exceed the stable version's.
 	TimeWithin = 20
 )
 
