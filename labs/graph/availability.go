@@ -78,7 +78,7 @@ var writeKinds = judging.Writes(func(request any) bool {
 	return false
 })
 
-// across checks B20.
+// across checks B20: most one-hop queries across a region partition must get not_now instead of timing out.
 func (l limits) across(f *facts) history.Result {
 	judged := 0
 	for _, w := range f.h.Windows {
@@ -114,7 +114,8 @@ func (l limits) across(f *facts) history.Result {
 	return judging.EnoughInFault(r, judged, 1, "queries crossed a partition while no other fault was active")
 }
 
-// stillRunning names the jobs that started before the last heal, and that a client saw running after recovery.
+// stillRunning returns a message for each job that started before the last heal, and that a client saw running after
+// recovery.
 func (f *facts) stillRunning() (left []string) {
 	for _, run := range f.runs() {
 		if i := slices.IndexFunc(f.h.Ops, func(op history.Op) bool {
@@ -126,7 +127,8 @@ func (f *facts) stillRunning() (left []string) {
 	return left
 }
 
-// stuckJobs names the jobs that did not finish within the recovery time, by the events of nodes.
+// stuckJobs returns a message for each job that did not finish within the recovery time, according to the nodes' events.
+// It also reports if no job made progress although clients requested jobs.
 func (f *facts) stuckJobs() (left []string) {
 	since, until := f.h.Healed+judging.Recovery/2, f.h.End-7*time.Second
 	stepped := slices.ContainsFunc(f.jobs, func(j *job) bool { return len(j.steps) > 0 && j.steps[len(j.steps)-1].at > since })
@@ -146,7 +148,8 @@ func (f *facts) stuckJobs() (left []string) {
 	return left
 }
 
-// backlog names a shard whose outbox, after recovery, holds more edge copies than recent writes explain.
+// backlog returns a message for the first shard whose outbox, after recovery, holds more edge copies than recent writes
+// explain.
 func backlog(h *history.History) []string {
 	const recently, spare = 2 * time.Second, 20
 	for _, e := range h.Events {

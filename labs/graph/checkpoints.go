@@ -12,12 +12,13 @@ import (
 
 // Bounds on checkpoints, in steps.
 const (
-	saveLate      = 3                          // from the start of a checkpoint until the log has it
-	checkpointAge = graph.SaveEvery + saveLate // of the newest checkpoint in the log
-	repeatedMost  = checkpointAge + 1          // after a failure; includes the step that was interrupted
+	saveLate      = 3                          // the delay from the start of a checkpoint until the log has it
+	checkpointAge = graph.SaveEvery + saveLate // the age of the newest checkpoint in the log
+	repeatedMost  = checkpointAge + 1          // the steps repeated after a failure, including the interrupted one
 )
 
-// saved checks B12. More frequent checkpoints always pass.
+// saved checks B12: while no fault is active, a job has a recent checkpoint, and takes those that are requested. More
+// frequent checkpoints always pass.
 func (l limits) saved(f *facts) history.Result {
 	judged := 0
 	for _, j := range f.jobs {
@@ -73,7 +74,7 @@ func (l limits) ignoredRequest(f *facts, j *job, b begin, started map[int]time.D
 	return nil
 }
 
-// redone checks B7.
+// redone checks B7: after one node fails, a job repeats few steps and regains its progress in time.
 func (l limits) redone(f *facts) history.Result {
 	if r := f.resumed(); r.Verdict == history.Fail {
 		return r
@@ -113,7 +114,7 @@ func (l limits) redone(f *facts) history.Result {
 }
 
 // progressBefore returns the highest step of the attempts before the given one, and the time at which a later attempt
-// reached that step again. The time is the maximum if none did.
+// reached that step again. The time is math.MaxInt64 if no attempt did.
 func (j *job) progressBefore(attempt int) (reached int, regained time.Duration) {
 	regained = math.MaxInt64
 	for _, s := range j.steps {
@@ -132,7 +133,7 @@ func (f *facts) resumed() history.Result {
 	reachable := judging.FaultFree{Of: judging.Harmful, Grace: graph.CheckpointWait}
 	disksKept := judging.FaultFree{Of: judging.LosesData}
 	for _, j := range f.jobs {
-		since := time.Duration(0) // earlier checkpoints were abandoned
+		since := time.Duration(0) // checkpoints from before this time were abandoned
 		for _, b := range j.begins {
 			newest := 0
 			for _, m := range j.marks {

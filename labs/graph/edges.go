@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/graph"
 )
 
-// initial reports whether the initial graph has an edge.
+// initial reports whether the initial graph has an edge from one vertex to another.
 func initial(from, to int) bool {
 	return graph.Is(from) &&
 		slices.ContainsFunc(graph.Founding()[from], func(t graph.Tie) bool { return t.Vertex == to })
@@ -20,7 +20,7 @@ func initial(from, to int) bool {
 
 // linearizable checks B1. It models a vertex as the set of neighbours by which it differs from the initial graph.
 func linearizable(f *facts) history.Result {
-	shaky := map[int]bool{} // vertices with a neighbour that may be dropped
+	shaky := map[int]bool{} // vertices that may be dropped, or that have such a neighbour
 	for v, ties := range graph.Founding() {
 		shaky[v] = f.drops[v] || slices.ContainsFunc(ties, func(t graph.Tie) bool { return f.drops[t.Vertex] })
 	}

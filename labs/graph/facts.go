@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes/graph"
 )
 
-// facts holds what several checks need to know of a history.
+// facts holds the data that several checks extract from a history.
 type facts struct {
 	h *history.History
 
@@ -21,23 +21,23 @@ type facts struct {
 	again  map[int]int  // for each operation that repeats a write under its id, the first such operation
 
 	// From the events of nodes.
-	log   []graph.Wrote // by stamp
-	jobs  []*job        // by number
+	log   []graph.Wrote // sorted by timestamp
+	jobs  []*job        // job n is at index n-1
 	moves map[int]bool  // communities that moved
 
 	shots []*shot // the cache of snapshots
 }
 
-// A job holds what the nodes reported about one job.
+// A job holds the events that the nodes emitted about one job.
 type job struct {
 	graph.Began
 	at     time.Duration
 	ended  *graph.Ended
 	end    time.Duration
-	begins []begin // attempts
+	begins []begin // the start of each attempt
 	steps  []step
 	took   map[graph.Place]map[string]graph.Took
-	marks  []mark // checkpoints
+	marks  []mark // the complete checkpoints
 	fenced int
 }
 
@@ -63,7 +63,7 @@ func factsOf(h *history.History) *facts {
 		at := h.Events[i].At
 		switch b := h.Events[i].Event.(type) {
 		case graph.Wrote:
-			if b.Stamp > told[b.Shard] { // members tell of all writes, each in their order
+			if b.Stamp > told[b.Shard] { // every replica emits every write, in log order; keep the first
 				told[b.Shard] = b.Stamp
 				f.log = append(f.log, b)
 			}
@@ -104,7 +104,8 @@ func factsOf(h *history.History) *facts {
 	return f
 }
 
-// job returns a job. On real time nodes may be heard in another order than they spoke in: so it need not have begun.
+// job returns the job with the given number, and creates it if necessary. In real time, events of different nodes may
+// arrive out of order, so the job's Began event may still be missing.
 func (f *facts) job(number int) *job {
 	for len(f.jobs) < number {
 		f.jobs = append(f.jobs, &job{took: map[graph.Place]map[string]graph.Took{}})
@@ -139,7 +140,7 @@ func (f *facts) stays(op *history.Op) (region string, one bool) {
 	return regionOf(vertex), true
 }
 
-// alone reports whether no fault that others counts, except w, was active between w's start and until.
+// alone reports whether w was the only fault, of the kinds that others selects, between w's start and until.
 func (f *facts) alone(w history.Window, until time.Duration, others judging.FaultFree) bool {
 	others.Only = func(o history.Window) bool {
 		return o.Start != w.Start || o.Kind != w.Kind || !slices.Equal(o.Nodes, w.Nodes)
@@ -147,7 +148,8 @@ func (f *facts) alone(w history.Window, until time.Duration, others judging.Faul
 	return others.Between(f.h, w.Start, until)
 }
 
-// describe names an operation for a reason: "c3's link from vertex 17 to 940 at 12.345 s".
+// describe returns a description of an operation for the reason of a verdict, such as "client c3's deletion of vertex 17
+// at 12.345 s".
 func describe(op *history.Op) string {
 	what := "checkpoint request"
 	switch in := op.In.(type) {
@@ -173,7 +175,7 @@ func describeWrite(w graph.Wrote) string {
 	return fmt.Sprintf("%q request for the edge from vertex %d to vertex %d", w.What, w.From, w.To)
 }
 
-// nameOf is the id of a write.
+// nameOf returns the id of a write, or "" for any other request.
 func nameOf(request any) string {
 	switch in := request.(type) {
 	case graph.Link:

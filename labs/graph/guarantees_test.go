@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A small history is told by what clients asked and were answered, one after another, and by what nodes said meanwhile.
+// A small is a history that a test builds by appending operations and events, 100 ms apart.
 type small struct{ history.History }
 
 func (s *small) op(in, out any) *small {
@@ -32,7 +32,8 @@ func (s *small) event(all ...any) *small {
 	return s
 }
 
-// unanswered is a request for a job that times out at 9 s, while another job runs until the given time.
+// unanswered returns a history in which a request for a job times out at 9 s, while another job runs until the given
+// time.
 func unanswered(busyUntil time.Duration) *small {
 	place := graph.Place{Job: 1, Attempt: 1}
 	s := new(small).event(graph.Began{Place: place, What: "rank"}, graph.Ended{Place: graph.Place{Job: 1, Attempt: 1, Step: 40}})
@@ -41,7 +42,7 @@ func unanswered(busyUntil time.Duration) *small {
 	return s
 }
 
-// began is a job on the graph as it was founded.
+// began returns the Began and Ended events of a correct job on the initial graph.
 func began(what string, from int) (graph.Began, graph.Ended) {
 	sum, place := uint64(0), graph.Place{Job: 1, Attempt: 1}
 	for v, value := range founded().compute(what, from) {
@@ -64,7 +65,7 @@ func took(edges int) (all []any) {
 	return all
 }
 
-// again is a job that was saved before its fourth step, and begins again at some step.
+// again returns a history in which a job takes a checkpoint at step 4, and then restarts from the given step.
 func again(step int) *small {
 	at := func(attempt, step int) graph.Place { return graph.Place{Job: 1, Attempt: attempt, Step: step} }
 	return new(small).event(graph.Began{Place: at(1, 0), What: "rank"}, graph.Marked{Place: at(1, 4)}, graph.Began{Place: at(2, step), What: "rank"})
@@ -84,7 +85,7 @@ func stepped(step int, first bool, taken func(from, to string) graph.Pile) (all 
 	return all
 }
 
-// pathTo is a history without events in which a client links two vertices with weight 4, and reads their distance.
+// pathTo returns a history without events in which a client links two vertices with weight 4, and reads their distance.
 func pathTo(distance int64) *small {
 	return new(small).op(graph.Link{ID: "c1/1", From: 40, To: 2000, Weight: 4}, graph.Written{Stamp: 1}).
 		op(graph.Run{ID: "c1/2", What: "paths", From: 40}, graph.Running{Job: "j1", At: 1}).
@@ -98,13 +99,13 @@ func retried(s *small) *small {
 	return s
 }
 
-// twice is a write with stamp 1, and a retry with the given stamp.
+// twice returns a history of a write with timestamp 1, and of a retry with the given timestamp.
 func twice(stamp uint64) *small {
 	link := graph.Link{ID: "c1/1", From: 3, To: 18, Weight: 1}
 	return new(small).op(link, graph.Written{Stamp: 1}).op(link, graph.Written{Stamp: stamp})
 }
 
-// expires is a history in which the result of a job is rejected after n later jobs.
+// expires returns a history in which the result of a job is rejected after n later jobs.
 func expires(n int) *small {
 	s := new(small)
 	for i := range n + 1 {
@@ -113,7 +114,7 @@ func expires(n int) *small {
 	return s.op(graph.Result{Job: "j1"}, replicated.Refused{})
 }
 
-// across is a history in which region A is cut off, and its queries of another region all get the given reply.
+// across returns a history in which region A is cut off, and its queries of another region all get the given reply.
 func across(reply any) *small {
 	s := new(small)
 	s.Members = []history.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}
@@ -131,28 +132,28 @@ func across(reply any) *small {
 	return s
 }
 
-// recovered is a history whose events precede the last heal, and that ends after recovery.
+// recovered returns a history whose events precede the last heal, and that ends after recovery.
 func recovered(events ...any) *small {
 	s := new(small).event(events...)
 	s.Healed, s.End = time.Second, time.Minute
 	return s
 }
 
-// polled is a history in which a job starts before the last heal, and a client reads it after recovery.
+// polled returns a history in which a job starts before the last heal, and a client reads its result after recovery.
 func polled(reply any) *small {
 	s := recovered().op(graph.Run{What: "rank"}, graph.Running{Job: "j1"}).op(graph.Result{Job: "j1"}, reply)
 	s.Ops[1].Call, s.Ops[1].Return = 20*time.Second, 21*time.Second
 	return s
 }
 
-// backlogged is a history in which a shard has n copies in its outbox after recovery.
+// backlogged returns a history in which a shard has n copies in its outbox after recovery.
 func backlogged(n int) *small {
 	s := recovered(graph.Tally{Waiting: n})
 	s.Events[0].At = 20 * time.Second
 	return s
 }
 
-// Each promise has a smallest history that breaks it, and one beside it that does not.
+// Each case has a minimal history that violates a guarantee, and a similar history that does not.
 func TestGuaranteesFailOnMinimalViolations(t *testing.T) {
 	rank, ended := began("rank", 0)
 	wrong := ended

@@ -19,7 +19,7 @@ func (f *facts) results(job string) (ops []*history.Op) {
 	return ops
 }
 
-// starts returns the first operation that was told that a job is running, if there is one.
+// starts returns the index of the first Run operation that was answered with the given job, or nil if there is none.
 func (f *facts) starts(job string) []int {
 	for _, op := range f.runs() {
 		if op.Out.(graph.Running).Job == job {
@@ -135,7 +135,8 @@ func once(f *facts) history.Result {
 	return judging.Enough(r, between, 1000, "messages crossed shards")
 }
 
-// fenced checks B5.
+// fenced checks B5: no shard accepts messages of another attempt, and no job ends with the result of a superseded
+// attempt.
 func fenced(f *facts) history.Result {
 	late := 0
 	for _, j := range f.jobs {

@@ -1,5 +1,5 @@
-// Package graph is the lab of the graph engine in nodes/graph: its topology, its workload, its admin operations, and
-// its guarantees and implementation checks B1 to B20, A1 to A3, R1 and R2. README.md explains the design, and
+// Package graph is the lab of the graph engine in nodes/graph: its topology, its workload, its admin operations, and its
+// guarantees and implementation checks B1 to B20, A1 to A3, R1, R2 and R4. README.md explains the design, and
 // REFERENCE.md lists the guarantees.
 package graph
 
@@ -23,7 +23,7 @@ var readme string
 //go:embed REFERENCE.md
 var reference string
 
-// Lab returns the lab.
+// Lab returns the lab of the graph engine.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "graph",
@@ -34,17 +34,17 @@ func Lab() labs.Lab {
 		Ground:   func(t nodes.Topology) nemesis.Ground { return coordinators.Ground(t, graph.Groups(t), 7) },
 		Workload: newWorkload,
 		// Edition 1 resolves unknown writes, drops more vertices and samples more of each result.
-		Edition: 2, // 2 judges R1 by kind
+		Edition: 2, // edition 2 judges R1 for each kind of request
 		Outcome: labs.ToldBut(isReadOnly),
 		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
-		FailureIsFinal: true, // a write and a job have an id, under which they are done once; the others change nothing
+		FailureIsFinal: true, // writes and jobs are deduplicated by id, and queries change nothing
 
 		Operations: operations,
 		Resolve:    coordinators.Resolve,
 		Guarantees: guarantees,
-		// What some promises speak of has turns of its own.
+		// The extra entries make the faults that some guarantees need more frequent.
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=9s", "kill:leader", "kill:leader",
 			"kill:role:for=9s", "kill:role:for=11s", "kill:role:for=13s", "kill:role:for=13s", "power-loss:role:for=9s",
 			"pause:leader", "ops:move", "ops:move", "duplicate:late"),
@@ -61,10 +61,10 @@ func topology(n int) (nodes.Topology, error) {
 	return labs.ThreeRegions("graph", 9)
 }
 
-// coordinators are the members of S. Half of what strikes at a role takes all of them.
+// coordinators is the role of all members of S. Half of the faults that are aimed at a role hit all three nodes.
 var coordinators = labs.Crew{Role: "all of S", Has: func(id nodes.ID) bool { return id[1:] == "3" }}
 
-// isReadOnly says that a request changes nothing.
+// isReadOnly reports whether a request changes no state.
 func isReadOnly(in any) bool {
 	switch in.(type) {
 	case graph.Near, graph.Result:

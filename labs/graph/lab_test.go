@@ -32,13 +32,14 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 9, Time: 30 * time.Second, Nemesis: faults}, "graph: a new leader did not know what its shard had computed")
 }
 
-// A job whose checkpoint is lost on all nodes of a region begins anew, and its result is right.
+// A job whose checkpoint is lost on all nodes of a region restarts from step 0, and its result is still correct.
 func TestAJobOutlivesItsCheckpoints(t *testing.T) {
 	run := trial.Do(t, labs.Options{Seed: 2, Plan: labstest.Plan(t, "nowhere"), Time: 50 * time.Second, Beyond: true})
 	if run.Reached["graph: what was saved is nowhere"] == 0 {
 		t.Error("something was left of the checkpoint")
 	}
-	for _, g := range trial.Lab.Guarantees(run.Topology) { // which the lab does not judge, since S may lose too much
+	// The run itself judges no guarantee, because its faults exceed what the Raft groups tolerate.
+	for _, g := range trial.Lab.Guarantees(run.Topology) {
 		if r := g.Checker.Check(run.History); r.Verdict == history.Fail || slices.Contains([]string{"B2", "B3", "B4"}, g.ID) && r.Verdict != history.Pass {
 			t.Errorf("%s %v: %s", g.ID, r.Verdict, r.Reason)
 		}

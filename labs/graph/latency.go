@@ -23,8 +23,8 @@ const (
 // limits holds the bounds that depend on the Raft knobs.
 type limits struct {
 	faultFree judging.FaultFree
-	settle    time.Duration // after a fault, until it no longer affects the next one
-	regain    time.Duration // after a node failure, until a job has repeated the steps that it lost
+	settle    time.Duration // the time after a fault until it no longer affects the next one
+	regain    time.Duration // the time after a node failure until a job has repeated the steps that it lost
 }
 
 func limitsOf(t nodes.Topology) limits {
@@ -37,7 +37,7 @@ func limitsOf(t nodes.Topology) limits {
 	}
 }
 
-// latency checks B11.
+// latency checks B11: while no fault is active, requests, snapshots and jobs meet their latency budgets.
 func (l limits) latency(f *facts) history.Result {
 	requests, jobs := 0, 0
 	var late []*history.Op
@@ -100,7 +100,7 @@ func (f *facts) queued(op *history.Op) bool {
 	return op.Return <= busyUntil+beginMost
 }
 
-// previousEnd returns when the job before the one that op started ended, or 0 if there was none.
+// previousEnd returns the time at which the predecessor of op's job ended, or 0 if that job has no predecessor.
 func (f *facts) previousEnd(op *history.Op) time.Duration {
 	out, _ := op.Out.(graph.Running)
 	if j := f.named(out.Job); j != nil && j.Job > 1 {

@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/graph"
 )
 
-// operations are what an administrator may ask, beside what every group of consensus can be asked for.
+// operations lists the admin operations: those that every Raft group has, and the graph's own.
 var operations = append(labs.Administered(graph.Groups),
 	labs.Operation{
 		Kind: "ops", Name: "move", About: "move a community of vertices to another shard", Takes: 5 * time.Second,

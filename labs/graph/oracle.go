@@ -6,10 +6,11 @@ import (
 	engine "faultlab/nodes/graph"
 )
 
-// A whole graph is in one place: its vertices' edges, nil for one that is not there.
+// A whole is the entire graph in one data structure: the outgoing edges of each vertex, or nil if the vertex does not
+// exist.
 type whole [][]engine.Tie
 
-// founded is the graph that all begins with.
+// founded returns a copy of the initial graph.
 func founded() whole {
 	w := make(whole, engine.Vertices+1)
 	for v := 1; v < len(w); v++ {
@@ -18,7 +19,7 @@ func founded() whole {
 	return w
 }
 
-// write does what a log says.
+// write applies a link, an unlink or a drop to the graph.
 func (w whole) write(b engine.Wrote) {
 	if b.What == "drop" {
 		w[b.From] = nil
@@ -33,7 +34,7 @@ func (w whole) write(b engine.Wrote) {
 	}
 }
 
-// snapshot is a copy without edges to what is not there.
+// snapshot returns a copy of the graph without the edges to dropped vertices.
 func (w whole) snapshot() whole {
 	all := make(whole, len(w))
 	for v, ties := range w {
@@ -49,7 +50,7 @@ func (w whole) snapshot() whole {
 	return all
 }
 
-// sum is what the edges add up to.
+// sum returns the number of edges and their checksum.
 func (w whole) sum() (edges int, sum uint64) {
 	for v, ties := range w {
 		edges += len(ties)
@@ -97,7 +98,7 @@ func (w whole) compute(what string, from int) [][]int64 {
 	return all
 }
 
-// components unites the ends of each edge; the least vertex stands for all that are united.
+// components labels each vertex with the lowest vertex of its weakly connected component, using union-find.
 func (w whole) components(all [][]int64) {
 	parent := make([]int, len(w))
 	for v := range parent {
@@ -181,7 +182,7 @@ func (w whole) embed(all [][]int64) {
 }
 
 func (w whole) triangles(all [][]int64) {
-	for u := range w { // in order, so that each list is too
+	for u := range w { // in ascending order, so that each result list is sorted
 		ways := slices.Clone(w[u])
 		slices.SortFunc(ways, func(a, b engine.Tie) int { return a.Vertex - b.Vertex })
 		for _, v := range ways {
@@ -194,7 +195,7 @@ func (w whole) triangles(all [][]int64) {
 	}
 }
 
-// paths finds the shortest ones by Dijkstra's method: whoever is nearest is done.
+// paths computes the shortest distances from one vertex with Dijkstra's algorithm.
 func (w whole) paths(from int, all [][]int64) {
 	next := &heap{{Vertex: from}}
 	for len(*next) > 0 {
@@ -211,7 +212,7 @@ func (w whole) paths(from int, all [][]int64) {
 	}
 }
 
-// A heap has the nearest vertex first.
+// A heap is a binary min-heap of vertices, ordered by the distance in Weight.
 type heap []engine.Tie
 
 func (h *heap) push(t engine.Tie) {

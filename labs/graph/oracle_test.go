@@ -11,7 +11,7 @@ import (
 	engine "faultlab/nodes/graph"
 )
 
-// The paths that results are compared with are those that gonum finds.
+// The oracle's shortest distances must equal those that gonum computes.
 func TestTheOracleFindsTheShortestPaths(t *testing.T) {
 	w, g := founded(), simple.NewWeightedDirectedGraph(0, math.Inf(1))
 	for v, ties := range w {

@@ -47,9 +47,10 @@ func possible(request any) bool {
 	return isID(id)
 }
 
-// rejections checks B10.
+// rejections checks B10: a request is rejected if and only if it is invalid, or refers to a deleted vertex or an expired
+// result.
 func rejections(f *facts) history.Result {
-	no, gone := 0, map[int]time.Duration{} // when each drop was acknowledged
+	no, gone := 0, map[int]time.Duration{} // gone holds the time at which each drop was acknowledged
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if in, drops := op.In.(graph.Drop); drops && op.Outcome == history.OK && (gone[in.Vertex] == 0 || op.Return < gone[in.Vertex]) {

@@ -16,7 +16,7 @@ import (
 )
 
 func FuzzRequests(f *testing.F) {
-	// A checkpoint waits until a client has started a job.
+	// A Checkpoint request waits until a client has started a job.
 	requestfuzz.Fuzz(f, requestfuzz.Design{Lab: Lab(), Waits: func(request, _ any) bool {
 		_, isCheckpoint := request.(graph.Checkpoint)
 		return isCheckpoint

@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes/graph"
 )
 
-// exact checks B2 by the stamps that clients were given.
+// exact checks B2: it compares the timestamps that clients got for their writes with those of the jobs' snapshots.
 func exact(f *facts) history.Result {
 	if r := f.stampsCoverReads(); r.Verdict == history.Fail {
 		return r
@@ -102,7 +102,7 @@ func (f *facts) runs() (ops []*history.Op) {
 	return ops
 }
 
-// A shot is a job with the graph that it must compute on.
+// A shot is a job, together with the graph that its snapshot must contain.
 type shot struct {
 	graph.Running
 	what  string
@@ -139,7 +139,8 @@ func (f *facts) snapshots() []*shot {
 	return f.shots
 }
 
-// loaded checks B18.
+// loaded checks B18: each attempt of a job loads exactly the edges of its snapshot, and clients get the job's actual
+// timestamp and number of steps.
 func loaded(f *facts) history.Result {
 	attempts := 0
 	for _, s := range f.snapshots() {

@@ -15,16 +15,17 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Which vertices clients write to. Those of the safety phase are left alone after it, so that both ends of their edges can be
-// compared; and a vertex that may be dropped is none that others look at.
+// Vertices are divided into pools, each with its own use. Clients write to poolSafe in the safety phase and leave it
+// unchanged afterwards, so that both ends of its edges can be compared. They write to poolCalm during recovery, and drop
+// only vertices of poolDrops.
 const (
 	pools     = 15
-	poolSafe  = 3 // a vertex is in the pool of its remainder
+	poolSafe  = 3 // vertex v is in pool v%pools
 	poolCalm  = 8
 	poolDrops = 13
 
-	analysts = 3  // the first clients, one in each region, who have jobs run
-	idle     = 12 // and of so many requests that they could begin with the next one
+	analysts = 3  // the number of clients that run jobs: the first one of each region
+	idle     = 12 // while no job runs, one in idle requests of an analyst starts a job
 
 	sampled    = 40 // vertices whose values a client reads from each result
 	earlyDrops = 8  // vertices that are dropped at a higher rate, so that a short run has enough drops
@@ -32,21 +33,22 @@ const (
 
 var kinds = []string{"rank", "paths", "embed", "rank", "components", "triangles", "paths"}
 
-// A workload has clients write to vertices and look at their neighbours, mostly in their own region, while one job after another runs.
+// A workload makes clients write edges and query neighbours, mostly in their own region, while jobs run one after
+// another.
 type workload struct {
 	t       nodes.Topology
 	seen    map[nodes.ID]uint64
-	local   map[string][]int   // vertices by the region that they live in at first
-	dropped []int              // the last ones
-	last    map[string]int     // the vertex that was written last, by the region of its writer
+	local   map[string][]int   // the vertices that each region initially holds
+	dropped []int              // the last three vertices that clients tried to drop
+	last    map[string]int     // by the client's region: the source of the last acknowledged link
 	written map[nodes.ID][]any // by client: its last write to each community
 	final   map[nodes.ID]int
 	unknown map[nodes.ID][]any // by client: writes whose outcome it has yet to learn
-	drops   int                // acknowledged so far
+	drops   int                // the number of acknowledged drops
 
-	runs  int           // so far
-	asked nodes.ID      // who is asking for a job now
-	job   graph.Running // the one that runs; "" if none does
+	runs  int           // the number of jobs requested so far
+	asked nodes.ID      // the client whose Run request is outstanding, or ""
+	job   graph.Running // the running job; Job is "" if none runs
 }
 
 func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
@@ -61,7 +63,7 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return w
 }
 
-// regionOf is where a vertex lives at first.
+// regionOf returns the region that initially holds a vertex.
 func regionOf(vertex int) string {
 	return shardAtFirst(vertex)[:1]
 }
@@ -71,7 +73,7 @@ func shardAtFirst(vertex int) string {
 	return graph.Shards[graph.CommunityOf(vertex)*len(graph.Shards)/graph.Communities]
 }
 
-// hot are the vertices of a pool, in all regions.
+// hot returns the vertices of a pool, in all regions.
 func hot(pool int) (all []int) {
 	for v := pool; v <= graph.Vertices; v += pools {
 		all = append(all, v)
@@ -79,7 +81,7 @@ func hot(pool int) (all []int) {
 	return all
 }
 
-// pick is a vertex of a pool, mostly of the client's region.
+// pick returns a random vertex of a pool, usually from the client's region.
 func (w *workload) pick(c *labs.Client, pool int) int {
 	region := c.Region
 	if c.Rand.IntN(6) == 0 {
@@ -93,10 +95,10 @@ func (w *workload) pick(c *labs.Client, pool int) int {
 	}
 }
 
-// Roles returns the number of clients that include all analysts.
+// Roles returns the number of clients with a special role, which are the analysts.
 func (w *workload) Roles() int { return analysts }
 
-// Next has a client ask.
+// Next returns a client's next request.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	pool := poolSafe
 	switch phase {
@@ -128,9 +130,9 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 			w.dropped = w.dropped[1:]
 		}
 		return labs.Near(w.t, c, graph.Drop{ID: id, Vertex: v, Seen: seen}), true
-	case n < 5 && len(w.dropped) > 0 && phase == history.Safety:
+	case n < 5 && len(w.dropped) > 0 && phase == history.Safety: // query a dropped vertex, which must be refused
 		return w.look(c, graph.Near{Of: w.dropped[0], Hops: 1 + c.Rand.IntN(2), Seen: seen}), true
-	case n < 15 && len(w.dropped) > 0 && phase == history.Safety:
+	case n < 15 && len(w.dropped) > 0 && phase == history.Safety: // add an edge to or from a recently dropped vertex
 		b := graph.Link{ID: id, From: from, To: w.dropped[c.Rand.IntN(len(w.dropped))], Weight: 1, Seen: seen}
 		if c.Rand.IntN(4) == 0 {
 			b.From, b.To = b.To, b.From
@@ -153,15 +155,16 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return w.look(c, graph.Near{Of: from, Hops: 2, Seen: seen}), true
 	case n < 510:
 		return w.look(c, graph.Near{Of: from, Hops: 1, Back: true, Seen: seen}), true
-	case n < 750 && w.last[c.Region] > 0:
+	case n < 750 && w.last[c.Region] > 0: // query a vertex that was just written, to expose stale reads
 		from = w.last[c.Region]
-	case n >= 970 && len(w.written[c.ID]) > 0: // as who has not heard the answer would: nothing may come of it
+	case n >= 970 && len(w.written[c.ID]) > 0: // resend an old write, which must have no further effect
 		return labs.Near(w.t, c, w.written[c.ID][c.Rand.IntN(len(w.written[c.ID]))]), true
 	}
 	return w.look(c, graph.Near{Of: from, Hops: 1, Seen: seen}), true
 }
 
-// analyse has a job run if none does, after a while, and asks now and then what came of it.
+// analyse returns an analyst's next job request: occasionally a Run while no job runs, and otherwise sometimes a Result
+// for random vertices. ok is false if the analyst should send an ordinary request.
 func (w *workload) analyse(c *labs.Client) (r labs.Request, ok bool) {
 	switch {
 	case w.asked != "", w.job.Job == "" && c.Rand.IntN(idle) > 0:
@@ -185,7 +188,7 @@ func (w *workload) analyse(c *labs.Client) (r labs.Request, ok bool) {
 	return labs.Near(w.t, c, graph.Result{Job: w.job.Job, Of: sample}), true
 }
 
-// odd is something that cannot be done, or only just.
+// odd returns a random edge case: a request that is invalid, or only just valid.
 func odd(c *labs.Client) any {
 	id := fmt.Sprint(c.Identity, "/", c.Number)
 	all := []any{
@@ -201,20 +204,21 @@ func odd(c *labs.Client) any {
 	return all[c.Rand.IntN(len(all))]
 }
 
-// isID says whether a request can have this name.
+// isID reports whether id is a valid request id: a client's name, a slash and a positive number.
 func isID(id string) bool {
 	client, number, _ := strings.Cut(id, "/")
 	n, err := strconv.Atoi(number)
 	return client != "" && err == nil && n > 0
 }
 
-// home is the community that a write is for.
+// home returns the community to which a write goes.
 func home(write any) int {
 	w, _ := wants(write)
 	return graph.CommunityOf(w.From)
 }
 
-// ends looks at both ends of what was written, and farther: each client at a part of it.
+// ends returns a client's next final query. The clients divide the vertices of poolSafe among them. For each vertex, they
+// query its outgoing edges, its incoming edges, and its neighbours within two or three hops.
 func (w *workload) ends(c *labs.Client) (labs.Request, bool) {
 	all := hot(poolSafe)
 	n := w.final[c.ID]/3*18 + c.Place()
@@ -224,19 +228,21 @@ func (w *workload) ends(c *labs.Client) (labs.Request, bool) {
 	return w.look(c, []graph.Near{{Of: all[n], Hops: 1}, {Of: all[n], Hops: 1, Back: true}, {Of: all[n], Hops: 2 + n%7/6}}[w.final[c.ID]%3]), true
 }
 
-// look is a request of somebody who waits until a node can tell that it is not possible now, and then asks the next one.
+// look returns the request for a query. The client waits long enough for a node to reply not_now, and then tries the next
+// node.
 func (w *workload) look(c *labs.Client, b graph.Near) labs.Request {
 	r := labs.Near(w.t, c, b)
 	r.Wait = graph.ReadTimeout + 100*time.Millisecond
 	return r
 }
 
-// wrote notes the last write of a client to a community, done or refused.
+// wrote records a client's last acknowledged or refused write to a community.
 func (w *workload) wrote(c *labs.Client, write any) {
 	w.written[c.ID] = append(slices.DeleteFunc(w.written[c.ID], func(in any) bool { return home(in) == home(write) }), write)
 }
 
-// Done notes what the client has seen.
+// Done updates the workload with the outcome of an operation: the timestamp that the client has seen, its writes, and the
+// running job.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if w.asked == c.ID {
 		w.asked = ""

@@ -68,7 +68,7 @@ func (f *facts) applied() (writes []graph.Wrote, knownUntil time.Duration) {
 	return writes, knownUntil
 }
 
-// writtenOnce checks B9.
+// writtenOnce checks B9: all acknowledgements of a write have the same timestamp, and none follows a rejection.
 func writtenOnce(f *facts) history.Result {
 	rejected, acked := map[string]*history.Op{}, map[string]*history.Op{}
 	acks := 0
@@ -105,7 +105,8 @@ func writtenOnce(f *facts) history.Result {
 	return judging.Enough(r, acks, 200, "writes were acknowledged")
 }
 
-// logged checks B19.
+// logged checks B19: the shards' logs contain every acknowledged write, and no write more often than clients requested
+// it.
 func logged(f *facts) history.Result {
 	inLog, requested := map[graph.Wrote]bool{}, map[graph.Wrote]int{}
 	for _, w := range f.writes {

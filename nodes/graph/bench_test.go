@@ -9,8 +9,8 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// BenchmarkJob does a whole job on graphs of other sizes, with vertices in so many shards, as their leaders do it but without a
-// network. A shard may work while the others do: so the time of a job is that of the slowest shard in each step.
+// BenchmarkJob runs whole jobs for several graph sizes and shard counts, as the shards' leaders do, but without a
+// network. Real shards work in parallel, so each step counts only the time of its slowest shard.
 func BenchmarkJob(b *testing.B) {
 	for _, what := range []string{"paths", "rank"} {
 		for _, edges := range []int{10_000, 100_000, 1_000_000} {
@@ -25,15 +25,15 @@ func job(b *testing.B, what string, vertices, shards int) {
 	home, ties := make([]int8, vertices+1), make([][]Tie, vertices+1)
 	for v := 1; v <= vertices; v++ {
 		home[v] = int8((v - 1) * shards / vertices)
-		like := 1 + (v-1)%Vertices // the founding graph again and again, each beside the next
+		like := 1 + (v-1)%Vertices // the graph consists of adjacent copies of the initial graph
 		for _, t := range Founding()[like] {
 			ties[v] = append(ties[v], Tie{1 + (v-like+t.Vertex-1+vertices)%vertices, t.Weight})
 		}
 		if v%16 == 1 {
-			ties[v][0].Vertex = 1 + int(pack.Mix(uint64(v))%uint64(vertices)) // so that all are connected
+			ties[v][0].Vertex = 1 + int(pack.Mix(uint64(v))%uint64(vertices)) // a random edge connects the copies
 		}
 	}
-	best := time.Duration(math.MaxInt64) // of all jobs: others may use the machine
+	best := time.Duration(math.MaxInt64) // the fastest run, because other processes may share the CPU
 	steps, messages, crossing := 0, 0, 0
 	for b.Loop() {
 		took := time.Duration(0)

@@ -5,7 +5,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The known mistakes. Each is one branch in the code, where the real mistake was made.
+// The names of the known bugs. Each bug is a branch in the code that is taken only when the bug is enabled.
 const (
 	lastInTheList = "last-in-the-list"
 	totalsUnsaved = "aggregates-not-saved"

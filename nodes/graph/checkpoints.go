@@ -5,20 +5,21 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// A shelf has what the shards of a region have saved, as far as this node was told: all of the last job that each was saved for.
+// A shelf holds the checkpoints that this node has stored for the shards of its region. For each shard, it keeps only the
+// checkpoints of the latest job that saved any.
 type shelf struct {
 	kept map[string]*saves // by shard
 }
 
 type saves struct {
 	job  int
-	last uint64         // record on disk
+	last uint64         // the number of the last record on disk
 	data map[int][]byte // by step
 }
 
 func logOf(shard string) string { return "saved by " + shard }
 
-// read takes in what is on disk.
+// read loads the checkpoints from disk.
 func (s *shelf) read(env nodes.Env) {
 	s.kept = map[string]*saves{}
 	for _, shard := range Shards {
@@ -27,7 +28,7 @@ func (s *shelf) read(env nodes.Env) {
 }
 
 func readSaves(log nodes.Log) *saves {
-	_, first, records, _ := log.Read() // what is damaged is as good as never written: another node has it
+	_, first, records, _ := log.Read() // a damaged record counts as never written; another node has a copy
 	x := &saves{last: first - 1, data: map[int][]byte{}}
 	for i, r := range records {
 		var b Keep
@@ -53,7 +54,8 @@ func (x *saves) put(b Keep, record uint64) {
 	x.data[b.Step], x.last = b.Data, record
 }
 
-// keep writes what a shard has saved, and says so once it is on disk.
+// keep writes a shard's checkpoint to disk, and acknowledges it after the sync. A checkpoint of a newer job replaces
+// those of the previous job, and one of an older job is ignored.
 func (s *shelf) keep(env nodes.Env, from nodes.ID, b Keep) {
 	x, log := s.kept[b.Of], env.Disk().Log(logOf(b.Of))
 	if b.Job < x.job {
@@ -68,7 +70,7 @@ func (s *shelf) keep(env nodes.Env, from nodes.ID, b Keep) {
 	env.Send(from, Kept{b.Of, b.Job, b.Step, env.ID()})
 }
 
-// saved returns what a shard has saved before a step.
+// saved returns a shard's checkpoint from the start of a step. ok is false if this node does not have it.
 func (s *shelf) saved(shard string, job, step int) (data []byte, ok bool) {
 	if x := s.kept[shard]; x != nil && x.job == job {
 		data, ok = x.data[step]

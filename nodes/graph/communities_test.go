@@ -16,7 +16,8 @@ import (
 
 var renew = flag.Bool("renew", false, "write communities.txt anew: the founding graph was changed on purpose")
 
-// louvain returns the community of each vertex: those that modularity finds, one after another, cut to equal size.
+// louvain returns the community of each vertex. It concatenates the clusters that the Louvain method finds, and cuts that
+// list into communities of equal size.
 func louvain() []int {
 	g := simple.NewUndirectedGraph()
 	for v, ties := range Founding() {
@@ -41,7 +42,7 @@ func louvain() []int {
 	return of
 }
 
-// letters writes communities as their file has them.
+// letters returns the communities in the format of communities.txt: one letter for each vertex.
 func letters(of []int) string {
 	var b strings.Builder
 	for i, c := range of {
@@ -66,7 +67,7 @@ func TestStoredCommunitiesMatchLouvain(t *testing.T) {
 	}
 }
 
-// Who knows whom mostly lives in the same shard, which a hash of vertices cannot do.
+// Sharding by community leaves at most a third as many cross-shard edges as sharding by a hash of the vertex.
 func TestCommunitiesKeepEdgesInside(t *testing.T) {
 	crossing, hashed, edges := 0, 0, 0
 	for v, ties := range Founding() {

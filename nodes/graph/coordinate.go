@@ -10,26 +10,26 @@ import (
 // SaveEvery is the number of steps between two checkpoints of a job.
 const SaveEvery = 4
 
-// A coordinator has all shards do one step after another. Place is where the job is.
+// A coordinator leads all shards through the steps of a job. Place is the current step.
 type coordinator struct {
 	Place
 	task   *Task
-	totals Totals // that the step begins with
+	totals Totals // the aggregates from the previous step
 	first  bool
 	end    bool
-	save   bool              // somebody wants the next step to be saved
-	saving []saving          // checkpoints that are not yet in the log, the oldest first
-	heard  map[string]bool   // shards that know of it
+	save   bool              // an administrator has requested a checkpoint at the next step
+	saving []saving          // checkpoints that are not in the log yet, oldest first
+	heard  map[string]bool   // the shards that have acknowledged the command for this step
 	did    map[string]Did    // by shard
 	gave   map[string][]byte // by shard
-	quiet  int               // ticks since it began
+	quiet  int               // ticks since the step started
 }
 
 // A saving is a checkpoint in progress. It may take longer than a step, so several can be in progress at once.
 type saving struct {
 	Place
 	mark   Mark
-	shards map[string]bool // that have saved their part
+	shards map[string]bool // the shards that have saved their part
 }
 
 // savingAt returns the checkpoint in progress at a place, or nil.
@@ -40,7 +40,7 @@ func (d *driver) savingAt(p Place) *saving {
 	return nil
 }
 
-// start begins an attempt where the log says.
+// start starts the job's current attempt, from the last complete checkpoint in the log.
 func (d *driver) start(env nodes.Env, number int, j *Job) {
 	from := d.s.begin(j)
 	task := j.Task
@@ -48,7 +48,7 @@ func (d *driver) start(env nodes.Env, number int, j *Job) {
 	d.next(env)
 }
 
-// next has all shards do a step.
+// next commands all shards to run the current step, and starts a checkpoint if one is due.
 func (d *driver) next(env nodes.Env) {
 	d.heard, d.did, d.gave, d.quiet = map[string]bool{}, map[string]Did{}, map[string][]byte{}, 0
 	if !d.first && !d.end && (d.Step%SaveEvery == 0 || d.save) {
@@ -71,10 +71,10 @@ func (d *driver) command(env nodes.Env, shard string) {
 	})
 }
 
-// Told hears what shards report.
+// Told handles the reports of the shards' leaders about the running job.
 func (d *driver) Told(env nodes.Env, message any) {
 	if d.task == nil {
-		return // it is about an attempt of another leader, and this one begins the next
+		return // the report is about an earlier leader's attempt, which this leader will replace
 	}
 	switch b := message.(type) {
 	case Heard:
@@ -93,7 +93,7 @@ func (d *driver) Told(env nodes.Env, message any) {
 			s.shards[b.By] = true
 		}
 	case Lost:
-		if b.Job == d.Job && b.Attempt == d.Attempt { // of several the first one counts in the log
+		if b.Job == d.Job && b.Attempt == d.Attempt { // if several shards report this, only the first proposal takes effect
 			d.l.Propose(env, replicated.Asker{}, Attempt{d.Job, d.Attempt + 1, b.Without})
 		}
 	case Gave:
@@ -109,7 +109,8 @@ func (d *driver) Told(env nodes.Env, message any) {
 	}
 }
 
-// advance ends a step: the next one begins, or there is nothing left to do.
+// advance ends a step that all shards have completed, and starts the next one. The job ends instead if no vertex sent a
+// message and the program has run its minimum number of steps.
 func (d *driver) advance(env nodes.Env) {
 	messages, totals := 0, Totals{}
 	for _, b := range d.did {
@@ -143,8 +144,9 @@ func (d *driver) logCheckpoints(env nodes.Env) {
 	}
 }
 
-// Tick tells all again what to do: soon those who have not heard of it, and now and then those who have, since their leader may be
-// another one by now. One that has done the step is told too: others may lack what was lost with its last leader.
+// Tick resends the command for the current step. A shard that has not acknowledged it gets it every againTicks. The other
+// shards get it less often, because their leader may have changed. That includes a shard that has completed the step:
+// other shards may lack messages that were lost with its previous leader.
 func (d *driver) Tick(env nodes.Env) {
 	d.answer(env)
 	if d.s.running(d.Job, d.Attempt) == nil || d.task == nil {

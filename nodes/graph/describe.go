@@ -8,7 +8,7 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// description is [replicated.Design.Describe].
+// description implements [replicated.Design.Describe].
 func description(v any) (d nodes.Description) {
 	switch v := v.(type) {
 	case nodes.LogRecord:

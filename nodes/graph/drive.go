@@ -9,36 +9,37 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A driver is the leader of S. It takes snapshots, moves communities, and has jobs go on. A new one begins all of that again from
-// what the log says.
+// A driver is the leader of S. It takes snapshots, moves communities and runs jobs. A new leader restarts these
+// operations from the replicated state.
 type driver struct {
 	s     *jobs
 	l     *replicated.Lead
 	ends  bool
 	shoot int // the job whose snapshot is being taken
-	move  int // the move that is being done
+	move  int // the number of the last move that this leader started
 	coordinator
 }
 
-// Lead implements what package replicated asks of a state whose leader does more than its log says.
+// Lead returns the leader's logic when this member starts to lead S. If a job is running, it proposes a new attempt.
 func (s *jobs) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 	d := &driver{s: s, l: l}
 	if n, j := s.current(); j != nil && j.Attempt > 0 {
 		env.Reached("graph: a new leader of S began an attempt")
-		d.Place = Place{Job: n, Attempt: j.Attempt} // which it does not know
+		d.Place = Place{Job: n, Attempt: j.Attempt} // do not resume the old attempt, whose progress is unknown
 		l.Propose(env, replicated.Asker{}, Attempt{Job: n, Number: j.Attempt + 1})
 	}
 	d.Applied(env)
 	return d
 }
 
-// Resign ends the leadership.
+// Resign stops the retries of requests to shards when this member loses the leadership.
 func (d *driver) Resign(nodes.Env) { d.ends = true }
 
-// Busy has it tick, though it may find nothing to do.
+// Busy always returns true, so that Tick is called even while no request is waiting.
 func (d *driver) Busy() bool { return true }
 
-// Asked begins a job or a move.
+// Asked handles a request to the leader of S. It queues a job for Run, schedules a checkpoint for Checkpoint, and
+// proposes any other request.
 func (d *driver) Asked(env nodes.Env, a replicated.Asker, request any) {
 	switch b := request.(type) {
 	case Run:
@@ -48,7 +49,7 @@ func (d *driver) Asked(env nodes.Env, a replicated.Asker, request any) {
 		}
 		d.l.Wait(b.ID, a, b)
 		if d.s.named(b.ID) == 0 {
-			d.l.Propose(env, replicated.Asker{}, b) // which is done once
+			d.l.Propose(env, replicated.Asker{}, b) // the log ignores a repeated id
 		}
 		d.answer(env)
 	case Checkpoint:
@@ -63,7 +64,7 @@ func (d *driver) Asked(env nodes.Env, a replicated.Asker, request any) {
 	}
 }
 
-// wrong says why there is no such job.
+// wrong returns the reason why the request is invalid, or "" if it is valid.
 func (b Run) wrong() string {
 	client, number := nameOf(b.ID)
 	switch _, known := programs[b.What]; {
@@ -77,7 +78,7 @@ func (b Run) wrong() string {
 	return ""
 }
 
-// Applied goes on with what the log has begun.
+// Applied starts the work that the replicated state calls for: a move, a snapshot, or a new attempt of the current job.
 func (d *driver) Applied(env nodes.Env) {
 	d.answer(env)
 	n, j := d.s.current()
@@ -119,7 +120,8 @@ func (d *driver) answer(env nodes.Env) {
 	})
 }
 
-// insist asks a shard until it answers.
+// insist sends a request to a shard, and passes the reply to then. It retries after each timeout or NotNow, for as long
+// as this member leads.
 func (d *driver) insist(env nodes.Env, shard string, request any, then func(nodes.Env, any)) {
 	d.l.Node.Ask(env, shard, request, func(env nodes.Env, answer any) {
 		_, not := answer.(replicated.NotNow)
@@ -134,7 +136,7 @@ func (d *driver) insist(env nodes.Env, shard string, request any, then func(node
 	})
 }
 
-// all asks all shards, and calls then once all have answered.
+// all sends a request to all shards. It calls heard with each reply, and calls then after the last one.
 func (d *driver) all(env nodes.Env, request any, heard func(answer any), then func(nodes.Env)) {
 	waiting := len(Shards)
 	for _, shard := range Shards {
@@ -147,7 +149,8 @@ func (d *driver) all(env nodes.Env, request any, heard func(answer any), then fu
 	}
 }
 
-// snapshot finds a stamp that no write has passed which was acknowledged before, and has all later ones pass it.
+// snapshot takes a job's snapshot in two rounds. The first round finds a timestamp that is at least that of every
+// acknowledged write. The second round makes all shards give later writes a higher timestamp.
 func (d *driver) snapshot(env nodes.Env, job int) {
 	shot := Shot{Job: job}
 	d.all(env, Open{job}, func(answer any) { shot.At = max(shot.At, answer.(Opened).Stamp) }, func(env nodes.Env) {
@@ -158,12 +161,12 @@ func (d *driver) snapshot(env nodes.Env, job int) {
 	})
 }
 
-// bring takes a community from one shard to another.
+// bring moves a community: the old shard seals it, the new shard adopts it, and then S records the new location.
 func (d *driver) bring(env nodes.Env, move int, b Move) {
 	d.insist(env, d.s.Places[b.Community], Seal{move, b.Community, b.To}, func(env nodes.Env, answer any) {
 		h, sealed := answer.(Handed)
 		if !sealed {
-			return // the move is over, and this leader does not know it yet
+			return // the move has ended, but this leader does not know that yet
 		}
 		d.insist(env, b.To, Adopt{move, b.Community, h.Stamp, h.Part}, func(env nodes.Env, _ any) {
 			d.l.Propose(env, replicated.Asker{}, Moved{move})

@@ -6,7 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// What becomes of an edge, at the vertex that it leaves and, by copies, at the one that it leads to.
+// This file applies writes to edges. An edge is stored at its source vertex, and a Copy replicates it to its target
+// vertex.
 
 func (s *shard) link(env nodes.Env, from int, e Edge) {
 	env.Emit(Wrote{s.Name, e.Born, "link", from, e.Vertex, e.Weight})
@@ -23,7 +24,7 @@ func (s *shard) unlink(env nodes.Env, from, to int, stamp uint64) {
 	s.post(env, Copy{From: from, To: to, Stamp: stamp})
 }
 
-// kill ends the edge to a vertex.
+// kill marks the live edge to a vertex as removed at the given timestamp.
 func kill(edges []Edge, to int, stamp uint64) {
 	for i := range edges {
 		if e := &edges[i]; e.Vertex == to && e.Died == 0 {
@@ -32,7 +33,8 @@ func kill(edges []Edge, to int, stamp uint64) {
 	}
 }
 
-// drop takes a vertex away. Others are told of its edges; those that come to it have their own shards cut them.
+// drop deletes a vertex. It notifies the targets of the outgoing edges, and makes the sources of the incoming edges
+// remove those edges.
 func (s *shard) drop(env nodes.Env, n int, stamp uint64) {
 	env.Emit(Wrote{s.Name, stamp, "drop", n, 0, 0})
 	s.Gone = append(s.Gone, Edge{Vertex: n, Died: stamp})
@@ -53,7 +55,7 @@ func (s *shard) drop(env nodes.Env, n int, stamp uint64) {
 	}
 }
 
-// post takes a copy in, or has it sent to where its vertex lives.
+// post applies a copy at once if its community is in this shard. Otherwise it appends the copy to the outbox.
 func (s *shard) post(env nodes.Env, c Copy) {
 	if s.Parts[c.community()] != nil {
 		s.take(env, c)
@@ -64,7 +66,8 @@ func (s *shard) post(env nodes.Env, c Copy) {
 	s.Outbox = append(s.Outbox, c)
 }
 
-// community is that of the vertex whose shard the copy is for.
+// community returns the community that must apply the copy: that of the source for a cut, and otherwise that of the
+// target.
 func (c Copy) community() int {
 	if c.Cut {
 		return CommunityOf(c.From)
@@ -72,7 +75,7 @@ func (c Copy) community() int {
 	return CommunityOf(c.To)
 }
 
-// take takes a copy in. They may come late, twice and in any order.
+// take applies a copy. Copies may arrive late, more than once and in any order.
 func (s *shard) take(env nodes.Env, c Copy) {
 	p := s.Parts[c.community()]
 	if c.Cut {

@@ -9,12 +9,12 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A role is what a node does beside its parts in groups: it finds the shards that clients' requests are for, and keeps what shards
-// have saved.
+// A role is the part of a node that is not replicated. It routes client requests to shards, and stores the checkpoints of
+// its region's shards.
 type role struct {
 	bug    string
 	n      *replicated.Node
-	places [Communities]string // where each community lives, as far as this node knows
+	places [Communities]string // the shard of each community, as far as this node knows
 	shelf
 }
 
@@ -26,13 +26,13 @@ func newRole(bug string, n *replicated.Node) *role {
 	return r
 }
 
-// Start reads what the disk has.
+// Start loads the checkpoints from disk.
 func (r *role) Start(env nodes.Env) { r.read(env) }
 
-// Wake has no timers.
+// Wake does nothing, because a role sets no timers.
 func (r *role) Wake(nodes.Env, string) {}
 
-// Receive handles what clients ask about vertices, and what nodes of the region ask each other to keep.
+// Receive handles the writes and queries of clients, and the requests of nodes to store or return a checkpoint.
 func (r *role) Receive(env nodes.Env, m nodes.Message) {
 	if _, member := env.Topology().Member(m.From); member {
 		switch b := m.Body.(type) {
@@ -61,7 +61,7 @@ func (r *role) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// wrong says why nobody can do what a client asks.
+// wrong returns the reason why a write or a query is invalid, or "" if it is valid.
 func wrong(request any) string {
 	id, vertices := "any/1", []int(nil)
 	switch b := request.(type) {
@@ -90,16 +90,17 @@ func wrong(request any) string {
 	return ""
 }
 
-// A route leads to the shard that a community lives in.
+// A route is a [replicated.Route] to the shard that holds a community.
 type route struct {
 	r         *role
 	community int
 }
 
-// Group is where the community lives, as far as this node knows.
+// Group returns the shard that holds the community, as far as this node knows.
 func (x route) Group() string { return x.r.places[x.community] }
 
-// Heard learns where it went.
+// Heard handles a shard's reply. After Gone, it records the community's new shard, if the reply names one, and retries
+// the request.
 func (x route) Heard(env nodes.Env, answer any, _ bool) (told any, next replicated.Next) {
 	gone, moved := answer.(Gone)
 	if !moved {
@@ -112,12 +113,12 @@ func (x route) Heard(env nodes.Env, answer any, _ bool) (told any, next replicat
 	return nil, replicated.Elsewhere
 }
 
-// ask asks the shard of a community.
+// ask sends a request to the shard that holds a community, and passes the reply to then.
 func (r *role) ask(env nodes.Env, community int, request any, then func(nodes.Env, any)) {
 	r.n.Seek(env, route{r, community}, request, then)
 }
 
-// pass sees a write through.
+// pass forwards a write to the shard of its vertex, and relays the reply to the client.
 func (r *role) pass(env nodes.Env, client nodes.ID, vertex int, seen uint64, request any) {
 	if nearOverflow(env, seen) {
 		env.Send(client, intake.Malformed("seen is too far above 2^63; it must be a stamp from an earlier reply"))
@@ -130,7 +131,7 @@ func (r *role) pass(env nodes.Env, client nodes.ID, vertex int, seen uint64, req
 	})
 }
 
-// A search looks for what is near a vertex, one hop after another.
+// A search is a Near query in progress. It is a breadth-first search that proceeds one hop at a time.
 type search struct {
 	r      *role
 	client nodes.ID
@@ -140,11 +141,11 @@ type search struct {
 	found   []int
 	next    []int
 	stamp   uint64
-	waiting int // communities that have not answered
+	waiting int // the number of communities that have not replied in this hop
 	told
 }
 
-// expand asks for the neighbours of some vertices.
+// expand starts the next hop. It requests the neighbours of the vertices in from, with one request per community.
 func (s *search) expand(env nodes.Env, from []int) {
 	s.hop++
 	s.next = nil
@@ -163,7 +164,7 @@ func (s *search) expand(env nodes.Env, from []int) {
 	}
 }
 
-// heard goes on, or answers, when all have been heard.
+// heard records a shard's reply. After the last reply of a hop, it starts the next hop or answers the client.
 func (s *search) heard(env nodes.Env, answer any) {
 	b, ok := answer.(Reached)
 	switch {
@@ -198,8 +199,8 @@ func (s *search) heard(env nodes.Env, answer any) {
 	env.Send(s.client, Found{s.found, s.stamp})
 }
 
-// sorry tells a client that a shard does not answer, if one of this region does: a node that is cut off from all others says nothing,
-// so that its clients ask another one.
+// sorry reports to a client that a shard is unavailable, but only if a shard of this region still answers. A node that is
+// cut off from all others thus stays silent, and its clients try another node.
 func (r *role) sorry(env nodes.Env, client nodes.ID) {
 	me, _ := env.Topology().Member(env.ID())
 	near := slices.IndexFunc(r.places[:], func(shard string) bool { return strings.HasPrefix(shard, me.Region) })

@@ -19,14 +19,15 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Jobs is the name of the group that has the jobs.
+// Jobs is the name of the coordinator's Raft group, which stores the jobs.
 const Jobs = "S"
 
-// electJobs is how long members of S wait for their leader. No job goes on without one, so they wait less than groups over three
-// regions do: just so long that one of them is elected, in two round trips of 120 ms, before the next one tries.
+// electJobs is the election timeout of S. No job makes progress without a leader, so the timeout is shorter than usual
+// for a group that spans three regions. It is just long enough for a candidate to win, in two round trips of 120 ms,
+// before the next member campaigns.
 const electJobs = 700 * time.Millisecond
 
-// Groups are the shards, each on the nodes of its region, and S, on the last node of each region.
+// Groups returns the Raft groups: each shard on the three nodes of its region, and S on the third node of each region.
 func Groups(t nodes.Topology) (all []replicated.Group) {
 	regions := t.Regions()
 	for i, name := range Shards {
@@ -41,7 +42,7 @@ func Groups(t nodes.Topology) (all []replicated.Group) {
 	return append(all, s)
 }
 
-// System is the engine, with its known mistakes.
+// System returns the graph engine, with its known bugs.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
 		Name:   "graph",
@@ -82,7 +83,7 @@ func System() nodes.System {
 	})
 }
 
-// leaderFor names the group whose leader a message is for.
+// leaderFor returns the group whose leader handles a message, or "" if the message is not for a leader.
 func leaderFor(message any) string {
 	switch b := message.(type) {
 	case Go:
@@ -104,7 +105,8 @@ func leaderFor(message any) string {
 // ReadTimeout is how long a node waits for a shard before it answers a neighbour query with not_now.
 const ReadTimeout = 450 * time.Millisecond
 
-// patience is longer for what waits for several shards. Who looks is told soon that it is not possible now.
+// patience returns a gateway's timeouts for a request: see [replicated.Design.Patience]. Run gets longer timeouts,
+// because it waits for all shards. Reach gets short ones, so that a query fails quickly.
 func patience(request any) (silence, whole time.Duration) {
 	switch request.(type) {
 	case Run:

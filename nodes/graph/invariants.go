@@ -9,13 +9,15 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// What always holds, and what states, edges and values add up to, by which nodes and labs see whether they are the same. A breach is a
-// mistake of ours, so it panics. With a known mistake nobody looks: that one is to be caught by what is seen from outside.
+// This file holds the invariants, and the checksums by which nodes and the lab compare states, edges and values. A
+// violation is a bug in this package, so it panics. Most invariants are not checked with a known bug, which the lab must
+// find from outside.
 
-// Past is what a shard had after the last entry of its log.
+// A past holds a shard's Stamp and Last at the previous call of Holds.
 type past struct{ stamp, last uint64 }
 
-// Holds panics if stamps or numbers go back, or a community is here and elsewhere.
+// Holds panics if the timestamp or the copy counter has decreased, if a community is both here and recorded as moved, or
+// if the outbox is out of order.
 func (s *shard) Holds() {
 	if s.Stamp < s.stamp || s.Last < s.last {
 		panic(fmt.Sprintf("graph: shard %s went backwards: from timestamp %d and edge update %d to timestamp %d and "+
@@ -35,8 +37,9 @@ func (s *shard) Holds() {
 	}
 }
 
-// checkVertex panics if what is about to take the place of a vertex does not follow from it: edges begin and end, once, at the stamp
-// of the time, and stay until no job needs them; a copy gives way to a later one.
+// checkVertex panics if v is not a valid successor of old, the previous version of vertex n. An edge is created and
+// removed at most once, each time at the shard's current timestamp. A copy is replaced only by one that is at least as
+// new.
 func (s *shard) checkVertex(n int, old, v *Vertex) {
 	if s.bug != "" {
 		return
@@ -47,6 +50,8 @@ func (s *shard) checkVertex(n int, old, v *Vertex) {
 	same := func(a Edge) func(Edge) bool {
 		return func(b Edge) bool { return a.Vertex == b.Vertex && a.Born == b.Born && a.Weight == b.Weight }
 	}
+	// A job reads the edges at an earlier timestamp, so a change to the past would alter its snapshot. For the same
+	// reason, a link that changes a weight ends the old edge and adds a new one, and only the new one may be live.
 	for i, e := range v.Out {
 		before := slices.IndexFunc(old.Out, same(e))
 		switch {
@@ -60,14 +65,17 @@ func (s *shard) checkVertex(n int, old, v *Vertex) {
 			panic(fmt.Sprintf("graph: two edges lead from %d to %d", n, e.Vertex))
 		}
 	}
+	// Only a removed edge may disappear, as it does when the next job starts.
 	for _, e := range old.Out {
 		if e.Died == 0 && !slices.ContainsFunc(v.Out, same(e)) {
 			panic(fmt.Sprintf("graph: the edge from %d to %d disappeared without being unlinked", n, e.Vertex))
 		}
 	}
+	// A link that arrives after the drop must be cut at its source, and not recorded here.
 	if old.Dropped > 0 && slices.ContainsFunc(v.Back, func(e Edge) bool { return e.Died == 0 && !slices.Contains(old.Back, e) }) {
 		panic(fmt.Sprintf("graph: an edge leads to vertex %d, which was dropped", n))
 	}
+	// Back keeps one record per source, even after an unlink. Otherwise a late copy of the link would revive the edge.
 	if len(v.Back) < len(old.Back) {
 		panic(fmt.Sprintf("graph: vertex %d lost the record of an incoming edge", n))
 	}
@@ -97,7 +105,8 @@ func (s *shard) checkTotal() {
 	}
 }
 
-// checkAdopted panics if a community that came has anything from a later time than this shard's.
+// checkAdopted panics if an adopted community has a foreign vertex, or a drop or an outgoing edge with a timestamp above
+// this shard's.
 func (s *shard) checkAdopted(community int) {
 	for n, v := range s.Parts[community].Vertices {
 		if late := func(e Edge) bool { return max(e.Born, e.Died) > s.Stamp }; s.bug == "" && (CommunityOf(n) != community || v.Dropped > s.Stamp || slices.ContainsFunc(v.Out, late)) {
@@ -107,7 +116,8 @@ func (s *shard) checkAdopted(community int) {
 	}
 }
 
-// Holds panics if jobs are not done one after another, or more or less is kept of them than anybody needs.
+// Holds panics if a community's location or move is invalid, if jobs do not run one at a time and in order, or if the
+// wrong results or checkpoints are kept.
 func (s *jobs) Holds() {
 	if m := s.Move; m != nil && s.Places[m.Community] == m.To {
 		panic(fmt.Sprintf("graph: community %d is moving to shard %s, which already holds it", m.Community, m.To))
@@ -139,10 +149,10 @@ func (s *jobs) Holds() {
 	}
 }
 
-// A told is whether whoever looks has been answered.
+// A told records whether a query has been answered.
 type told struct{ once bool }
 
-// tells panics if a client is answered twice.
+// tells records that a query was answered, and panics if it had been answered before.
 func (t *told) tells() {
 	if t.once {
 		panic("graph: a query was answered twice")
@@ -150,7 +160,7 @@ func (t *told) tells() {
 	t.once = true
 }
 
-// checkTotals panics if the shards have not done a step with all vertices together.
+// checkTotals panics if the shards together did not run a step on exactly the number of vertices in the snapshot.
 func (d *driver) checkTotals(t Totals) {
 	if want := int64(Vertices - len(d.task.Dropped)); d.s.bug == "" && t.Count != want {
 		panic(fmt.Sprintf("graph: step %d of job %d ran on %d vertices, but the graph has %d",
@@ -158,7 +168,8 @@ func (d *driver) checkTotals(t Totals) {
 	}
 }
 
-// checkMail panics if a step has not taken in what each shard sent in the one before, once, or keeps what nobody needs any more.
+// checkMail panics unless a step received exactly one batch from each shard's previous step. It also panics if the worker
+// keeps outdated batches or checkpoint records.
 func (w *worker) checkMail(told *Stepped) {
 	if w.s.bug != "" {
 		return
@@ -189,12 +200,12 @@ func (w *worker) checkMail(told *Stepped) {
 	}
 }
 
-// EdgeSum is what an edge adds to the sum of a graph.
+// EdgeSum returns the checksum of an edge. The checksum of a graph is the sum over its edges.
 func EdgeSum(from int, t Tie) uint64 {
 	return pack.Mix(uint64(from)<<40 + uint64(t.Vertex)<<16 + uint64(t.Weight))
 }
 
-// SumOf is what the value of a vertex adds up to. Those of all vertices are added to each other.
+// SumOf returns the checksum of a vertex's value. The checksum of a job's result is the sum over all vertices.
 func SumOf(vertex int, value []int64) uint64 {
 	sum := pack.Mix(uint64(vertex))
 	for _, n := range value {
@@ -220,12 +231,12 @@ func (p *Part) sum() (sum uint64) {
 	return sum
 }
 
-// Sum is what the state adds up to.
+// Sum returns a checksum of the shard's state, by which replicas are compared.
 func (s *shard) Sum() uint64 {
 	return s.Total ^ pack.Mix(s.Stamp<<16+uint64(len(s.Outbox))) ^ pack.Mix(s.Last<<16+uint64(s.Job)<<8+uint64(len(s.Left)))
 }
 
-// Sum is what the state adds up to.
+// Sum returns a checksum of the coordinator's state, by which replicas are compared.
 func (s *jobs) Sum() uint64 {
 	sum := pack.Hash(fmt.Sprint(s.Places, s.Moves, s.Move != nil))
 	for i, j := range s.Jobs {
@@ -234,7 +245,7 @@ func (s *jobs) Sum() uint64 {
 	return sum
 }
 
-// checkFounding panics if the graph that all begins with is not the one that communities.txt was made for.
+// checkFounding panics if the initial graph is not the one for which communities.txt was generated.
 func checkFounding(all [][]Tie) {
 	edges, sum := 0, uint64(0)
 	for v, ties := range all {
@@ -249,9 +260,9 @@ func checkFounding(all [][]Tie) {
 	}
 }
 
-const founded = 0xa1a29029c1950e35 // changes with the graph, as communities.txt does
+const founded = 0xa1a29029c1950e35 // the initial graph's checksum; update it together with communities.txt
 
-// checkDisk panics if a node would not have after its next start what it keeps of a shard.
+// checkDisk panics if a shard's checkpoints on disk differ from those in memory.
 func (x *saves) checkDisk(log nodes.Log) {
 	has := readSaves(log)
 	if has.last != x.last || has.job != x.job || len(has.data) != len(x.data) {
@@ -266,10 +277,10 @@ func (x *saves) checkDisk(log nodes.Log) {
 	}
 }
 
-// A Tally is what a member tells of a shard or of S now and then.
+// A Tally is the event in which a replica of a shard or of S periodically reports the checksum of its state.
 type Tally struct {
 	replicated.StateDigest
-	Waiting int `json:"waiting,omitempty"` // copies in the outbox
+	Waiting int `json:"waiting,omitempty"` // the number of copies in the shard's outbox
 }
 
 func tally(d replicated.StateDigest, s replicated.State) any {

@@ -13,22 +13,22 @@ import (
 // ResultsKept is the number of finished jobs whose results are kept.
 const ResultsKept = 8
 
-// A jobs is what S replicates.
+// A jobs is the replicated state of S: the locations of the communities, and all jobs.
 type jobs struct {
 	bug    string
-	Places []string // where each community lives
-	Move   *Move    // under way
-	Moves  int      // so far
-	Jobs   []Job    // by number, from 1
+	Places []string // the shard of each community
+	Move   *Move    // the move in progress, or nil
+	Moves  int      // the number of moves started so far
+	Jobs   []Job    // job n is at index n-1
 }
 
-// A Job is done by one attempt after another, and one job after another.
+// A Job is a computation over the whole graph. Jobs run one at a time, and each failure starts a new attempt.
 type Job struct {
 	ID      string
 	Task    Task
-	Attempt int // 0: it has no snapshot yet
+	Attempt int // 0 until the job has a snapshot
 	Whole   []Mark
-	Steps   int // 0: it is not over
+	Steps   int // the number of steps that the job took; 0 until it ends
 	Sum     uint64
 	Parts   [][]byte
 }
@@ -41,7 +41,7 @@ func newJobs(bug string) *jobs {
 	return s
 }
 
-// current is the job that runs, or is about to; 0: there is none.
+// current returns the first unfinished job and its number, or 0 and nil if all jobs have finished.
 func (s *jobs) current() (number int, j *Job) {
 	for i := range s.Jobs {
 		if s.Jobs[i].Steps == 0 {
@@ -51,7 +51,7 @@ func (s *jobs) current() (number int, j *Job) {
 	return 0, nil
 }
 
-// running returns a job that runs in that attempt.
+// running returns the current job if it has the given number and is in the given attempt. Otherwise it returns nil.
 func (s *jobs) running(number, attempt int) *Job {
 	if n, j := s.current(); j != nil && n == number && j.Attempt == attempt {
 		return j
@@ -63,7 +63,7 @@ func (s *jobs) named(id string) (number int) {
 	return slices.IndexFunc(s.Jobs, func(j Job) bool { return j.ID == id }) + 1
 }
 
-// begin is where an attempt begins.
+// begin returns the point from which an attempt starts: the job's last complete checkpoint, or step 0 if it has none.
 func (s *jobs) begin(j *Job) (m Mark) {
 	if len(j.Whole) == 0 {
 		return Mark{}
@@ -74,7 +74,7 @@ func (s *jobs) begin(j *Job) (m Mark) {
 	return j.Whole[len(j.Whole)-1]
 }
 
-// Do does a request.
+// Do applies a request from the log of S, and returns the reply.
 func (s *jobs) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Run:
@@ -126,7 +126,8 @@ func (s *jobs) attempt(env nodes.Env, number int, j *Job) {
 	env.Emit(Began{Place{number, j.Attempt, s.begin(j).Step}, j.Task.What, j.Task.From, j.Task.At})
 }
 
-// move begins a move, unless one is under way, or a snapshot is being taken.
+// move starts to move a community, unless another move is in progress or a snapshot is being taken. It returns Done once
+// the community is in the requested shard.
 func (s *jobs) move(b Move) any {
 	switch _, j := s.current(); {
 	case b.Community < 0 || b.Community >= Communities || !slices.Contains(Shards, b.To):
@@ -143,7 +144,7 @@ func (s *jobs) move(b Move) any {
 	return replicated.NotYet{Why: "it is on its way"}
 }
 
-// Read answers for results.
+// Read answers Result requests. A request for a job that has no snapshot yet waits.
 func (s *jobs) Read(request any) (answer any, reads bool) {
 	b, reads := request.(Result)
 	if !reads {

@@ -2,10 +2,10 @@ package graph
 
 import "faultlab/nodes"
 
-// What clients ask, of any node, and are answered. A write has an ID, "c3/7", under which it is done once, and Seen: the highest
-// stamp that its writer has been told.
+// Client requests, which any node accepts, and their replies. A write has an ID such as "c3/7", and is applied at most
+// once for each ID. Seen is the highest Lamport timestamp (stamp) that the client has received.
 type (
-	// Link makes an edge, or gives it another weight.
+	// Link creates an edge, or changes its weight.
 	Link struct {
 		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		From   int    `json:"from" doc:"The source vertex."`
@@ -13,52 +13,54 @@ type (
 		Weight int64  `json:"weight" doc:"The weight, from 1 to 1000."`
 		Seen   uint64 `json:"seen,omitempty" doc:"The highest stamp that the client has seen."`
 	}
-	// Unlink takes an edge away, if it is there.
+	// Unlink removes an edge, if it exists.
 	Unlink struct {
 		ID   string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		From int    `json:"from" doc:"The source vertex."`
 		To   int    `json:"to" doc:"The target vertex."`
 		Seen uint64 `json:"seen,omitempty" doc:"The highest stamp that the client has seen."`
 	}
-	// Drop takes a vertex away for ever, with all its edges.
+	// Drop deletes a vertex permanently, with all its edges.
 	Drop struct {
 		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Vertex int    `json:"vertex" doc:"The vertex."`
 		Seen   uint64 `json:"seen,omitempty" doc:"The highest stamp that the client has seen."`
 	}
-	// Written answers them.
+	// Written is the reply to Link, Unlink and Drop.
 	Written struct {
 		Stamp uint64 `json:"stamp" doc:"The logical time of the write."`
 	}
-	// Near asks which vertices are at most so many edges away.
+	// Near requests the vertices that are at most Hops edges away from a vertex.
 	Near struct {
 		Of   int    `json:"of" doc:"The vertex at which the search starts."`
 		Hops int    `json:"hops" doc:"The maximum number of edges, from 1 to 3."`
 		Back bool   `json:"back,omitempty" doc:"Follows edges against their direction."`
 		Seen uint64 `json:"seen,omitempty" doc:"The highest stamp that the client has seen."`
 	}
-	// Found answers it.
+	// Found is the reply to Near.
 	Found struct {
 		Vertices []int  `json:"vertices" doc:"The vertices."`
 		Stamp    uint64 `json:"stamp" doc:"The logical time of the read."`
 	}
-	// Run has something computed on the whole graph: paths (from a vertex), triangles, embed, rank or components.
+	// Run starts a job on the whole graph. The algorithm is paths (from one vertex), triangles, embed, rank or
+	// components.
 	Run struct {
 		ID   string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		What string `json:"what" doc:"The algorithm: paths, triangles, embed, rank or components."`
 		From int    `json:"from,omitempty" doc:"For paths, the source vertex."`
 	}
-	// Running answers it: the job works on all that was written up to a stamp.
+	// Running is the reply to Run. The job's snapshot has all writes up to the timestamp At.
 	Running struct {
 		Job string `json:"job" doc:"The name of the job."`
 		At  uint64 `json:"at" doc:"The job sees all writes up to this stamp."`
 	}
-	// Result asks what came of a job, for some vertices. Until it is over the answer is Running.
+	// Result requests a job's values for some vertices. Until the job ends, the reply is Running.
 	Result struct {
 		Job string `json:"job" doc:"The job."`
 		Of  []int  `json:"of" doc:"The vertices."`
 	}
-	// Values answers it, with a list of numbers for each vertex: none if it was not there.
+	// Values is the reply to Result. It has a list of numbers for each vertex, which is empty if the vertex did not
+	// exist.
 	Values struct {
 		At     uint64    `json:"at" doc:"The job saw all writes up to this stamp."`
 		Steps  int       `json:"steps" doc:"The number of steps that the job took."`
@@ -66,9 +68,9 @@ type (
 	}
 )
 
-// What an administrator asks.
+// Admin requests.
 type (
-	// Move has a community live in another shard. It is answered with done once it does.
+	// Move moves a community to another shard. The reply is Done once the community is there.
 	Move struct {
 		Community int    `json:"community" doc:"The community."`
 		To        string `json:"to" doc:"The destination shard."`
@@ -77,32 +79,33 @@ type (
 	Checkpoint struct{}
 )
 
-// What shards are asked by nodes.
+// Requests that nodes send to shards, and their replies.
 type (
-	// Reach asks for the neighbours of vertices of one community.
+	// Reach requests the neighbours of some vertices, which must all be in one community.
 	Reach struct {
 		Of   []int `json:"of"`
 		Back bool  `json:"back,omitempty"`
 	}
-	// Reached answers it.
+	// Reached is the reply to Reach.
 	Reached struct {
 		Vertices []int  `json:"vertices"`
 		Stamp    uint64 `json:"stamp"`
-		Missing  bool   `json:"missing,omitempty"` // one of those asked about is not there
+		Missing  bool   `json:"missing,omitempty"` // one of the requested vertices has been dropped
 	}
-	// Gone says that a community does not live here, and where it went, if that is known.
+	// Gone replies that the shard does not hold a community. To is the shard to which it moved, if that is known.
 	Gone struct {
 		Community int    `json:"community"`
 		To        string `json:"to,omitempty"`
 	}
-	// Copies tell the shard of one community what others have done.
+	// Copies delivers edge updates from another shard to the shard that holds a community.
 	Copies struct {
 		Community int    `json:"community"`
 		List      []Copy `json:"list"`
 	}
-	// A Copy tells the shard of an edge's target of the edge, or has that of its source cut it, since the target is dropped.
+	// A Copy notifies an edge's target that the edge was linked or unlinked. If Cut is set, it instead makes the edge's
+	// source remove the edge, because the target was dropped.
 	Copy struct {
-		Number uint64 `json:"number"` // in the outbox that it is in
+		Number uint64 `json:"number"` // identifies the copy in the sender's outbox
 		From   int    `json:"from"`
 		To     int    `json:"to"`
 		Weight int64  `json:"weight"`
@@ -110,187 +113,191 @@ type (
 		Linked bool   `json:"linked"`
 		Cut    bool   `json:"cut,omitempty"`
 	}
-	// Sent takes copies out of the outbox.
+	// Sent removes acknowledged copies from the outbox.
 	Sent struct {
 		Numbers []uint64 `json:"numbers"`
 	}
-	// Open has a shard keep what is unlinked from now on, for a job, and say its highest stamp.
+	// Open starts a job's snapshot. The shard discards the removed edges that it kept for earlier jobs, and keeps those
+	// that are removed from now on.
 	Open struct {
 		Job int `json:"job"`
 	}
-	// Opened answers it.
+	// Opened is the reply to Open. It gives the shard's highest timestamp.
 	Opened struct {
 		Stamp uint64 `json:"stamp"`
 	}
-	// Close has all later writes get higher stamps.
+	// Close makes a shard give all later writes a timestamp above At.
 	Close struct {
 		At uint64 `json:"at"`
 	}
-	// Closed answers it, with all vertices that were dropped by then.
+	// Closed is the reply to Close. It lists the vertices that the shard dropped at or before the snapshot's timestamp.
 	Closed struct {
 		Dropped []int `json:"dropped"`
 	}
-	// Seal has a shard serve a community no more, and hand it over.
+	// Seal makes a shard stop serving a community and hand it over.
 	Seal struct {
 		Move      int    `json:"move"`
 		Community int    `json:"community"`
 		To        string `json:"to"`
 	}
-	// Handed answers it.
+	// Handed is the reply to Seal. It carries the community and the old shard's timestamp.
 	Handed struct {
 		Stamp uint64 `json:"stamp"`
 		Part  *Part  `json:"part"`
 	}
-	// Adopt gives a community to a shard.
+	// Adopt hands a sealed community to its new shard.
 	Adopt struct {
 		Move      int    `json:"move"`
 		Community int    `json:"community"`
 		Stamp     uint64 `json:"stamp"`
 		Part      *Part  `json:"part"`
 	}
-	// Entered answers what has nothing to say.
+	// Entered is the reply to a request that has no other result.
 	Entered struct{}
 )
 
-// What the leader of S puts in its log.
+// Entries that the leader of S proposes to its log.
 type (
-	// Shot says which snapshot a job works on.
+	// Shot records a job's snapshot, and starts its first attempt.
 	Shot struct {
 		Job     int    `json:"job"`
 		At      uint64 `json:"at"`
 		Dropped []int  `json:"dropped"`
 	}
-	// Attempt begins a job anew, from its last whole checkpoint, or without any.
+	// Attempt restarts a job from its last complete checkpoint, or from step 0 if Without is set.
 	Attempt struct {
 		Job     int  `json:"job"`
 		Number  int  `json:"number"`
 		Without bool `json:"without,omitempty"`
 	}
-	// Whole says that all shards have saved what a step begins with.
+	// Whole records a complete checkpoint: all shards have saved their state at the start of a step.
 	Whole struct {
 		Job  int  `json:"job"`
 		Mark Mark `json:"mark"`
 	}
-	// Over ends a job.
+	// Over ends a job, and records its result.
 	Over struct {
 		Job     int      `json:"job"`
 		Attempt int      `json:"attempt"`
 		Steps   int      `json:"steps"`
 		Parts   [][]byte `json:"parts"` // the values of each shard's vertices
 	}
-	// Moved ends a move.
+	// Moved ends a move, and records the community's new location.
 	Moved struct {
 		Move int `json:"move"`
 	}
 )
 
-// What leaders tell each other while a job runs. Shard names the group that a message is for, but in what a shard reports to S.
+// Messages between leaders while a job runs. The field Shard names the group for which a message is meant. Reports to S
+// have no such field.
 type (
-	// Go has a shard do a step.
+	// Go commands a shard to run a step.
 	Go struct {
 		Shard string   `json:"shard"`
-		By    nodes.ID `json:"by"` // who leads S
+		By    nodes.ID `json:"by"` // the leader of S
 		Place
 		Task    Task       `json:"task"`
 		Totals  Totals     `json:"totals"`
-		Leaders []nodes.ID `json:"leaders"`         // of all shards, as far as S knows
-		First   bool       `json:"first,omitempty"` // of the attempt: the shard begins with what was saved
-		Save    bool       `json:"save,omitempty"`  // first it saves what the step begins with
-		End     bool       `json:"end,omitempty"`   // there is none: the shard gives its values
+		Leaders []nodes.ID `json:"leaders"`         // the leaders of all shards, as far as S knows
+		First   bool       `json:"first,omitempty"` // the attempt's first step: load the checkpoint, if any
+		Save    bool       `json:"save,omitempty"`  // save a checkpoint before the step
+		End     bool       `json:"end,omitempty"`   // run no step, and return the vertices' values
 	}
-	// A Place is where a job is.
+	// A Place identifies a step of one attempt of a job.
 	Place struct {
 		Job     int `json:"job"`
 		Attempt int `json:"attempt"`
 		Step    int `json:"step"`
 	}
-	// A Batch has all messages of a step from the vertices of one shard to those of another.
+	// A Batch holds all messages that the vertices of one shard send to those of another shard in one step.
 	Batch struct {
 		Shard string `json:"shard"`
 		Place
 		From    string  `json:"from"`
 		Targets []int   `json:"targets"`
-		Numbers []int64 `json:"numbers"` // as many for each target
+		Numbers []int64 `json:"numbers"` // the messages, which all have the same length, in the order of Targets
 	}
-	// Missing asks a shard for the messages of its last step, which have not come.
+	// Missing requests that a shard resend the batch of its last step, because the batch has not arrived.
 	Missing struct {
 		Shard string `json:"shard"`
 		Place
 		To string   `json:"to"`
 		By nodes.ID `json:"by"`
 	}
-	// Heard tells S that a shard knows what it has to do.
+	// Heard acknowledges a Go to the leader of S.
 	Heard struct {
 		Place
 		By string `json:"by"`
 	}
-	// Did reports that a shard has done a step, and has what all others have sent it in theirs.
+	// Did reports that a shard has run a step, and has received the batches that all shards sent in that step.
 	Did struct {
 		Place
 		By       string `json:"by"`
-		Messages int    `json:"messages"` // sent
-		Totals   Totals `json:"totals"`   // of its vertices
+		Messages int    `json:"messages"` // the number of messages that the shard sent
+		Totals   Totals `json:"totals"`   // the aggregates over the shard's vertices
 	}
-	// Lost reports that a shard cannot go on: its leader is a new one. Without what was saved it cannot even begin.
+	// Lost reports that a shard cannot continue the attempt, typically because it has a new leader. If Without is set,
+	// the shard could not find its checkpoint either.
 	Lost struct {
 		Place
 		By      string `json:"by"`
 		Without bool   `json:"without,omitempty"`
 	}
-	// Saved reports that a shard has saved what a step begins with.
+	// Saved reports that a shard's checkpoint from the start of a step is on enough nodes.
 	Saved struct {
 		Place
 		By string `json:"by"`
 	}
-	// Gave reports the values of a shard's vertices.
+	// Gave reports the final values of a shard's vertices.
 	Gave struct {
 		Place
 		By     string `json:"by"`
 		Values []byte `json:"values"`
 	}
-	// A Task is what a job works on.
+	// A Task describes a job's algorithm and its snapshot.
 	Task struct {
 		What    string   `json:"what"`
 		From    int      `json:"from,omitempty"`
 		At      uint64   `json:"at"`
-		Places  []string `json:"places"`  // where each community lived
-		Dropped []int    `json:"dropped"` // vertices, by then
+		Places  []string `json:"places"`  // the shard of each community at the snapshot
+		Dropped []int    `json:"dropped"` // the vertices that were dropped up to the snapshot
 	}
-	// A Mark is where a job can begin again.
+	// A Mark is the coordinator's part of a checkpoint: the step from which a job can restart, and that step's
+	// aggregates.
 	Mark struct {
 		Step   int    `json:"step"`
 		Totals Totals `json:"totals"`
 	}
-	// Totals are what all vertices know of all others.
+	// Totals are the aggregates of a step, which every vertex can read in the next step.
 	Totals struct {
-		Count int64 `json:"count"` // of vertices
-		Loose int64 `json:"loose"` // the rank of those without an edge to give it to
+		Count int64 `json:"count"` // the number of vertices
+		Loose int64 `json:"loose"` // the total rank of the vertices without outgoing edges
 	}
 )
 
-// What the nodes of a region keep for the leaders of its shards.
+// Messages by which a shard's leader stores and retrieves checkpoints on the nodes of its region.
 type (
-	// Keep has a node write what a shard has saved to its disk.
+	// Keep requests that a node write a shard's checkpoint to its disk.
 	Keep struct {
 		Of   string `json:"of"`
 		Job  int    `json:"job"`
 		Step int    `json:"step"`
 		Data []byte `json:"data"`
 	}
-	// Kept answers it.
+	// Kept is the reply to Keep. The checkpoint is on the disk of the node By.
 	Kept struct {
 		Shard string   `json:"shard"`
 		Job   int      `json:"job"`
 		Step  int      `json:"step"`
 		By    nodes.ID `json:"by"`
 	}
-	// Want asks for it.
+	// Want requests a shard's checkpoint from a node.
 	Want struct {
 		Of   string `json:"of"`
 		Job  int    `json:"job"`
 		Step int    `json:"step"`
 	}
-	// Have answers it.
+	// Have is the reply to Want. A node that lacks the checkpoint does not reply.
 	Have struct {
 		Shard string `json:"shard"`
 		Job   int    `json:"job"`
@@ -299,9 +306,9 @@ type (
 	}
 )
 
-// Events.
+// Events that nodes emit for the lab's checks.
 type (
-	// Wrote tells of a write, in the order of its shard's log.
+	// Wrote reports a write. Each replica emits these events in the order of its shard's log.
 	Wrote struct {
 		Shard  string `json:"shard"`
 		Stamp  uint64 `json:"stamp"`
@@ -310,50 +317,50 @@ type (
 		To     int    `json:"to,omitempty"`
 		Weight int64  `json:"weight,omitempty"`
 	}
-	// Began tells that an attempt of a job begins at a step.
+	// Began reports that an attempt of a job has started, and from which step.
 	Began struct {
 		Place
 		What string `json:"what"`
 		From int    `json:"from,omitempty"`
 		At   uint64 `json:"at"`
 	}
-	// Took tells what a shard began a job with.
+	// Took reports the number and the checksum of the edges that a shard loaded for an attempt.
 	Took struct {
 		Place
 		Shard string `json:"shard"`
 		Edges int    `json:"edges"`
 		Sum   uint64 `json:"sum"`
 	}
-	// Stepped tells of a step of a shard.
+	// Stepped reports that a shard has run a step, with the messages that it received and sent.
 	Stepped struct {
 		Place
 		Shard string `json:"shard"`
-		First bool   `json:"first,omitempty"` // its messages come from what was saved
+		First bool   `json:"first,omitempty"` // the attempt's first step, which receives no batches
 		In    []Pile `json:"in,omitempty"`
 		Out   []Pile `json:"out,omitempty"`
 	}
-	// A Pile is messages from or to a shard, all of one step.
+	// A Pile counts the messages of one step that came from a shard or went to it.
 	Pile struct {
 		Shard    string `json:"shard"`
 		Attempt  int    `json:"attempt"`
 		Step     int    `json:"step"`
 		Messages int    `json:"messages"`
 	}
-	// Fenced tells that a shard has refused messages of an older attempt.
+	// Fenced reports that a shard has rejected a batch of an older attempt.
 	Fenced struct {
 		Place
 		Shard string `json:"shard"`
 	}
-	// Ended tells of a job's end.
+	// Ended reports that a job has finished.
 	Ended struct {
 		Place
-		Sum uint64 `json:"sum"` // of the values of all vertices: see [SumOf]
+		Sum uint64 `json:"sum"` // the checksum of the values of all vertices: see [SumOf]
 	}
-	// Marked tells that all shards have saved what a step begins with.
+	// Marked reports a complete checkpoint: all shards have saved their state at the start of a step.
 	Marked struct {
 		Place
 	}
-	// Lives tells that a community has moved.
+	// Lives reports that a community has moved to the shard In.
 	Lives struct {
 		Community int    `json:"community"`
 		In        string `json:"in"`

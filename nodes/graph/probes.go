@@ -1,6 +1,6 @@
 package graph
 
-// probes are what nodes may call Env.Reached with.
+// probes lists the names that this package passes to Env.Reached.
 var probes = []string{
 	"graph: a copy came after a later one",
 	"graph: a leader asked for what others had saved",

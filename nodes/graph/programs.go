@@ -7,18 +7,19 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// A program says what one vertex does in a step. All numbers are whole, so that the order of messages cannot matter.
+// A program defines the computation of one vertex in one step. It uses only integers, so that the order of messages
+// cannot change a result.
 type program struct {
-	width  int                         // numbers in a message
-	listed int                         // up to this step messages are kept apart; later ones to the same vertex are joined
-	least  bool                        // joined: the least one stays. Else they are added up
-	all    bool                        // every vertex works in each step, and not only those that have messages
-	steps  int                         // it takes so many at least
-	vertex func(m *mail, v *vertex)    // in is nil without messages
-	result func(value []int64) []int64 // nil: all
+	width  int                         // the length of a message, in numbers
+	listed int                         // the first step in which messages to the same vertex are combined
+	least  bool                        // messages are combined by their minimum, and not by their sum
+	all    bool                        // every vertex runs in each step, even if it has no message
+	steps  int                         // the minimum number of steps
+	vertex func(m *mail, v *vertex)    // runs one vertex; v.in is nil if it has no message
+	result func(value []int64) []int64 // extracts the result from a value; nil keeps the whole value
 }
 
-// A vertex is one of a job.
+// A vertex is the state of one vertex during a job.
 type vertex struct {
 	id    int
 	out   []Tie
@@ -27,13 +28,13 @@ type vertex struct {
 }
 
 const (
-	One   = 1 << 32 // the unit of ranks
-	Ranks = 24      // steps in which they are handed on
-	Width = 16      // numbers in an embedding
-	never = 1 << 30 // a step that does not come
+	One   = 1 << 32 // the fixed-point representation of a rank of 1
+	Ranks = 24      // the number of PageRank iterations
+	Width = 16      // the number of dimensions of an embedding
+	never = 1 << 30 // a step that no job reaches
 )
 
-// Programs are what can be run.
+// programs holds the algorithms that a job can run, by name.
 var programs = map[string]program{
 	"paths":      {width: 1, least: true, vertex: paths},
 	"components": {width: 1, listed: 1, least: true, vertex: components, result: func(value []int64) []int64 { return value[:1] }},
@@ -42,7 +43,8 @@ var programs = map[string]program{
 	"triangles":  {width: 2, listed: never, vertex: triangles},
 }
 
-// paths finds the length of the shortest path from one vertex; who cannot be reached has no value.
+// paths computes the length of the shortest path from the job's source to each vertex. An unreachable vertex has no
+// value.
 func paths(m *mail, v *vertex) {
 	switch {
 	case m.step == 0 && v.id == m.from:
@@ -59,8 +61,8 @@ func paths(m *mail, v *vertex) {
 	}
 }
 
-// components finds the least vertex that each one is connected with, in whatever direction. First all learn who points to them,
-// and remember it behind their value.
+// components labels each vertex with the lowest vertex of its weakly connected component. In the first two steps, each
+// vertex learns the sources of its incoming edges, and stores them after the label in its value.
 func components(m *mail, v *vertex) {
 	switch m.step {
 	case 0:
@@ -86,7 +88,8 @@ func components(m *mail, v *vertex) {
 	}
 }
 
-// rank is PageRank with a damping of 0.85. Who has no edge gives to all alike.
+// rank computes PageRank with a damping factor of 0.85. A vertex without outgoing edges distributes its rank evenly over
+// all vertices.
 func rank(m *mail, v *vertex) {
 	switch {
 	case m.step == 0 || m.totals.Count == 0:
@@ -112,7 +115,7 @@ func rank(m *mail, v *vertex) {
 	}
 }
 
-// Sign is the start of a vertex's embedding: +1 or -1 in each place, by chance.
+// Sign returns the initial embedding of a vertex: a pseudorandom +1 or -1 in each dimension.
 func Sign(vertex int) (all [Width]int64) {
 	r := pack.Mix(uint64(vertex))
 	for i := range all {
@@ -121,7 +124,8 @@ func Sign(vertex int) (all [Width]int64) {
 	return all
 }
 
-// embed adds up the signs of all that point to a vertex, over three hops.
+// embed computes a vertex's embedding: the sum of Sign over the start vertices of all walks of 1 to 3 edges that end at
+// the vertex.
 func embed(m *mail, v *vertex) {
 	var sum [Width]int64
 	if m.step == 0 {
@@ -143,7 +147,7 @@ func embed(m *mail, v *vertex) {
 	}
 }
 
-// triangles lists the ways u, v, w and back to u, where u is the least: w knows them.
+// triangles finds the directed cycles u, v, w in which u is the lowest vertex. The value of w lists the pairs u, v.
 func triangles(m *mail, v *vertex) {
 	switch m.step {
 	case 0:

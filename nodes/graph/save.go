@@ -7,9 +7,9 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// How the leader of a shard has its region keep what a step begins with, and asks for it.
+// This file holds the part of a shard's leader that stores checkpoints on the nodes of its region, and retrieves them.
 
-// askSaved asks the region's nodes for what was saved.
+// askSaved requests the checkpoint for the pending attempt from the other nodes of the region.
 func (w *worker) askSaved(env nodes.Env) {
 	env.Reached("graph: a leader asked for what others had saved")
 	for _, id := range w.region(env) {
@@ -24,7 +24,7 @@ func (w *worker) region(env nodes.Env) []nodes.ID {
 	return env.Topology().In(me.Region)
 }
 
-// save has the region's nodes write what the step begins with.
+// save sends a checkpoint of the state at the start of the current step to all nodes of the region.
 func (w *worker) save(env nodes.Env) {
 	data := pack.Write(16*len(w.e.vertices), w.e.state)
 	for _, id := range w.region(env) {
@@ -35,7 +35,7 @@ func (w *worker) save(env nodes.Env) {
 	}
 }
 
-// kept tells S once enough nodes have what was saved.
+// kept records a node's acknowledgement of a checkpoint, and notifies S once savesNeed nodes have the checkpoint.
 func (w *worker) kept(env nodes.Env, b Kept) {
 	if w.e == nil || w.e.Job != b.Job {
 		return

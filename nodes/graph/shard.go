@@ -10,53 +10,54 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A shard is what a group replicates of the graph.
+// A shard is the replicated state of one shard's Raft group.
 type shard struct {
 	bug string
 
 	Name   string
-	Stamp  uint64         // the highest one given
-	Parts  []*Part        // by community; nil: it lives elsewhere. (A map would keep what New puts in it when a snapshot is read.)
-	Sealed map[int]*Part  // communities that left since the last job began: it may need them
-	Left   map[int]string // where communities went that lived here once
-	Moves  map[int]int    // the last move that brought a community
+	Stamp  uint64         // the highest timestamp so far
+	Parts  []*Part        // by community; nil if elsewhere (not a map: decoding a snapshot would keep initial entries)
+	Sealed map[int]*Part  // communities that left since the last job started, which that job may still need
+	Left   map[int]string // by community: the shard to which it moved from here
+	Moves  map[int]int    // by community: the number of the last move that brought it here
 	Outbox []Copy
 	Last   uint64 // the number of the last copy
-	Job    int    // the last one that was told of
-	Gone   []Edge // vertices that were dropped here, and when
-	Total  uint64 // what all vertices add up to, so that nobody has to read them all
+	Job    int    // the number of the last job that sent Open
+	Gone   []Edge // the vertices that were dropped here, with the timestamp in Died
+	Total  uint64 // the running checksum of the stored vertices, so that Sum need not read them all
 
 	past // for invariants.go
 }
 
-// A Part is a community. Vertices that are not in it are as they were founded.
+// A Part holds the data of one community. A vertex that is not in Vertices is as in the initial graph.
 type Part struct {
-	Vertices map[int]*Vertex `json:"vertices"` // a vertex is never changed: another takes its place
-	Done     map[string]Last `json:"done"`     // by client
+	Vertices map[int]*Vertex `json:"vertices"` // a Vertex is immutable; a write replaces it
+	Done     map[string]Last `json:"done"`     // the last write of each client
 }
 
-// A Last is what a client was answered last.
+// A Last records the outcome of a client's last write, so that a retry gets the same reply.
 type Last struct {
 	Number uint64 `json:"number"`
-	Stamp  uint64 `json:"stamp"` // 0: it was refused
-	// Digest identifies the write. It is 0 in an old snapshot, so it affects only replies.
+	Stamp  uint64 `json:"stamp"` // 0 if the write was refused
+	// Digest identifies the write. It is 0 in the snapshots of earlier releases, so it must affect only replies.
 	Digest uint64 `json:"digest,omitempty"`
 }
 
-// A Vertex has edges, and copies of those that come to it.
+// A Vertex holds a vertex's outgoing edges, and copies of its incoming edges.
 type Vertex struct {
 	Dropped uint64 `json:"dropped,omitempty"`
 	Out     []Edge `json:"out"`
 	Back    []Edge `json:"back"`
 }
 
-// An Edge has lived from a stamp to another one. Of a copy the later one counts.
+// An Edge exists from the timestamp Born until the timestamp Died. For the copy of an incoming edge, the higher of the
+// two is its version.
 type Edge struct {
 	_      struct{} `cbor:",toarray"`
 	Vertex int      `json:"vertex"`
 	Weight int64    `json:"weight"`
 	Born   uint64   `json:"born"`
-	Died   uint64   `json:"died"` // 0: it lives
+	Died   uint64   `json:"died"` // 0 while the edge exists
 }
 
 func newShard(bug, name string) *shard {
@@ -69,7 +70,7 @@ func newShard(bug, name string) *shard {
 	return s
 }
 
-// vertex returns a vertex of this part.
+// vertex returns a vertex of this community. A vertex that was never written is built from the initial graph.
 func (p *Part) vertex(n int) *Vertex {
 	if v := p.Vertices[n]; v != nil {
 		return v
@@ -84,7 +85,7 @@ func (p *Part) vertex(n int) *Vertex {
 	return &Vertex{Out: edges(Founding()[n]), Back: edges(foundingBack()[n])}
 }
 
-// change puts another vertex in the place of one.
+// change replaces vertex n with a copy that do has modified, and updates the shard's checksum.
 func (s *shard) change(n int, do func(v *Vertex)) {
 	p := s.Parts[CommunityOf(n)]
 	old := p.vertex(n)
@@ -98,13 +99,13 @@ func (s *shard) change(n int, do func(v *Vertex)) {
 	p.Vertices[n] = v
 }
 
-// next is the stamp of a write whose writer has seen another one.
+// next returns the timestamp for a new write. It is higher than seen and than all earlier timestamps of this shard.
 func (s *shard) next(seen uint64) uint64 {
 	s.Stamp = max(s.Stamp, seen) + 1
 	return s.Stamp
 }
 
-// Do does a request.
+// Do applies a request from the shard's log, and returns the reply.
 func (s *shard) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Link:
@@ -165,7 +166,8 @@ func (s *shard) Do(env nodes.Env, request any) any {
 	return Entered{}
 }
 
-// write does what a client asks of a vertex, once. The edge has no weight for an unlink, and is zero for a drop.
+// write applies a client's write to a vertex at most once, by calling do with the write's timestamp. The parameter edge
+// serves to detect a reused id: it has no weight for an unlink, and is zero for a drop.
 func (s *shard) write(id string, vertex int, edge Tie, seen uint64, do func(stamp uint64)) any {
 	p := s.Parts[CommunityOf(vertex)]
 	if p == nil {
@@ -184,7 +186,7 @@ func (s *shard) write(id string, vertex int, edge Tie, seen uint64, do func(stam
 	case number == last.Number || p.vertex(vertex).Dropped > 0:
 		p.Done[client] = Last{Number: number, Digest: digest}
 		return replicated.Refused{Why: NoVertex}
-	case max(s.Stamp, seen)+1 < s.Stamp: // only an old log has such stamps
+	case max(s.Stamp, seen)+1 < s.Stamp: // only a log of an earlier release has such timestamps
 		return replicated.Refused{Why: "its stamp would overflow"}
 	}
 	if s.bug == seenForgotten {
@@ -196,17 +198,18 @@ func (s *shard) write(id string, vertex int, edge Tie, seen uint64, do func(stam
 	return Written{stamp}
 }
 
-// NoVertex is why nothing can be done with a vertex.
+// NoVertex is the reason for refusing a request whose vertex does not exist or has been dropped.
 const NoVertex = "there is no such vertex"
 
-// nameOf takes the ID of a request apart; the number is 0 if it is none.
+// nameOf splits a request's id into the client and the number. The number is 0 if the id has no decimal number after its
+// slash.
 func nameOf(id string) (client string, number uint64) {
 	client, n, _ := strings.Cut(id, "/")
 	number, _ = strconv.ParseUint(n, 10, 64)
 	return client, number
 }
 
-// forget drops what no job needs any more.
+// forget discards the sealed communities and the removed outgoing edges, which only earlier jobs needed.
 func (s *shard) forget() {
 	clear(s.Sealed)
 	for _, p := range s.Parts {
@@ -221,7 +224,8 @@ func (s *shard) forget() {
 	}
 }
 
-// seal hands a community over. Whoever asks again is given the same, until the next job begins: then the move is over.
+// seal stops serving a community, and returns its data. A retry gets the same data until the next job starts, by which
+// time the move has ended.
 func (s *shard) seal(b Seal) any {
 	if p := s.Parts[b.Community]; p != nil && s.Moves[b.Community] < b.Move {
 		s.Sealed[b.Community] = p
@@ -237,7 +241,7 @@ func (s *shard) seal(b Seal) any {
 
 func (s *shard) gone(community int) Gone { return Gone{community, s.Left[community]} }
 
-// Read answers for the neighbours of vertices.
+// Read answers Reach requests for the neighbours of vertices.
 func (s *shard) Read(request any) (answer any, reads bool) {
 	b, reads := request.(Reach)
 	if !reads {

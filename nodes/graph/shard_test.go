@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A quiet world takes what a state says, and nothing else.
+// A quiet is an environment that discards events and probes, and supports nothing else.
 type quiet struct{ nodes.Env }
 
 func (quiet) Emit(any)       {}
@@ -18,7 +18,7 @@ func (quiet) Reached(string) {}
 
 var env quiet
 
-// first is a vertex of a community that lives in a shard at first, and the community.
+// first returns a vertex that is initially in a shard, and the vertex's community.
 func first(shard string) (vertex, community int) {
 	for c, all := range residents() {
 		if foundingPlace(c) == shard {
@@ -100,7 +100,8 @@ func TestWriteAppliesOnceAcrossCommunityMoves(t *testing.T) {
 	}
 }
 
-// What a shard does not have any more does not come back with a snapshot, which is read into a new state.
+// A snapshot is decoded into a new state, which has the shard's initial communities. A community that has moved away must
+// not reappear.
 func TestSnapshotOmitsMovedCommunity(t *testing.T) {
 	_, c := first("A1")
 	s := newShard("", "A1")
@@ -118,7 +119,8 @@ func TestSnapshotOmitsMovedCommunity(t *testing.T) {
 	}
 }
 
-// A shard shows itself as it was, though edges were unlinked and a community has left.
+// A job loads the edges as of its snapshot, even after an edge is unlinked, a vertex is dropped and a community has moved
+// away.
 func TestJobReadsSnapshotDespiteLaterWrites(t *testing.T) {
 	v, c := first("A1")
 	s := newShard("", "A1")

@@ -7,7 +7,7 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// residents are the vertices of each community.
+// residents returns the vertices of each community.
 var residents = sync.OnceValue(func() [][]int {
 	all := make([][]int, Communities)
 	for v := 1; v <= Vertices; v++ {
@@ -16,33 +16,34 @@ var residents = sync.OnceValue(func() [][]int {
 	return all
 })
 
-// An engine has the vertices of one shard in one attempt of a job. Place.Step is the next one to do.
+// An engine runs the vertices of one shard in one attempt of a job. Place.Step is the next step to run.
 type engine struct {
 	Place
 	mail
 	shard    string
-	first    bool // what comes next begins with what was saved, or with nothing
+	first    bool // the next step is the attempt's first, and starts from a checkpoint or from scratch
 	vertices []vertex
-	local    []int32 // by vertex: its place in vertices, from 1
-	room     []int64 // for joined messages, by place
+	local    []int32 // by vertex: its position in vertices, counted from 1; 0 if it is not here
+	room     []int64 // storage for the combined incoming messages, in the order of vertices
 	edges    int
-	sum      uint64 // of all edges
+	sum      uint64 // the checksum of all edges
 }
 
-// A mail is what the vertices of a shard send in one step.
+// A mail collects the messages that the vertices of a shard send in one step.
 type mail struct {
 	program
 	bug     string
-	from    int // the vertex that a job asks about
+	from    int // the source vertex of a paths job
 	totals  Totals
 	step    int
 	loose   int64
-	home    []int8  // by vertex: the place of its shard in Shards
-	at      []int32 // by vertex: where the message to it is, from 1
-	batches []Batch // by shard
+	home    []int8  // by vertex: the index of its shard in Shards
+	at      []int32 // by vertex: the position in its batch of the last message to it, counted from 1
+	batches []Batch // by destination shard
 }
 
-// put sends a message to a vertex.
+// put sends a message to a vertex. If the program allows it, put combines the message with an earlier one to the same
+// vertex.
 func (m *mail) put(to int, message ...int64) {
 	b := &m.batches[m.home[to]]
 	if i := int(m.at[to]); i > 0 && m.step >= m.listed {
@@ -54,7 +55,7 @@ func (m *mail) put(to int, message ...int64) {
 	m.at[to] = int32(len(b.Targets))
 }
 
-// join makes one message of two.
+// join combines the message more with the message into, in place.
 func (m *mail) join(into, more []int64) {
 	for i, n := range more {
 		if m.least {
@@ -65,7 +66,7 @@ func (m *mail) join(into, more []int64) {
 	}
 }
 
-// newEngine takes the vertices of a shard as they were at the stamp of the task.
+// newEngine returns an engine with a shard's vertices and edges as of the task's snapshot.
 func newEngine(s *shard, place Place, task *Task) *engine {
 	e := emptyEngine(s.Name, place, task.What, make([]int8, Vertices+1))
 	e.bug, e.from, e.vertices = s.bug, task.From, make([]vertex, 0, Vertices/len(Shards))
@@ -94,7 +95,7 @@ func newEngine(s *shard, place Place, task *Task) *engine {
 	return e
 }
 
-// emptyEngine has no vertices yet; home says where they all live.
+// emptyEngine returns an engine without vertices. home holds the index of each vertex's shard.
 func emptyEngine(shard string, place Place, what string, home []int8) *engine {
 	return &engine{
 		Place: place, shard: shard, local: make([]int32, len(home)),
@@ -111,7 +112,7 @@ func (e *engine) add(n int, out []Tie) {
 	}
 }
 
-// ties are the edges of a vertex at a stamp, without those to vertices that are gone.
+// ties returns the outgoing edges that vertex n had at a timestamp, without those to dropped vertices.
 func (p *Part) ties(n int, at uint64, gone []bool) []Tie {
 	v := p.Vertices[n]
 	if v == nil {
@@ -130,13 +131,13 @@ func (p *Part) ties(n int, at uint64, gone []bool) []Tie {
 	return all
 }
 
-// deliver gives the messages of a batch to their vertices.
+// deliver adds the messages of a batch to the input of their target vertices.
 func (e *engine) deliver(b *Batch) {
 	apart := b.Step < e.listed
 	for i, to := range b.Targets {
 		at := int(e.local[to]) - 1
 		if at < 0 {
-			continue // what was dropped has no edges: only mistakes lead here
+			continue // only a bug sends to a vertex that is not here: edges to dropped vertices are omitted
 		}
 		v, message := &e.vertices[at], b.Numbers[i*e.width:(i+1)*e.width]
 		switch {
@@ -154,12 +155,12 @@ func (e *engine) deliver(b *Batch) {
 	}
 }
 
-// work has all vertices do a step, and returns what they send to each shard.
+// work runs one step of the program on the shard's vertices, and returns one batch of messages for each shard.
 func (e *engine) work(totals Totals) []Batch {
 	e.mail.step, e.totals, e.loose = e.Step, totals, 0
 	last := e.batches
 	e.batches = make([]Batch, len(Shards))
-	for i, shard := range Shards { // probably as many as in the last step
+	for i, shard := range Shards { // preallocate for as many messages as in the last step
 		e.batches[i] = Batch{shard, e.Place, e.shard, make([]int, 0, len(last[i].Targets)), make([]int64, 0, len(last[i].Numbers))}
 	}
 	for i := range e.vertices {
@@ -178,7 +179,7 @@ func (e *engine) work(totals Totals) []Batch {
 	return e.batches
 }
 
-// state writes or reads what a step begins with: the values of all vertices, and the messages to them.
+// state encodes or decodes a checkpoint: the values of all vertices, and their input for the next step.
 func (e *engine) state(p *pack.Pack) {
 	for i := range e.vertices {
 		pack.List(p, &e.vertices[i].value, packNumber)
@@ -188,7 +189,7 @@ func (e *engine) state(p *pack.Pack) {
 
 func packNumber(n *int64, p *pack.Pack) { p.Signed(n) }
 
-// values writes the results of all vertices.
+// values returns the encoded results of all vertices.
 func (e *engine) values() []byte {
 	return pack.Write(8*len(e.vertices), func(p *pack.Pack) {
 		for _, v := range e.vertices {
@@ -203,7 +204,7 @@ func (e *engine) values() []byte {
 	})
 }
 
-// readValues has each take the value of each vertex.
+// readValues decodes the output of engine.values, and calls each for every vertex.
 func readValues(data []byte, each func(vertex int, value []int64)) {
 	pack.Read(data, func(p *pack.Pack) {
 		for p.Left() {

@@ -18,7 +18,8 @@ const (
 
 const reusedID = "its id was already used for another request"
 
-// validate is [replicated.Design.Validate]. It checks the limits on sizes; the function wrong has the other rules.
+// validate implements [replicated.Design.Validate]. It checks the limits on sizes; the function wrong has the other
+// rules.
 func validate(_ *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 	var id string
 	switch b := request.(type) {

@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	againTicks = 4 // after which what is missing is asked for again
-	clearTicks = 8 // after which the outbox is rid of what was taken in
-	savesNeed  = 2 // nodes that must have what a shard saved
+	againTicks = 4 // ticks after which an unanswered request is repeated
+	clearTicks = 8 // ticks between two removals of acknowledged copies from the outbox
+	savesNeed  = 2 // nodes that must store a shard's checkpoint
 )
 
 // CheckpointWait is how long a shard's leader looks for a checkpoint in its region before the job restarts without one.
@@ -20,52 +20,52 @@ const CheckpointWait = 800 * time.Millisecond
 
 const lackTicks = int(CheckpointWait / (50 * time.Millisecond))
 
-// A worker is the leader of a shard. It tells other shards of edges, and has its vertices work. All that it knows of a job is lost
-// with it.
+// A worker is the leader of a shard. It sends edge updates to other shards, and runs the shard's vertices during a job.
+// Its job state is only in memory, and is lost with the leadership.
 type worker struct {
 	s    *shard
 	l    *replicated.Lead
-	e    *engine // nil if this leader was not there when the attempt began
+	e    *engine // nil until this leader has started an attempt
 	ends bool
 
-	mail    []Batch    // for this step, or for later ones
-	lacks   []int      // shards whose messages for the next step have not come, by place in Shards
-	leaders []nodes.ID // of all shards, as S last said
-	out     []Batch    // of the last step, by shard: some may ask for them again
-	did     *Did       // what is reported of it, once all mail has come
+	mail    []Batch    // received batches for the next step, or for later ones
+	lacks   []int      // the indexes in Shards of the shards whose batch for the next step is missing
+	leaders []nodes.ID // the leaders of all shards, from the last Go
+	out     []Batch    // the last step's batches, by shard, kept for resending
+	did     *Did       // the last step's report, which is sent once all batches have arrived
 	ticks   int
-	saved   map[Place][]nodes.ID // who has what was saved
-	begins  *Go                  // the attempt that waits for what was saved
-	since   int                  // ticks
-	copies  map[int]bool         // communities that are being told
-	taken   map[uint64]bool      // copies that were taken in, by number, and are in the outbox yet
-	clears  int                  // ticks since it was last rid of them
+	saved   map[Place][]nodes.ID // the nodes that have acknowledged each checkpoint
+	begins  *Go                  // the command of an attempt that waits for its checkpoint
+	since   int                  // ticks for which begins has waited
+	copies  map[int]bool         // the communities with a Copies request in flight
+	taken   map[uint64]bool      // by number: acknowledged copies that are still in the outbox
+	clears  int                  // ticks since the last call of clear
 }
 
-// Lead implements what package replicated asks of a state whose leader does more than its log says.
+// Lead returns the leader's logic when this member starts to lead the shard.
 func (s *shard) Lead(_ nodes.Env, l *replicated.Lead) replicated.Leader {
 	return &worker{s: s, l: l, saved: map[Place][]nodes.ID{}, copies: map[int]bool{}, taken: map[uint64]bool{}}
 }
 
-// Asked puts a request in the log.
+// Asked proposes a request to the shard's log.
 func (w *worker) Asked(env nodes.Env, a replicated.Asker, request any) { w.l.Propose(env, a, request) }
 
-// Resign ends the leadership.
+// Resign makes the worker ignore outstanding replies when this member loses the leadership.
 func (w *worker) Resign(nodes.Env) { w.ends = true }
 
-// Busy has it tick, though it may find nothing to do.
+// Busy always returns true, so that Tick is called even while no request is waiting.
 func (w *worker) Busy() bool { return true }
 
 func (w *worker) tell(env nodes.Env, message any) { w.l.Node.Tell(env, leaderFor(message), message) }
 
-// Applied sends copies as soon as there are any.
+// Applied sends new copies as soon as a log entry adds them to the outbox.
 func (w *worker) Applied(env nodes.Env) {
 	if len(w.s.Outbox) > 0 {
 		w.post(env)
 	}
 }
 
-// post sends what is in the outbox, to one community after another.
+// post sends the unacknowledged copies in the outbox. At most one request is in flight for each community.
 func (w *worker) post(env nodes.Env) {
 	of := map[int][]Copy{}
 	var order []int
@@ -87,7 +87,7 @@ func (w *worker) post(env nodes.Env) {
 			}
 			delete(w.copies, to)
 			if _, ok := answer.(Entered); !ok {
-				return // it is sent again
+				return // the next tick sends the copies again
 			}
 			for _, c := range of[to] {
 				w.taken[c.Number] = true
@@ -97,7 +97,8 @@ func (w *worker) post(env nodes.Env) {
 	}
 }
 
-// clear has the log say which copies were taken in: many at once, since nothing waits for that.
+// clear proposes to remove the acknowledged copies from the outbox. It removes many in one entry, because no request
+// waits for the removal.
 func (w *worker) clear(env nodes.Env) {
 	w.clears = 0
 	var numbers []uint64
@@ -115,7 +116,7 @@ func (w *worker) clear(env nodes.Env) {
 	}
 }
 
-// Told takes what S and other shards say.
+// Told handles a message from the leader of S, from another shard's leader, or from a node that stores checkpoints.
 func (w *worker) Told(env nodes.Env, message any) {
 	switch b := message.(type) {
 	case Go:
@@ -138,18 +139,19 @@ func (w *worker) Told(env nodes.Env, message any) {
 	}
 }
 
-// older says that a place is one of an older attempt, or of an older job.
+// older reports whether p belongs to an older job, or to an older attempt of the same job.
 func (p Place) older(than Place) bool {
 	return p.Job < than.Job || p.Job == than.Job && p.Attempt < than.Attempt
 }
 
-// goOn does what the leader of S wants, if this leader can.
+// goOn handles a command from the leader of S. It runs the step, repeats a report, or starts a new attempt. If this
+// leader lacks the state for the step, it reports Lost.
 func (w *worker) goOn(env nodes.Env, b Go) {
 	e := w.e
 	if b.Job < w.s.Job || e != nil && b.older(e.Place) {
-		return // it comes late
+		return // the command is of an older job or attempt
 	}
-	w.l.Node.Heard(Jobs, b.By) // else what this leader reports would go to one that is lost
+	w.l.Node.Heard(Jobs, b.By) // otherwise reports could go to a former leader of S that is down
 	w.tell(env, Heard{b.Place, w.s.Name})
 	w.leaders = b.Leaders
 	if now := e != nil && !e.older(b.Place); now {
@@ -194,7 +196,7 @@ func (w *worker) goOn(env nodes.Env, b Go) {
 	}
 }
 
-// begin begins an attempt, with what was saved if it does not begin at the first step.
+// begin starts an attempt and runs its first step. data is the checkpoint, and is empty if the attempt starts at step 0.
 func (w *worker) begin(env nodes.Env, b Go, data []byte) {
 	e := newEngine(w.s, b.Place, &b.Task)
 	if len(data) > 0 {
@@ -210,7 +212,8 @@ func (w *worker) begin(env nodes.Env, b Go, data []byte) {
 	w.step(env, b)
 }
 
-// receive takes messages of another shard, which may be ahead of this one.
+// receive stores a batch from another shard, which may be ahead of this one. It drops duplicates and batches of older
+// attempts.
 func (w *worker) receive(env nodes.Env, b Batch) {
 	if w.e != nil && b.older(w.e.Place) && (w.s.bug != unfenced || b.Job < w.e.Job) {
 		env.Reached("graph: messages of an older attempt were refused")
@@ -234,12 +237,13 @@ func (w *worker) receive(env nodes.Env, b Batch) {
 	}
 }
 
-// due says whether messages are for the next step.
+// due reports whether a batch is input for the next step.
 func (w *worker) due(b *Batch) bool {
 	return b.Job == w.e.Job && b.Step == w.e.Step-1 && (b.Attempt == w.e.Attempt || w.s.bug == unfenced || w.s.bug == redoOnePart)
 }
 
-// report tells S that a step is done, once all messages of it have come.
+// report notifies S that the last step is complete, if the batches of all shards have arrived. Otherwise it records the
+// missing shards in lacks.
 func (w *worker) report(env nodes.Env) {
 	w.lacks = nil
 	if w.e == nil || w.did == nil {
@@ -255,12 +259,13 @@ func (w *worker) report(env nodes.Env) {
 	}
 }
 
-// step has the vertices work, and sends what they say.
+// step delivers the batches that are due, saves a checkpoint if the command requires one, runs the vertices and sends
+// their messages.
 func (w *worker) step(env nodes.Env, b Go) {
 	e := w.e
 	told := Stepped{Place: b.Place, Shard: w.s.Name, First: e.first}
 	if !e.first {
-		for _, shard := range Shards { // in this order, whatever came first
+		for _, shard := range Shards { // in a fixed order, regardless of the order of arrival
 			for i := range w.mail {
 				if m := &w.mail[i]; m.From == shard && w.due(m) {
 					e.deliver(m)
@@ -291,7 +296,8 @@ func (w *worker) step(env nodes.Env, b Go) {
 	w.report(env)
 }
 
-// Tick asks again for what is missing.
+// Tick resends copies, removes acknowledged ones, and requests missing batches and checkpoints again. It reports Lost if
+// no node supplies a checkpoint within CheckpointWait.
 func (w *worker) Tick(env nodes.Env) {
 	w.ticks++
 	if len(w.s.Outbox) > 0 {

@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	Vertices    = 3000 // from 1
-	Communities = 24   // of 125 vertices each, from 0
+	Vertices    = 3000 // the number of vertices, which are numbered from 1
+	Communities = 24   // the number of communities, which have 125 vertices each and are numbered from 0
 )
 
-// Shards are the groups that hold vertices, two in each region.
+// Shards lists the Raft groups that hold vertices. Each region has two.
 var Shards = []string{"A1", "A2", "B1", "B2", "C1", "C2"}
 
-// The communities are found once, by Louvain's method and not by the nodes: each vertex has a letter. The test that made the file
-// makes it again, and finds the same.
+// communities has one letter for each vertex, which names its community. It was computed offline with the Louvain method.
+// TestStoredCommunitiesMatchLouvain computes it again and compares the result.
 //
 //go:embed communities.txt
 var communities string
@@ -34,19 +34,20 @@ var communityOf = sync.OnceValue(func() []int8 {
 // CommunityOf returns the community of a vertex, which never changes.
 func CommunityOf(vertex int) int { return int(communityOf()[vertex]) }
 
-// Is says whether there ever was such a vertex.
+// Is reports whether a vertex exists in the initial graph. It may have been dropped since.
 func Is(vertex int) bool { return vertex >= 1 && vertex <= Vertices }
 
-// foundingPlace is the shard that a community lives in at first.
+// foundingPlace returns the shard that initially holds a community.
 func foundingPlace(community int) string { return Shards[community*len(Shards)/Communities] }
 
-// A Tie is an edge to or from another vertex.
+// A Tie is a weighted edge to or from another vertex.
 type Tie struct {
 	Vertex int
 	Weight int64
 }
 
-// degree is how many edges leave a vertex at first: 15,000 leave all. Every fortieth vertex has none.
+// degree returns the number of outgoing edges of a vertex in the initial graph, which has 15,000 in total. Every 40th
+// vertex has none.
 func degree(vertex int) int {
 	switch {
 	case vertex%40 == 0:
@@ -57,8 +58,8 @@ func degree(vertex int) int {
 	return 5
 }
 
-// Founding are the edges that leave each vertex at first. People know those of their own circle, most of all, and circles have
-// different sizes.
+// Founding returns the outgoing edges of each vertex in the initial graph. As in a social network, most edges stay within
+// a circle of friends, and the circles have different sizes.
 var Founding = sync.OnceValue(func() [][]Tie {
 	all := make([][]Tie, Vertices+1)
 	for v := 1; v <= Vertices; v++ {
@@ -70,9 +71,9 @@ var Founding = sync.OnceValue(func() [][]Tie {
 			case k == 0:
 				to = from + (v-from+1)%size
 			case r%16 == 0:
-				to = 1 + int(r>>8)%Vertices // anybody
+				to = 1 + int(r>>8)%Vertices // any vertex
 			case r%16 < 3:
-				to = 1 + (from+size-1+int(r>>8)%40)%Vertices // of the next circle
+				to = 1 + (from+size-1+int(r>>8)%40)%Vertices // a vertex of the next circle
 			}
 			if to != v && !slices.ContainsFunc(all[v], func(t Tie) bool { return t.Vertex == to }) {
 				all[v] = append(all[v], Tie{to, int64(1 + r>>40%9)})
@@ -83,7 +84,7 @@ var Founding = sync.OnceValue(func() [][]Tie {
 	return all
 })
 
-// circle returns the first vertex of v's circle, and how many it has.
+// circle returns the first vertex and the size of the circle that contains v.
 func circle(v int) (from, size int) {
 	from = 1
 	for n := 0; ; n++ {
@@ -95,7 +96,7 @@ func circle(v int) (from, size int) {
 	}
 }
 
-// foundingBack are the edges that come to each vertex at first, by the vertex that they leave.
+// foundingBack returns the incoming edges of each vertex in the initial graph. Each Tie names the edge's source.
 var foundingBack = sync.OnceValue(func() [][]Tie {
 	all := make([][]Tie, Vertices+1)
 	for v, ties := range Founding() {
