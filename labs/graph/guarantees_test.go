@@ -302,10 +302,10 @@ func TestGuaranteesFailOnMinimalViolations(t *testing.T) {
 		all := guarantees(top)
 		g := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == c.id })]
 		if r := g.Checker.Check(&c.holds.History); r.Verdict == history.Fail {
-			t.Errorf("%s, %s: refuted, though it holds: %s", c.id, c.what, r.Reason)
+			t.Errorf("%s (%s) failed on the valid history: %s", c.id, c.what, r.Reason)
 		}
 		if r := g.Checker.Check(&c.fails.History); r.Verdict != history.Fail {
-			t.Errorf("%s, %s: %v, though it is broken: %s", c.id, c.what, r.Verdict, r.Reason)
+			t.Errorf("%s (%s) on the violating history: got %v, want fail: %s", c.id, c.what, r.Verdict, r.Reason)
 		} else {
 			t.Log(c.id, r.Reason)
 		}

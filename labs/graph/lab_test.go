@@ -36,12 +36,12 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 func TestAJobOutlivesItsCheckpoints(t *testing.T) {
 	run := trial.Do(t, labs.Options{Seed: 2, Plan: labstest.Plan(t, "nowhere"), Time: 50 * time.Second, Beyond: true})
 	if run.Reached["graph: what was saved is nowhere"] == 0 {
-		t.Error("something was left of the checkpoint")
+		t.Error("no shard reported a lost checkpoint, want the plan to destroy all copies of one")
 	}
 	// The run itself judges no guarantee, because its faults exceed what the Raft groups tolerate.
 	for _, g := range trial.Lab.Guarantees(run.Topology) {
 		if r := g.Checker.Check(run.History); r.Verdict == history.Fail || slices.Contains([]string{"B2", "B3", "B4"}, g.ID) && r.Verdict != history.Pass {
-			t.Errorf("%s %v: %s", g.ID, r.Verdict, r.Reason)
+			t.Errorf("guarantee %s: got the wrong verdict %v: %s", g.ID, r.Verdict, r.Reason)
 		}
 	}
 }

@@ -29,11 +29,11 @@ func TestTheOracleFindsTheShortestPaths(t *testing.T) {
 				reached++
 			}
 			if !slices.Equal(all[v], want) {
-				t.Fatalf("from %d to %d it is %v, and gonum says %v", from, v, all[v], want)
+				t.Fatalf("distance from %d to %d: got %v, want %v as computed by gonum", from, v, all[v], want)
 			}
 		}
 		if reached < engine.Vertices/2 {
-			t.Errorf("from %d only %d vertices are reached", from, reached)
+			t.Errorf("vertices reachable from %d: got %d, want at least half of all vertices", from, reached)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func TestStoredCommunitiesMatchLouvain(t *testing.T) {
 		t.Skip("written: they count from the next build")
 	}
 	if now != communities {
-		t.Error("communities.txt has others: if the founding graph was changed, -renew is in order")
+		t.Error("communities.txt differs from the Louvain result; if the initial graph was changed, run with -renew")
 	}
 }
 
@@ -83,6 +83,6 @@ func TestCommunitiesKeepEdgesInside(t *testing.T) {
 	}
 	t.Logf("of %d edges %.1f %% cross shards by communities, and %.1f %% by a hash", edges, 100*float64(crossing)/float64(edges), 100*float64(hashed)/float64(edges))
 	if 3*crossing > hashed {
-		t.Error("communities save too little")
+		t.Error("sharding by community leaves more than a third as many cross-shard edges as sharding by hash")
 	}
 }

@@ -43,7 +43,7 @@ func TestEdgeCopiesTolerateDuplicationAndReordering(t *testing.T) {
 		}
 		back := s.Parts[c].vertex(to).Back
 		if e := back[len(back)-1]; e.Vertex != from || e.Weight != 4 || e.Died > 0 {
-			t.Errorf("in the order %v the copy ends as %+v", order, e)
+			t.Errorf("incoming edge after the copies in the order %v: got %+v, want a live edge of weight 4", order, e)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func TestEdgeRemovalIsStampedAfterVertexDrop(t *testing.T) {
 	dropped := s.Do(env, Drop{ID: "c1/1", Vertex: to, Seen: 500}).(Written).Stamp
 	s.Do(env, Copies{c, []Copy{{From: from, To: to, Weight: 1, Stamp: 10, Linked: true}}})
 	if cut := s.Outbox[len(s.Outbox)-1]; cut.Stamp < dropped {
-		t.Errorf("the cut follows stamp %d, but the drop has stamp %d", cut.Stamp, dropped)
+		t.Errorf("timestamp of the cut: got %d, want at least %d, that of the drop", cut.Stamp, dropped)
 	}
 }
 
@@ -67,10 +67,10 @@ func TestLateEdgeToDroppedVertexIsRemoved(t *testing.T) {
 	before := len(s.Outbox)
 	s.Do(env, Copies{c, []Copy{{From: from, To: to, Weight: 1, Stamp: 50, Linked: true}}})
 	if len(s.Outbox) != before+1 || !s.Outbox[before].Cut || s.Outbox[before].From != from {
-		t.Errorf("the source is not told to cut it: %+v", s.Outbox[before:])
+		t.Errorf("new copies in the outbox: got %+v, want one cut for the edge's source", s.Outbox[before:])
 	}
 	if a := s.Do(env, Link{ID: "c1/2", From: to, To: from, Weight: 1}); !reflect.DeepEqual(a, replicated.Refused{Why: NoVertex}) {
-		t.Errorf("a dropped vertex is linked: %v", a)
+		t.Errorf("reply to a link from a dropped vertex: got %v, want a refusal", a)
 	}
 }
 
@@ -82,21 +82,21 @@ func TestWriteAppliesOnceAcrossCommunityMoves(t *testing.T) {
 	done := a.Do(env, write)
 	h := a.Do(env, Seal{1, c, "B1"}).(Handed)
 	if again := a.Do(env, Seal{1, c, "B1"}); !reflect.DeepEqual(again, h) {
-		t.Errorf("who asks again is given %v", again)
+		t.Errorf("reply to a repeated Seal: got %v, want the same as the first reply", again)
 	}
 	if gone := a.Do(env, write); !reflect.DeepEqual(gone, Gone{c, "B1"}) {
-		t.Errorf("the old shard says %v", gone)
+		t.Errorf("the old shard's reply to the retried write: got %v, want Gone to B1", gone)
 	}
 	b.Do(env, Adopt{1, c, h.Stamp, h.Part})
 	if again := b.Do(env, write); !reflect.DeepEqual(again, done) {
-		t.Errorf("the new shard says %v, and the old one had said %v", again, done)
+		t.Errorf("the new shard's reply to the retried write: got %v, want %v", again, done)
 	}
 	if w := b.Do(env, Unlink{ID: "c2/1", From: v, To: to}).(Written); w.Stamp <= done.(Written).Stamp {
-		t.Errorf("the new shard gives stamp %d after %d", w.Stamp, done.(Written).Stamp)
+		t.Errorf("timestamp of the new shard's next write: got %d, want more than %d", w.Stamp, done.(Written).Stamp)
 	}
 	a.Do(env, Open{1})
 	if late := a.Do(env, Seal{1, c, "B1"}); !reflect.DeepEqual(late, Gone{c, "B1"}) {
-		t.Errorf("who asks after the move is told %v", late)
+		t.Errorf("reply to Seal after the next job has started: got %v, want Gone to B1", late)
 	}
 }
 
@@ -115,7 +115,7 @@ func TestSnapshotOmitsMovedCommunity(t *testing.T) {
 		t.Fatal(err)
 	}
 	if other.Parts[c] != nil || other.Sum() != s.Sum() {
-		t.Errorf("community %d is back", c)
+		t.Errorf("the decoded snapshot contains the moved community %d, or has a different checksum", c)
 	}
 }
 
@@ -133,7 +133,7 @@ func TestJobReadsSnapshotDespiteLaterWrites(t *testing.T) {
 	s.Do(env, Drop{ID: "c1/2", Vertex: v})
 	s.Do(env, Seal{1, c, "B1"})
 	if now := newEngine(s, Place{1, 2, 0}, &task); now.sum != was.sum || now.edges != was.edges {
-		t.Errorf("it had %d edges, and has %d", was.edges, now.edges)
+		t.Errorf("the job loaded %d edges before the later writes and %d after them, want the same edges", was.edges, now.edges)
 	}
 }
 
@@ -142,9 +142,9 @@ func TestOldSnapshotAndLogStayValid(t *testing.T) {
 	s := newShard("", "A1")
 	s.Stamp, s.Parts[c].Done["c"] = 5, Last{Number: 1, Stamp: 5}
 	if got := s.Do(env, Drop{ID: "c/1", Vertex: v}); got != (Written{5}) {
-		t.Errorf("a retry of a write without a digest got %+v", got)
+		t.Errorf("reply to the retry of a write without a digest: got %+v, want timestamp 5", got)
 	}
 	if got := s.Do(env, Drop{ID: "c/2", Vertex: v, Seen: 1<<64 - 1}); s.Stamp != 5 {
-		t.Errorf("a write whose stamp overflows got %+v", got)
+		t.Errorf("a write whose timestamp overflows changed the shard's timestamp; its reply was %+v", got)
 	}
 }
