@@ -24,7 +24,7 @@ const (
 	messagesPerRequest = 3
 
 	appliedWithin = 500 * time.Millisecond                                          // all machines apply a new plan
-	doneWithin    = p.StartsWithin + p.CopyAfter + 3*p.Grace + 200*time.Millisecond // they carry it out
+	doneWithin    = p.StartsWithin + p.CopyAfter + 3*p.Grace + 200*time.Millisecond // all machines match the plan
 
 	waited      = 20 * time.Millisecond // a call that takes longer has waited for a machine that is down
 	avoidsAfter = time.Second           // by then every gateway has sent a call to a machine that is down
@@ -82,7 +82,7 @@ func (l *layout) budget(op *history.Op) time.Duration {
 		return lookWithin
 	case p.Read:
 		if !slices.Contains(volumes, in.Volume) {
-			return 0 // the client tries all machines
+			return 0 // the volume does not exist, so the client tries all machines
 		}
 		return readWithin
 	case p.Why:
@@ -93,7 +93,7 @@ func (l *layout) budget(op *history.Op) time.Duration {
 		region, gold, _ := call(op)
 		switch {
 		case !gold:
-			return 0 // another region may serve it
+			return 0 // an overflow region may serve a bronze call
 		case region != op.Region:
 			return farWithin + l.away(op.Region, region)
 		}

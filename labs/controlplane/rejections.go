@@ -15,7 +15,7 @@ import (
 // mostUnits is the size of the largest valid call.
 const mostUnits = p.Able / 2
 
-// withoutRegion returns /s1 for A/s1. A request that a person typed may have any name.
+// withoutRegion returns /s1 for A/s1. It accepts the empty string, because a manual request may have any name.
 func withoutRegion(service string) string { return service[min(1, len(service)):] }
 
 // possible reports whether a want is valid in a region with the given number of machines. It ignores Want.If.
@@ -55,7 +55,7 @@ func invalid(request any) bool {
 // wrongAnswer returns a verb phrase if a request other than a want was wrongly accepted, rejected or ignored.
 func (f *facts) wrongAnswer(op *history.Op) string {
 	refusal, rejected := op.Out.(replicated.Refused)
-	_, ignorable := op.In.(p.Enact) // it is not part of the clients' protocol
+	_, ignorable := op.In.(p.Enact) // Enact is internal, so a node may ignore it from a client
 	faultFree := judging.FaultFree{Of: judging.Harmful, Grace: f.settle + 2*time.Second}
 	switch wrong := invalid(op.In); {
 	case rejected && !wrong:

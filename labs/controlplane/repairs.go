@@ -117,7 +117,7 @@ func (f *facts) wrongOutcome(b p.Repaired, start, end time.Duration) string {
 	return ""
 }
 
-// contents lists a machine's replicas and volume copies for a reason. It returns "" for an empty machine.
+// contents lists a machine's replicas and volume copies for a verdict's reason. It returns "" for an empty machine.
 func contents(has p.Runs) string { return judging.List(slices.Concat(has.Ready, has.Copies)) }
 
 // hears reports whether the controllers definitely received a machine's reports in the time just before at.

@@ -16,7 +16,7 @@ const (
 	fresh    = p.SummaryEvery * 3 / 2 // the age of the oldest summary in fault-free time
 	inFlight = 300 * time.Millisecond // the time that a plan or a summary may take to arrive
 
-	looksLeast = 5 // fleet requests whose loads are added up, because a single one may meet a moment without calls
+	looksLeast = 5 // the fewest Fleet replies to average, because a single one may report a moment without calls
 )
 
 func summariesShowAge(h *history.History) history.Result {

@@ -125,7 +125,7 @@ func (f *facts) mayLose(machine string, from, to time.Duration) bool {
 }
 
 // copied reports whether, by the time at, both machines of a pair had a volume in epoch since or later. A pair that
-// includes the machine without does not count.
+// includes the machine in the parameter without does not count.
 func (f *facts) copied(region, volume string, since uint64, without nodes.ID, at time.Duration) bool {
 	complete := func(v p.Volume) bool {
 		lacks := func(id nodes.ID) bool {

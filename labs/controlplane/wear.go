@@ -86,7 +86,7 @@ func (f *facts) mayBeTripped(d death) bool {
 	return failed >= 3
 }
 
-// isolatedDeaths returns the deaths that the controllers had every chance to foresee.
+// isolatedDeaths returns the deaths whose prediction and drain no other fault can have disturbed.
 func (f *facts) isolatedDeaths() []death {
 	return slices.DeleteFunc(slices.Clone(f.deaths), func(d death) bool {
 		start := d.at - p.WearsFor

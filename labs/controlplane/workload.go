@@ -38,7 +38,7 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{layout: layoutOf(t), wanted: map[nodes.ID]uint64{}, final: map[nodes.ID]int{}}
 }
 
-// Roles returns the number of clients that give every region an operator.
+// Roles returns the number of clients with a special role: one operator for each region.
 func (w *workload) Roles() int { return len(w.layout.Regions) }
 
 // Next returns a client's next request. In the final phase, each client reads every volume of its region.

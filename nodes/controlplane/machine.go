@@ -102,7 +102,7 @@ func (m *machine) Receive(env nodes.Env, msg nodes.Message) {
 	switch b := msg.Body.(type) {
 	case Call:
 		j := &job{Pass: Pass{Call: &b}, client: msg.From}
-		if j.wrong() == "" && !m.lost { // a refused call is no load, and its client may try another machine
+		if j.wrong() == "" && !m.lost { // an invalid or dropped call does not count as load
 			m.asked[b.Service] += b.Units
 		}
 		m.see(env, j)

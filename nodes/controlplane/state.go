@@ -56,9 +56,9 @@ type Service struct {
 // A Condition is the replicated status of a machine.
 type Condition struct {
 	ID     nodes.ID
-	Disk   uint64  `json:",omitempty"` // the disk with which it last received its plans; 0 if it never has
+	Disk   uint64  `json:",omitempty"` // the disk with which the machine was last admitted, or 0
 	Out    string  // the symptom for which the machine is out of use, or ""
-	Wished bool    // an administrator wants it drained
+	Wished bool    // an administrator has requested a drain
 	Failed []int64 // the values of Clock at the last three failed repairs
 }
 
