@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	evacuated = 8 * time.Second             // a cloud is emptied within this time
-	noticed   = p.SilentAfter + time.Second // after an API goes down, nothing new is placed there
-	inFlight  = time.Second                 // a request reaches the log, and from there all control nodes
+	evacuated = 8 * time.Second             // the time within which a cloud must be evacuated
+	noticed   = p.SilentAfter + time.Second // time after an API goes down until placement must avoid that cloud
+	inFlight  = time.Second                 // time for a request to reach the log, and then all control nodes
 )
 
 var (
@@ -32,7 +32,8 @@ var (
 
 func takesCloud(f nemesis.Fault) bool { return f.Is("partition:region") || f.Is("kill:region") }
 
-// alone returns Guarantee.Exercised for a guarantee that needs a fault to be the only one for the time d.
+// alone returns the Guarantee.Exercised function for a guarantee that needs a matching fault to be the only fault for
+// the duration d.
 func alone(what string, d time.Duration, is func(nemesis.Fault) bool) func(nemesis.Schedule) string {
 	why := fmt.Sprintf("this run has no %s that lasts %s without another fault", what, judging.Limit(d))
 	return func(s nemesis.Schedule) string {
@@ -152,8 +153,8 @@ func lastControl(members []history.Member, w history.Window) (cloud string, ok b
 	return left[0].Region, true
 }
 
-// leave checks that movable machines run elsewhere within a time of a fault that takes their cloud from them. It judges
-// only faults that no other fault overlaps.
+// leave checks that each movable machine runs in another cloud within the given time after its cloud fails or is
+// evacuated. cloudOf returns the cloud that a fault affects. leave judges only faults that no other fault overlaps.
 func (f *facts) leave(within time.Duration, cloudOf func(history.Window) (string, bool)) history.Result {
 	moved := 0
 	for _, w := range f.h.Windows {
@@ -178,7 +179,7 @@ func (f *facts) leave(within time.Duration, cloudOf func(history.Window) (string
 				delete(left, n)
 			}
 		}
-		for _, l := range f.lives { // an instance that died before the fault is not missed
+		for _, l := range f.lives { // an instance that died before the fault does not have to move
 			if l.to < w.Start && left[l.key.Resource] == l.key {
 				delete(left, l.key.Resource)
 			}
@@ -292,8 +293,9 @@ func haltsWithoutMajority(f *facts) history.Result {
 	return judging.EnoughInFault(r, len(losses), 1, "faults took down two control nodes")
 }
 
-// stuck names the generations that clients saw unfinished in one cloud for too long after the recovery. A resource that
-// waits for quota has no cloud, or gets a new generation at each attempt.
+// stuck describes the resources that clients saw in the state "making", with the same generation and cloud, for too long
+// after recovery. A resource that waits for quota does not count: it has no cloud, or gets a new generation at each
+// attempt.
 func stuck(h *history.History) (all []string) {
 	type making struct {
 		resource string
@@ -317,8 +319,9 @@ func stuck(h *history.History) (all []string) {
 	return all
 }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered. A rejected create is left out: with enough
-// clients or a lost cloud, the price limit and the quotas rule out every create.
+// writeKinds returns the kind of a write that must be acknowledged, and not merely answered, or nil for other
+// operations. A rejected create is left out: with enough clients or a lost cloud, the spending limit and the quotas rule
+// out every create.
 func writeKinds(op *history.Op) []string {
 	switch in := op.In.(type) {
 	case p.Create:

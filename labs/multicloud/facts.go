@@ -11,30 +11,31 @@ import (
 )
 
 const (
-	grace  = 3 * time.Second // after a fault, the control nodes have a leader and providers answer again
-	rested = 5 * time.Second // after a fault, the work that it caused is done too
+	grace  = 3 * time.Second // time after a fault until the control nodes have a leader and providers reply
+	rested = 5 * time.Second // time after a fault until the work that it caused is also done
 )
 
 var seconds = judging.Seconds
 
-// Facts are what the promises need to know of a history: what the log says, and what was alive at the providers.
+// facts holds the data that the checks extract from a history: the events of the log, and the lifetimes of the instances
+// at the providers.
 type facts struct {
 	h        *history.History
-	log      []entry            // each once, in its order
-	lives    []life             // in the order in which they began
-	owed     [][3]int           // what all that may be alive costs in each cloud: at first, and after each entry
-	ready    map[uint64][]entry // by resource: the entries with which its generations became ready
-	repeated int                // calls to create what was there already
-	again    map[string]int     // the same, by tag
-	paged    int                // lists that took several pages
+	log      []entry            // the Logged events in log order, without duplicates
+	lives    []life             // in the order of creation
+	owed     [][3]int           // the cost per cloud according to the log: initially, and after each entry
+	ready    map[uint64][]entry // the LogReady entries, by resource
+	repeated int                // the number of create calls for an instance that already existed
+	again    map[string]int     // the number of those calls, by tag
+	paged    int                // the number of listing pages that had a next page
 }
 
-// An entry is what a control node told of the log, when one first did.
+// An entry is a Logged event, with the time at which the first control node emitted it.
 type entry struct {
 	p.Logged
 	at        time.Duration
-	from      p.Key  // the generation that it replaces
-	fromCloud string // where that was
+	from      p.Key  // for a placement, the generation that it replaces
+	fromCloud string // the cloud of that generation
 }
 
 // automatic reports whether e places a generation that no client requested.
@@ -42,13 +43,13 @@ func (e *entry) automatic() bool {
 	return e.What == p.LogPlaced && e.Cause != "create" && e.Cause != "update"
 }
 
-// A life is the time in which an instance was paid for.
+// A life is the period in which an instance existed at its provider, and cost money.
 type life struct {
 	p.Instance
 	key      p.Key
 	cloud    string
 	from, to time.Duration
-	why      string // it ended
+	why      string // why the instance was deleted, or "" if it is still alive
 }
 
 func (l *life) alive(at time.Duration) bool { return l.from <= at && at < l.to }
@@ -77,7 +78,7 @@ func factsOf(h *history.History) *facts {
 			f.begins(b.Cloud, b.Instance, e.At)
 		case p.Died:
 			f.ends(b.Cloud, b.Name, b.Why, e.At)
-		case p.Has: // what it told as it died may have been lost
+		case p.Has: // events that the provider emitted just before a crash may have been lost
 			for j := range f.lives {
 				if l := &f.lives[j]; l.cloud == b.Cloud && l.to == math.MaxInt64 && !slices.ContainsFunc(b.Instances, func(i p.Instance) bool { return i.Name == l.Name }) {
 					l.to, l.why = e.At, "asked"
@@ -131,25 +132,25 @@ func (f *facts) faultFree(from, to time.Duration) bool {
 	return judging.FaultFree{Of: judging.Any}.Between(f.h, from, to)
 }
 
-// has says whether the log had an entry by a time.
+// has reports whether an entry that satisfies the predicate was emitted no later than until.
 func (f *facts) has(until time.Duration, is func(*entry) bool) bool {
 	return slices.ContainsFunc(f.log, func(e entry) bool { return e.at <= until && is(&e) })
 }
 
-// A thing is a resource as the log has it in the end.
+// A thing is the final state of a resource, according to the log.
 type thing struct {
-	key     p.Key // its newest generation
+	key     p.Key // the newest generation
 	cloud   string
-	name    string // of the instance that is ready, "" if none is
+	name    string // the name and cloud of the last instance that became ready, or ""
 	ready   p.Key
 	deleted bool
 	single  bool
-	worked  time.Duration // when it last got work, if it is single
-	asked   time.Duration // when a client last changed it
-	short   time.Duration // when there last was no place for it
+	worked  time.Duration // for a singleton, when it last got work
+	asked   time.Duration // when a client last changed the resource
+	short   time.Duration // when the last LogShort event for the resource was emitted
 }
 
-// things are all resources, by number.
+// things returns all resources, in the order of their numbers.
 func (f *facts) things() (all []*thing) {
 	of := map[uint64]*thing{}
 	for i := range f.log {

@@ -53,7 +53,7 @@ func TestFigures(t *testing.T) {
 	for seed := range uint64(8) {
 		h := trial.Do(t, labs.Options{Seed: seed + 1, Nemesis: []string{"partition:region:for=14s"}}).History
 		for _, w := range h.Windows {
-			lost, short := map[p.Key]bool{}, map[uint64]bool{} // what found no place at first waits for one
+			lost, short := map[p.Key]bool{}, map[uint64]bool{} // a machine that had to wait for capacity is not measured
 			for _, e := range entries(h) {
 				switch b := e.Event.(p.Logged); {
 				case e.At < w.Start || e.At > w.End:
@@ -70,7 +70,7 @@ func TestFigures(t *testing.T) {
 	figures.Log(t, "from the loss of a cloud to a machine elsewhere", moved)
 }
 
-// entries are what control nodes told of their log, each once.
+// entries returns the Logged events of a history, without the duplicates from other control nodes.
 func entries(h *history.History) (all []history.Event) {
 	told := map[uint64]bool{}
 	for _, e := range h.Events {

@@ -23,8 +23,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	return standard.Tiered(slices.Concat(safety(known), availability(t, known)), checks(t, known))
 }
 
-// safety returns the guarantees other than availability and recovery. Those that are Inside are about the instances at
-// the providers and the work that they get. Clients never contact a provider.
+// safety returns the guarantees other than availability and recovery. Those about the providers' instances and their
+// work are marked Inside, because clients never contact a provider.
 func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 	return []labs.Guarantee{
 		{

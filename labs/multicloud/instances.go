@@ -17,9 +17,9 @@ import (
 // This file compares the instances at the providers with the log.
 
 const (
-	settled = p.GoneAfter + 5*time.Second // after the last heal and the last change, providers and log agree
-	working = p.LostAfter * 2 / 3         // a cloud whose machines were given work so recently is not lost
-	lingers = p.GoneAfter - time.Second   // after an instance was made, a repeated create call may still arrive
+	settled = p.GoneAfter + 5*time.Second // time after the last heal and change until providers and log agree
+	working = p.LostAfter * 2 / 3         // a cloud whose machines got work within this time is not lost
+	lingers = p.GoneAfter - time.Second   // time after a creation in which a repeated call may still arrive
 )
 
 // creation returns the first request that created the resource of an instance, if the log names one.
@@ -113,7 +113,7 @@ func single(f *facts) history.Result {
 	return judging.Enough(r, len(fenced), 3, "replacement instances got work while the old instance was alive")
 }
 
-// gaveWork reports whether machines of a cloud were given work shortly before a time.
+// gaveWork reports whether machines of a cloud were given work within the duration working before at.
 func (f *facts) gaveWork(cloud string, at time.Duration) bool {
 	return f.has(at, func(e *entry) bool { return e.What == p.LogGiven && e.Cloud == cloud && e.at > at-working })
 }
@@ -126,7 +126,7 @@ func (f *facts) workedBefore(placed *entry) bool {
 	})
 }
 
-// closed reports whether a cloud was under evacuation at a log entry.
+// closed reports whether a cloud was being evacuated just before the log entry with the given number.
 func (f *facts) closed(cloud string, number uint64) (closed bool) {
 	for i := range f.log {
 		if o := &f.log[i]; o.Number < number && o.Cloud == cloud && (o.What == p.LogEvacuated || o.What == p.LogOpened) {
@@ -290,7 +290,8 @@ func logIsSound(f *facts) history.Result {
 	return judging.Enough(r, len(ready), 30, "instances became ready")
 }
 
-// freedEarly returns a verb phrase if e stops counting a generation against the limit while it may be alive, or "".
+// freedEarly checks the LogGone entry e. If the generation's instance is or may become alive, it returns the end of a
+// sentence that describes the violation. Otherwise it returns "".
 func (f *facts) freedEarly(e entry) string {
 	for _, l := range f.lives {
 		switch {
@@ -307,7 +308,7 @@ func (f *facts) freedEarly(e entry) string {
 	return ""
 }
 
-// halfMade names the resources that are not ready or get no work at the end of the run.
+// halfMade describes the resources that are not ready or get no work at the end of the run.
 func (f *facts) halfMade() (all []string) {
 	if f.h.End < f.h.Healed+settled {
 		return nil

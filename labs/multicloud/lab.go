@@ -1,6 +1,6 @@
-// Package multicloud is the lab of the multi-cloud control plane in nodes/multicloud: its topology, its workload, the
-// actions of administrators and providers, and its guarantees and implementation checks M1 to M19, A1 to A6, R1 and R2.
-// README.md describes the design, and REFERENCE.md lists the guarantees.
+// Package multicloud is the lab of the multi-cloud control plane in nodes/multicloud. It defines the topology, the
+// workload, the admin operations, the providers' faults, the guarantees and the implementation checks. README.md
+// describes the design, and REFERENCE.md lists the guarantees.
 package multicloud
 
 import (
@@ -23,7 +23,7 @@ var readme string
 //go:embed REFERENCE.md
 var reference string
 
-// Lab returns the lab.
+// Lab returns the multi-cloud lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "multi-cloud",
@@ -33,17 +33,17 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1, // 1 judges R1 by kind
+		Edition:  1, // since edition 1, R1 also judges each kind of request separately
 		Outcome:  labs.ToldBut(looks),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
-		FailureIsFinal: true, // a create and an update have a name, under which they are done once; the rest may be done again
+		FailureIsFinal: true, // creates and updates are deduplicated by id, and other requests are idempotent
 
 		Operations: operations,
 		Resolve:    most.Resolve,
 		Guarantees: guarantees,
-		// What some promises speak of has more turns, and lasts as long as they need.
+		// Faults that a particular guarantee needs are picked more often, and last long enough to exercise it.
 		Faults: slices.Concat(labs.SafetyFaults, []string{"ops:quota", "ops:throttle", "ops:stray"},
 			turns(5, "partition:region", 10500*time.Millisecond), turns(4, "kill:region", 10500*time.Millisecond), turns(8, "kill:role", 6500*time.Millisecond),
 			turns(3, "ops:outage", 6*time.Second), turns(15, "ops:evacuate", 8500*time.Millisecond)),
@@ -53,7 +53,8 @@ func Lab() labs.Lab {
 	})
 }
 
-// turns are so many faults of a kind. Each lasts a little longer than the one before, since what is named twice has one turn.
+// turns returns n specs of a fault, so that it is picked n times as often. Identical specs count as one, so each spec
+// lasts 100 ms longer than the previous one.
 func turns(n int, fault string, lasts time.Duration) (specs []string) {
 	for i := range n {
 		specs = append(specs, fmt.Sprintf("%s:for=%v", fault, lasts+time.Duration(i)*100*time.Millisecond))
@@ -61,7 +62,7 @@ func turns(n int, fault string, lasts time.Duration) (specs []string) {
 	return specs
 }
 
-// topology is a control node and the provider in each cloud. Its regions are the clouds.
+// topology returns three regions, one per cloud. Each has a control node and a provider.
 func topology(n int) (t nodes.Topology, err error) {
 	if n != 0 && n != 6 {
 		return t, fmt.Errorf("multi-cloud cannot be built with %d nodes: it needs exactly 6, "+
@@ -79,11 +80,11 @@ func topology(n int) (t nodes.Topology, err error) {
 	return t, nil
 }
 
-// most are two of the three control nodes, without which the third can change nothing.
+// most is the role of two of the three control nodes. Without them, the third cannot commit any change.
 var most = labs.Crew{Role: "most control nodes", Has: func(id nodes.ID) bool { return id == "ka" || id == "kz" }}
 
-// ground has each provider as a group of its own, so that none loses what it has: a real one does not. Most of what strikes
-// at a role takes most control nodes.
+// ground returns the fault targets. Each provider is a group of its own, so that no fault destroys its data: a real
+// provider does not lose its disks. Most faults that target a role get the role "most control nodes".
 func ground(t nodes.Topology) nemesis.Ground {
 	g := most.Ground(t, p.Groups(t), 4)
 	for _, cloud := range p.Clouds {

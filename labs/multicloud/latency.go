@@ -11,14 +11,18 @@ import (
 )
 
 const (
-	medianWithin = 2500 * time.Millisecond // for an instance to become ready, and to be deleted
+	medianWithin = 2500 * time.Millisecond // the bound on the median time to create or delete an instance
 	allWithin    = 8 * time.Second
 
-	samplesLeast = 10  // instances that a pass needs, of each kind
-	repeatsMost  = 7   // create calls for one instance, after the first
-	firstCalls   = 833 // per mille of all create calls; providers lose half as many replies as the rest
+	samplesLeast = 10 // the minimum number of creations, and of deletions, for a pass
+	repeatsMost  = 7  // the maximum number of repeated create calls for one instance
+	// firstCalls is the minimum share of create calls that are not repeats, per mille. It allows for twice as many
+	// repeats as the providers' lost replies explain.
+	firstCalls = 833
 )
 
+// prompt judges A5. It measures a creation or a deletion only if no fault was active shortly before it, or during the
+// time that it is allowed to take.
 func prompt(f *facts) history.Result {
 	var made, gone []time.Duration
 	repeats := 0

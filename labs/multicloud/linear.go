@@ -10,21 +10,23 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A resource is the state of the model.
+// A resource is the state of one resource in the linearizability model.
 type resource struct {
 	generation uint64
 	size       int
 	deleted    bool
 }
 
-// An on is a request about a resource. A [p.Key] as the request is a generation that the control plane starts by itself.
+// An on is the model's input: a request and the name of its resource. If the request is a [p.Key], it stands for a
+// generation that the control plane started without a client's request.
 type on struct {
 	resource string
 	request  any
 }
 
-// model returns the model of a resource. If it is exact, the history has the control plane's own generations too.
-// Otherwise a new generation may start at any time, and the state holds the lowest generation that is possible.
+// model returns the linearizability model of a resource. If exact is true, the history must include the generations that
+// the control plane started by itself. Otherwise a new generation may start at any time, and the state holds the lowest
+// generation that is possible.
 func model(exact bool) linear.Model[resource] {
 	return linear.Model[resource]{
 		Name: "a versioned resource",
@@ -72,7 +74,7 @@ func impliedGeneration(s resource, request, out any) uint64 {
 	return update.If // an update with an unknown outcome
 }
 
-// step returns the state after a request, and whether the reply out is possible. out is nil if it is unknown.
+// step returns the state after a request, and whether the reply out is possible. out is nil if the reply is unknown.
 func step(s resource, request, out any) (next resource, ok bool) {
 	switch b := request.(type) {
 	case p.Create:
@@ -102,7 +104,7 @@ func step(s resource, request, out any) (next resource, ok bool) {
 	return s, false
 }
 
-// describe returns the result of a get for a reason.
+// describe formats the reply to a get for the reason of a verdict.
 func describe(is p.Is) string {
 	if is.State == "deleted" {
 		return `"deleted"`
@@ -135,8 +137,8 @@ func say(in, out any) string {
 	return "delete"
 }
 
-// view returns the translation of operations for the model. made holds the resources of creates, by their ids, for those
-// whose replies were lost.
+// view returns the function that translates a history's operations for the model. made maps the id of a create to its
+// resource, for creates whose replies were lost.
 func view(made map[string]string) func(*history.Op) []linear.Op {
 	return func(op *history.Op) []linear.Op {
 		id := ""

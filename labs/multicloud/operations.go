@@ -12,10 +12,9 @@ import (
 	p "faultlab/nodes/multicloud"
 )
 
-const drawn = 10 // instances of each cloud that the nemesis can have deleted
+const drawn = 10 // the number of distinct Stray requests that the nemesis can send for each cloud
 
-// operations are what goes wrong at a provider, and what an administrator may ask, beside what every group of consensus can be asked
-// for.
+// operations lists the admin operations of every Raft group, the faults of a provider, and the evacuation of a cloud.
 var operations = append(labs.Administered(p.Groups),
 	trouble("outage", "a provider's API is down, but its machines keep running", 6*time.Second), // detected after 3 s
 	trouble("throttle", "a provider throttles most API calls", 0),
@@ -31,7 +30,7 @@ var operations = append(labs.Administered(p.Groups),
 			}
 			return all
 		},
-		Ask: func(t nodes.Topology, a nemesis.Aim) []nodes.ID { // where nothing runs, the next one is asked
+		Ask: func(t nodes.Topology, a nemesis.Aim) []nodes.ID { // if no instance is ready there, try the next cloud
 			first := slices.Index(p.Clouds, string(provider(t, a)[0]))
 			return ids(slices.Concat(p.Clouds[first:], p.Clouds[:first]))
 		},
@@ -39,7 +38,7 @@ var operations = append(labs.Administered(p.Groups),
 	}, labs.Operation{
 		Kind: "ops", Name: "evacuate",
 		About: "all unpinned machines are moved out of one cloud, and no new ones go there", Takes: 9 * time.Second,
-		Aims: func(t nodes.Topology) []nemesis.Aim { // little runs in azure, which costs the most
+		Aims: func(t nodes.Topology) []nemesis.Aim { // favor aws and gcp: azure costs the most, so it runs little
 			all := clouds(t)
 			return append(all, all[0], all[2], all[0], all[2])
 		},
@@ -63,13 +62,13 @@ func ids(names []string) (all []nodes.ID) {
 	return all
 }
 
-// provider is the one that an aim is about: "aws", or "aws 3".
+// provider returns the provider node that a target names. The target's group has the form "aws" or "aws 3".
 func provider(_ nodes.Topology, a nemesis.Aim) []nodes.ID {
 	cloud, _, _ := strings.Cut(a.Group, " ")
 	return []nodes.ID{nodes.ID(cloud)}
 }
 
-// trouble is something that is wrong at a provider for as long as the fault lasts.
+// trouble returns an operation that starts a fault at a provider, and ends it when the operation is undone.
 func trouble(what, about string, takes time.Duration) labs.Operation {
 	return labs.Operation{
 		Kind: "ops", Name: what, About: about, Takes: takes, Aims: clouds, Ask: provider,

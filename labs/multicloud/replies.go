@@ -73,7 +73,8 @@ func (f *facts) exactlyLinearizable() history.Result {
 	return r
 }
 
-// stateAgrees reports whether a get says "ready" exactly if the log does, and names the right cloud.
+// stateAgrees reports whether the state in the reply to a get agrees with the log. "ready" requires that the resource
+// became ready in the named cloud. "making" is wrong if the generation was ready and alive throughout the get.
 func (f *facts) stateAgrees(op *history.Op, is p.Is) bool {
 	key := p.Key{Resource: p.KeyOf(op.In.(p.Get).Resource).Resource, Generation: is.Generation}
 	ready := f.ready[key.Resource]
@@ -84,7 +85,8 @@ func (f *facts) stateAgrees(op *history.Op, is p.Is) bool {
 		!slices.ContainsFunc(f.lives, func(l life) bool { return l.key == key && l.to > op.Return })
 }
 
-// wasTrue reports whether a reply with an age was true at some time within that age.
+// wasTrue reports whether the reply to a stale read was true at some time within its reported age. It also returns true
+// if a fault may have delayed the node's log.
 func (f *facts) wasTrue(op *history.Op, is p.Is) bool {
 	since := op.Return - time.Duration(is.AgeMs)*12/10*time.Millisecond - time.Second // the node's clock may be slow
 	delays := judging.FaultFree{
@@ -112,8 +114,9 @@ func (f *facts) wasTrue(op *history.Op, is p.Is) bool {
 	return was
 }
 
-// lackedRoom reports whether a rejection for a quota or the limit can be right. It is true for other rejections. In
-// fault-free time some cloud has quota left, unless two are full and lost replies make the third seem silent.
+// lackedRoom reports whether a rejection for a quota or the spending limit can be right. It returns true for other
+// rejections. While no fault is active, some cloud has quota left, unless two are full and lost replies make the API of
+// the third seem down.
 func (f *facts) lackedRoom(op *history.Op, why string) bool {
 	create, creates := op.In.(p.Create)
 	switch why {
@@ -155,7 +158,7 @@ func owed(log []entry) [][3]int {
 	return all
 }
 
-// owedIn returns the values of owed during an operation.
+// owedIn returns the successive costs per cloud that the log recorded during an operation.
 func (f *facts) owedIn(op *history.Op) [][3]int {
 	const reported = 50 * time.Millisecond // the lab learns of an entry within this time
 	by := func(at time.Duration) int {

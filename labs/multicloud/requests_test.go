@@ -12,6 +12,6 @@ func FuzzRequests(f *testing.F) {
 }
 
 func waitsForClient(request, _ any) bool {
-	_, strays := request.(design.Stray) // for a create
+	_, strays := request.(design.Stray) // a Stray waits until a client has created an instance
 	return strays
 }

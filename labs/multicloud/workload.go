@@ -14,17 +14,18 @@ import (
 )
 
 const (
-	keeps     = 4  // resources of a client, which then deletes one before it creates another
-	changes   = 15 // of a hundred requests
-	settledIn = 35 // requests of a client after the last heal, some 10 s, after which it changes nothing any more
+	keeps     = 4  // with this many resources, a client deletes more often than it creates
+	changes   = 15 // the percentage of requests that are changes
+	settledIn = 35 // a client makes no changes after this many requests of the recovery phase (about 10 s)
 
-	deadline = 1200 * time.Millisecond // of a request
+	deadline = 1200 * time.Millisecond // the deadline of each request
 )
 
-// A workload has each client keep some resources, change them now and then, and look at its own and at those of others.
+// A workload makes each client keep a few resources and change them occasionally. Clients read their own resources,
+// those of other clients, and the bill.
 type workload struct {
 	t     nodes.Topology
-	mine  map[nodes.ID][]p.Is // with the resource for a cloud
+	mine  map[nodes.ID][]p.Is // each client's resources; the field Cloud holds the resource's name
 	all   []string
 	calm  map[nodes.ID]int
 	final map[nodes.ID]int
@@ -34,7 +35,7 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{t: t, mine: map[nodes.ID][]p.Is{}, calm: map[nodes.ID]int{}, final: map[nodes.ID]int{}}
 }
 
-// Next has a client ask for what is due.
+// Next returns a client's next request. In the final phase, each client reads the bill once.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	switch phase {
 	case history.Final:
@@ -84,7 +85,7 @@ func (w *workload) change(c *labs.Client, mine []p.Is) any {
 		return u
 	}
 	b := p.Create{ID: id, Kind: "machine", Size: 1 + c.Rand.IntN(2), Where: "any", Single: c.Rand.IntN(2) == 0}
-	switch c.Rand.IntN(80) { // what cannot be, and what just can
+	switch c.Rand.IntN(80) { // occasionally use an invalid value, or the largest valid one
 	case 0:
 		b.Size = 5
 	case 1:
@@ -111,12 +112,12 @@ func (w *workload) change(c *labs.Client, mine []p.Is) any {
 	case 1:
 		b.Kind, b.Single = "address", false
 	case 2, 3:
-		b.Where = p.Clouds[c.Rand.IntN(2)] // gcp has too small a quota for that
+		b.Where = p.Clouds[c.Rand.IntN(2)] // aws or azure: the quota of gcp is too small for pinned machines
 	}
 	return b
 }
 
-// control is a request to the control node in the client's cloud, and after silence to the others.
+// control returns a request that goes to the control node in the client's cloud, and to the others after a timeout.
 func (w *workload) control(c *labs.Client, body any) labs.Request {
 	voters := p.Groups(w.t)[0].Voters
 	first := slices.IndexFunc(voters, func(id nodes.ID) bool {
@@ -126,7 +127,7 @@ func (w *workload) control(c *labs.Client, body any) labs.Request {
 	return labs.Request{Body: body, To: slices.Concat(voters[first:], voters[:first]), Wait: 500 * time.Millisecond, Deadline: deadline}
 }
 
-// Done notes what a client has.
+// Done updates the client's list of resources and their generations after an operation.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	switch in := op.In.(type) {
 	case p.Create:

@@ -1,6 +1,7 @@
 package multicloud
 
-// Aws chooses the names of its instances. It knows a client token for 30 s, and lists ten instances a page.
+// aws is the adapter for the provider aws. That provider chooses the names of its instances, remembers a client token
+// for 30 s, and lists 10 instances per page.
 type aws struct{ bug string }
 
 func (a aws) create(o order) ask {

@@ -1,6 +1,7 @@
 package multicloud
 
-// Azure has the caller choose the name, and put what is to be there. It answers with an operation, whose end is to be asked for.
+// azure is the adapter for the provider azure. The caller chooses an instance's name, which makes a create idempotent.
+// The reply is an asynchronous operation, which the caller polls until it ends.
 type azure struct{}
 
 func (azure) create(o order) ask {

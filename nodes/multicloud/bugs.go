@@ -5,7 +5,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The known mistakes. Each is one branch in the code, where the real mistake was made.
+// The known bugs. Each one enables a branch in the code, at the point where a real system had the bug.
 const (
 	noClientToken      = "no-client-token"
 	recordsWhenRunning = "records-when-running"

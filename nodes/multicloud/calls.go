@@ -6,61 +6,62 @@ import (
 	"faultlab/nodes"
 )
 
-// Ticks after which a call is made again, and after which a provider is taken to be silent about it.
+// A call without a reply is sent again after againTicks, and fails with errSilent after silentTicks.
 const againTicks, silentTicks = 4, 8
 
-// An adapter speaks to one provider in its own way. All that is peculiar to that one is in it, and nothing else is.
+// An adapter builds the requests for one provider's API, and interprets its replies. All of the control plane's code for
+// that API is in the adapter.
 type adapter interface {
-	// create makes an instance. Said again within 5 s it makes no second one.
+	// create returns the request that creates an instance. Repeating it within 5 s creates no second instance.
 	create(o order) ask
 	remove(name string) ask
 	list() ask
-	// read says what a reply means; ok is false if it is no reply of this provider.
+	// read returns the call number and the content of a reply. ok is false if the reply is not of this provider's API.
 	read(reply any) (number uint64, s said, ok bool)
 }
 
-// An order is an instance that is to be made.
+// An order describes an instance to create.
 type order struct {
 	tag   string
-	token string // the same whenever it is ordered
+	token string // the idempotency token, the same in each retry
 	kind  string
 	size  int
-	again bool // it was ordered before
+	again bool // this is a retry
 }
 
-// An ask is a call, given its number.
+// An ask builds a request to a provider, given the call number.
 type ask func(number uint64) any
 
-// said is what a provider has said.
+// said is a provider's reply, in a form that is the same for all providers.
 type said struct {
-	name  string     // of what it has made
-	items []Instance // that it lists
-	next  ask        // it has more to say, if it is asked for it
-	later bool       // in a while
-	err   string     // "" if there is none
+	name  string     // the name of the created instance
+	items []Instance // the instances in a listing
+	next  ask        // the request for the next page or poll, or nil if the call is complete
+	later bool       // wait for pollEvery before sending next
+	err   string     // one of the errors below, or ""
 }
 
-// What may go wrong with a call, for any provider.
+// The errors of a call, which are the same for all providers.
 const (
 	errSilent  = "silent"
-	errBusy    = "busy" // nothing was done: try again
-	errFull    = "full" // there is no quota left
+	errBusy    = "busy" // the call was throttled, and may be retried
+	errFull    = "full" // the quota is full
 	errRefused = "refused"
-	pollEvery  = 3 // ticks
+	pollEvery  = 3 // ticks between polls of an asynchronous operation
 )
 
-// A call is on its way to a provider, or its answer comes in parts.
+// A call is an exchange with a provider that is in progress. It may take several requests, for pages or polls.
 type call struct {
 	cloud  string
-	number uint64 // of what was last asked
-	asked  ask    // the same; nil if it may not be asked again
+	number uint64 // the number of the last request
+	asked  ask    // builds the last request; nil if that request must not be resent
 	then   func(nodes.Env, said)
-	ticks  int // since then
+	ticks  int // ticks since the last request was first sent, or since next was set
 	items  []Instance
-	next   ask // to be asked in a while
+	next   ask // the poll to send after pollEvery, or nil
 }
 
-// Calls are all that this node has under way.
+// calls holds the provider calls that this node has in progress.
 type calls struct {
 	next uint64
 	open []*call
@@ -76,7 +77,7 @@ func (c *control) adapter(cloud string) adapter {
 	return gcp{c.bug}
 }
 
-// call asks a provider for something, and calls then once, with the answer or with errSilent.
+// call sends a request to a provider. It calls then once, with the complete reply or with errSilent.
 func (c *control) call(env nodes.Env, cloud string, a ask, then func(nodes.Env, said)) *call {
 	x := &call{cloud: cloud, then: then}
 	c.open = append(c.open, x)
@@ -84,14 +85,14 @@ func (c *control) call(env nodes.Env, cloud string, a ask, then func(nodes.Env, 
 	return x
 }
 
-// ask goes on with a call. What it asks has a number of its own: so nothing matches that is said to what it asked before.
+// ask sends the next request of a call. Each request has a new number, so replies to earlier requests are ignored.
 func (c *control) ask(env nodes.Env, x *call, a ask) {
 	c.next++
 	x.number, x.asked, x.next, x.ticks = c.next, a, nil, 0
 	env.Send(nodes.ID(x.cloud), a(c.next))
 }
 
-// heard takes a provider's reply.
+// heard handles a provider's reply. It ends the call, requests the next page, or schedules a poll.
 func (c *control) heard(env nodes.Env, from nodes.ID, reply any) {
 	if !IsCloud(from) {
 		return
@@ -103,7 +104,7 @@ func (c *control) heard(env nodes.Env, from nodes.ID, reply any) {
 	}
 	x := c.open[i]
 	if s.err == errBusy && x.asked != nil && x.ticks < againTicks {
-		return // it is asked again
+		return // wait will resend the request
 	}
 	x.items = append(x.items, s.items...)
 	switch {
@@ -122,8 +123,9 @@ func (c *control) end(env nodes.Env, x *call, s said) {
 	x.then(env, s)
 }
 
-// wait goes on with calls whose answer takes a while, and gives up those of which nothing is heard. Before that it asks again: else a
-// list of three pages would have to begin anew whenever one of them is lost.
+// wait advances the open calls by one tick. It sends the polls that are due, and fails the calls that have timed out.
+// Before a timeout, it resends the request once. Otherwise a listing of three pages would have to restart whenever one
+// page is lost.
 func (c *control) wait(env nodes.Env) {
 	for _, x := range slices.Clone(c.open) {
 		switch x.ticks++; {

@@ -12,27 +12,27 @@ import (
 
 const (
 	cloudTick   = 500 * time.Millisecond
-	listsEach   = 4  // ticks: the lists of aws are up to 2 s old
-	losesEach   = 12 // replies, of which one is lost
-	busyEach    = 40 // calls, of which one is throttled
+	listsEach   = 4  // ticks between refreshes of the listing of aws, which thus lags by up to 2 s
+	losesEach   = 12 // one in this many replies is lost
+	busyEach    = 40 // one in this many calls is throttled
 	makesLeast  = 400 * time.Millisecond
 	makesSpread = 1200 * time.Millisecond
 )
 
-// Quotas are how many instances a cloud has for us. That of gcp fills first.
+// Quotas holds the maximum number of instances in each cloud. The quota of gcp fills first.
 var Quotas = map[string]int{"aws": 26, "azure": 60, "gcp": 14}
 
-// A cloud is a model of a provider: its interface, and the machines that it runs. It keeps on disk what it has.
+// A cloud simulates one provider: its API, and the machines that it runs. It stores its instances on disk.
 type cloud struct {
 	name string
 	n    *replicated.Node
 	disk
-	instances []Instance // in the order of their names at aws
-	listed    []Instance // as its lists show them
+	instances []Instance // in the order of creation, which at aws is also the order of their names
+	listed    []Instance // the lagging copy of instances from which aws serves listings
 	overQuota map[string]bool
 	troubles  map[string]bool
 	ticks     int
-	asking    bool // for work
+	asking    bool // a Work request is in progress
 }
 
 // An Instance is a machine, a bucket or an address at a provider.
@@ -48,7 +48,7 @@ func newCloud(name string, n *replicated.Node) *cloud {
 	return &cloud{name: name, n: n, overQuota: map[string]bool{}, troubles: map[string]bool{}}
 }
 
-// Start takes up what this provider had.
+// Start recovers the provider's instances from disk, and resumes the creation of those that are not ready.
 func (c *cloud) Start(env nodes.Env) {
 	c.recover(env)
 	c.listed = slices.Clone(c.instances)
@@ -65,7 +65,8 @@ func (c *cloud) begin(env nodes.Env, name string) {
 	env.After(makesLeast+time.Duration(env.Rand().Int64N(int64(makesSpread))), "ready "+name)
 }
 
-// Receive answers a call, unless the interface is silent or the reply is lost.
+// Receive handles an API call, an admin request or a Get, which it forwards to the control nodes. It ignores API calls
+// during an outage. Otherwise it throttles some calls, and drops some replies, at random.
 func (c *cloud) Receive(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
 	case Get:
@@ -91,7 +92,7 @@ func (c *cloud) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// stray deletes an instance that runs, as somebody does by hand.
+// stray deletes the first ready instance, as a person might do by hand. It returns NotYet if no instance is ready.
 func (c *cloud) stray(env nodes.Env, b Stray) any {
 	if slices.ContainsFunc(c.strays, func(s Strayed) bool { return s.ID == b.ID }) {
 		return replicated.Done{}
@@ -107,7 +108,7 @@ func (c *cloud) stray(env nodes.Env, b Stray) any {
 	return replicated.NotYet{Why: "nothing runs here"}
 }
 
-// Wake handles a timer.
+// Wake handles a timer: an instance becomes ready, an instance or a token expires, or the provider ticks.
 func (c *cloud) Wake(env nodes.Env, timer string) {
 	switch what, name, _ := strings.Cut(timer, " "); what {
 	case "ready":
@@ -128,7 +129,7 @@ func (c *cloud) Wake(env nodes.Env, timer string) {
 	}
 }
 
-// work has the machines that run ask for work. One message brings what all of them ask.
+// work sends one Work request for all ready machines, unless the previous request is still in progress.
 func (c *cloud) work(env nodes.Env) {
 	w := Work{Cloud: c.name}
 	for _, i := range c.instances {
@@ -155,7 +156,8 @@ func (c *cloud) newName() string {
 	return fmt.Sprintf("i-%06d", c.names)
 }
 
-// add begins to make an instance, if there is a quota left for it. It is on disk together with the token that it was asked for with.
+// add starts to create an instance, and returns false if the quota is full. It writes the instance and its idempotency
+// token to disk in one record.
 func (c *cloud) add(env nodes.Env, i Instance, t token) bool {
 	quota := Quotas[c.name]
 	if c.troubles["quota"] {
@@ -176,7 +178,7 @@ func (c *cloud) add(env nodes.Env, i Instance, t token) bool {
 	return true
 }
 
-// drop deletes an instance, if it is there.
+// drop deletes the named instance, if it exists.
 func (c *cloud) drop(env nodes.Env, name, why string) {
 	if c.find(name) != nil {
 		c.remove(env, record{Dropped: name}, why)

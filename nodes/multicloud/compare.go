@@ -7,7 +7,7 @@ import (
 	"faultlab/nodes"
 )
 
-// list asks a provider for all that it has, and compares that with what the log says.
+// list requests a provider's listing of all instances, and compares the result with the replicated state.
 func (c *control) list(env nodes.Env, cloud string, v *sight, seconds int) {
 	v.listing, v.listed, v.second = true, c.ticks, seconds
 	t := c.tender
@@ -22,7 +22,7 @@ func (c *control) list(env nodes.Env, cloud string, v *sight, seconds int) {
 	})
 }
 
-// compare enters what a list shows, and has deleted what is not wanted.
+// compare logs the changes that a listing reveals, and deletes the listed instances that are no longer needed.
 func (c *control) compare(env nodes.Env, s *state, cloud string, items []Instance, v *sight) {
 	learn := Learn{Cloud: cloud}
 	there := map[Key]bool{}
@@ -31,6 +31,8 @@ func (c *control) compare(env nodes.Env, s *state, cloud string, items []Instanc
 		k := KeyOf(item.Tag)
 		x := s.made(k)
 		if x == nil || x.Name != "" && x.Name != item.Name {
+			// The log does not record this instance. It is a candidate for deletion once it has been listed for
+			// sureAfter.
 			id := cloud + " " + item.Name
 			since, known := c.strange[id]
 			if !known {
@@ -44,16 +46,19 @@ func (c *control) compare(env nodes.Env, s *state, cloud string, items []Instanc
 		}
 		there[k] = true
 		ready := item.Ready && !x.Ready && !x.Leaving
+		// The listing also reveals the instance's name if the reply to the create call was lost.
 		if x.Name == "" && (ready || c.bug != recordsWhenRunning) {
 			learn.Named = append(learn.Named, Named{k, item.Name})
 		}
 		if ready {
 			learn.Ready = append(learn.Ready, k)
 		}
+		// The delete call may be lost, so it is repeated for each listing that still has the instance.
 		if x.Leaving && !(x.Left && c.bug == oldRunsOn) {
 			c.remove(env, cloud, k, item.Name)
 		}
 	}
+	// This listing says nothing about the unrecorded instances of the other clouds, so keep them.
 	for id, since := range c.strange {
 		if !strings.HasPrefix(id, cloud+" ") {
 			strange[id] = since
@@ -73,7 +78,9 @@ func (c *control) compare(env nodes.Env, s *state, cloud string, items []Instanc
 	}
 }
 
-// miss works out what follows if a list lacks an instance.
+// miss counts the consecutive listings that lack the instance of generation k. It adds k to learn.Gone if the instance
+// is marked for deletion and no create call can still arrive. It adds k to learn.Dead if the instance is needed, but has
+// been missing for sureAfter.
 func (c *control) miss(k Key, x *Made, there map[Key]bool, v *sight, learn *Learn) {
 	l := c.look(k, x, c.ticks)
 	switch {
@@ -81,7 +88,7 @@ func (c *control) miss(k Key, x *Made, there map[Key]bool, v *sight, learn *Lear
 		l.lacks = 0
 		return
 	case v.listed <= l.tried && x.Name == "":
-		return // it was made before the last try
+		return // the listing was requested before the last create call
 	}
 	if l.lacks++; l.lacks == 1 {
 		l.first = v.listed
@@ -97,7 +104,8 @@ func (c *control) miss(k Key, x *Made, there map[Key]bool, v *sight, learn *Lear
 	}
 }
 
-// sweep has an instance deleted that nobody wants. A quorum says so: who was frozen may not know what is wanted now.
+// sweep deletes an instance that the log does not record. It first confirms with a linearizable read that the instance
+// is not needed, because the state of a node that was paused may be stale.
 func (c *control) sweep(env nodes.Env, cloud string, k Key, name string) {
 	c.n.Ask(env, group, Wanted{k, name}, func(env nodes.Env, answer any) {
 		if _, unwanted := answer.(Unwanted); unwanted {
@@ -107,7 +115,7 @@ func (c *control) sweep(env nodes.Env, cloud string, k Key, name string) {
 	})
 }
 
-// remove has an instance deleted by its name, which none has after it. So it does no harm if that comes late.
+// remove calls a provider to delete an instance by name. Names are never reused, so a delayed call is harmless.
 func (c *control) remove(env nodes.Env, cloud string, k Key, name string) {
 	if c.bug == returnDeletesAll {
 		c.unsure.add(k.Resource)
@@ -115,10 +123,10 @@ func (c *control) remove(env nodes.Env, cloud string, k Key, name string) {
 	c.call(env, cloud, c.adapter(cloud).remove(name), func(nodes.Env, said) {})
 }
 
-// Returned is for a mistake: a node that was away carries out the deletions that it remembers, by tag.
+// returned is the state of the bug return-deletes-all: after a pause, a node repeats its unconfirmed deletions by tag.
 type returned struct {
-	unsure unsure // resources of which something was to be deleted
-	woke   int64  // the last tick, by the clock
+	unsure unsure // resources with a deletion that is not confirmed yet
+	woke   int64  // the time of the last tick, in Unix milliseconds
 }
 
 type unsure map[uint64]bool

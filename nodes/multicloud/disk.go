@@ -7,38 +7,38 @@ import (
 	"faultlab/nodes"
 )
 
-// A disk is what a provider keeps beside its instances.
+// A disk holds a provider's log, and its durable state other than the instances.
 type disk struct {
 	log    nodes.Log
 	names  int
 	tokens []token
-	strays []Strayed // that were asked for and done
-	found  *cloud    // what a new life would find on it: see checkDisk
+	strays []Strayed // the Stray requests that have been executed
+	found  *cloud    // the state that a restart would recover: see checkDisk
 }
 
-// A token is one that a call to create brought, so that the same call creates nothing more.
+// A token records the idempotency token of a create call, so that a retry of the call creates no second instance.
 type token struct {
 	ID   string   `json:"id"`
 	Body Instance `json:"body"`
 	Name string   `json:"name"`
 }
 
-// A record is a change of what a provider has.
+// A record is one change of a provider's durable state.
 type record struct {
-	Instance *Instance `json:"instance,omitempty"` // in place of the one of that name
+	Instance *Instance `json:"instance,omitempty"` // a new instance, or the new state of the one with that name
 	Names    int       `json:"names,omitempty"`
 	Dropped  string    `json:"dropped,omitempty"`
 	Stray    *Strayed  `json:"stray,omitempty"`
 	Token    *token    `json:"token,omitempty"`
 }
 
-// recover reads what this provider had. Its tokens are known for their whole time again.
+// recover replays the provider's log. Each recovered token is remembered for the full tokenFor again.
 func (c *cloud) recover(env nodes.Env) {
 	c.log = env.Disk().Log("cloud")
 	_, _, records, err := c.log.Read()
 	if err != nil {
 		panic("multicloud: " +
-			"read a provider's state from disk: " + err.Error()) // no fault takes that from a group of one
+			"read a provider's state from disk: " + err.Error()) // no fault damages a group's only disk
 	}
 	for _, data := range records {
 		c.redo(data)
@@ -52,7 +52,7 @@ func (c *cloud) recover(env nodes.Env) {
 func (c *cloud) redo(data []byte) {
 	var r record
 	if err := json.Unmarshal(data, &r); err != nil {
-		panic("multicloud: decode a provider's record on disk: " + err.Error()) // checksummed below us
+		panic("multicloud: decode a provider's record on disk: " + err.Error()) // the disk layer verifies checksums
 	}
 	c.names = max(c.names, r.Names)
 	c.instances = slices.DeleteFunc(c.instances, func(i Instance) bool { return i.Name == r.Dropped })
@@ -71,11 +71,11 @@ func (c *cloud) redo(data []byte) {
 	}
 }
 
-// keep writes a change, and has it synced before anything leaves this provider.
+// keep appends a record to the provider's log, and syncs it before the provider sends any message.
 func (c *cloud) keep(env nodes.Env, r record) {
 	data, err := json.Marshal(r)
 	if err != nil {
-		panic(err) // plain values
+		panic(err) // a record holds only plain values
 	}
 	c.log.Append(data)
 	env.Disk().Sync()
@@ -99,7 +99,7 @@ func (c *cloud) learn(t token) {
 	c.tokens = append(c.tokens, t)
 }
 
-// know remembers the token of a call.
+// know durably records the token of a create call that created no instance. It ignores an empty token.
 func (c *cloud) know(env nodes.Env, t token) {
 	if t.ID != "" {
 		c.learn(t)

@@ -9,30 +9,30 @@ import (
 
 const (
 	controlTick = 100 * time.Millisecond
-	second      = 10 // ticks
+	second      = 10 // ticks per second
 )
 
-// A control node answers clients, and speaks to the providers while it leads.
+// A control is the unreplicated part of a control node. It serves reads, and calls the providers while the node leads.
 type control struct {
 	bug   string
 	n     *replicated.Node
 	ticks int
 
-	index  uint64       // the last entry that it has seen
-	fresh  int          // the tick as of which it knows the log
-	since  time.Time    // the same by the clock, which goes on while a node is frozen; zero: since before it was started
-	ticked [2]time.Time // when it last ticked, and before that
+	index  uint64       // the index of the last applied entry, as of the last tick
+	fresh  int          // the tick at which the local state was last known to be current
+	since  time.Time    // the same moment by the clock, which also runs during a pause; zero if unknown
+	ticked [2]time.Time // the times of the last tick and of the tick before it
 	calls
-	*tender // nil while another one leads
+	*tender // nil unless this node leads
 
-	returned // by mistake
+	returned // used only by the bug return-deletes-all
 }
 
 func newControl(bug string, n *replicated.Node) *control { return &control{bug: bug, n: n} }
 
-// Start begins to tick.
+// Start picks the first call number, and starts the tick timer.
 func (c *control) Start(env nodes.Env) {
-	c.next = env.Rand().Uint64() >> 16 // so that no reply to a former life matches
+	c.next = env.Rand().Uint64() >> 16 // random, so that replies to calls from before a restart match no new call
 	env.After(controlTick, "tick")
 }
 
@@ -41,7 +41,7 @@ func (c *control) state() *state {
 	return s
 }
 
-// Receive handles a message.
+// Receive handles a client's request or a provider's reply. If no leader answers a Get, it serves a stale read.
 func (c *control) Receive(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
 	case Get:
@@ -58,7 +58,8 @@ func (c *control) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// remembers answers by what this node has heard of the log, and says how old that is.
+// remembers answers a Get from the local state, and marks the reply with the age of that state. It returns NotNow if the
+// age is unknown, or if the local state does not know the resource.
 func (c *control) remembers(env nodes.Env, b Get) any {
 	if s := c.state(); s != nil && !c.since.IsZero() {
 		answer, _ := s.Read(b)
@@ -74,7 +75,8 @@ func (c *control) remembers(env nodes.Env, b Get) any {
 	return replicated.NotNow{Why: "nobody is known to lead"}
 }
 
-// Wake looks at what has changed, and does what a leader has to.
+// Wake handles a tick. It tracks the age of the local state and advances the open calls. On the leader, it also
+// reconciles the providers with the log.
 func (c *control) Wake(env nodes.Env, timer string) {
 	env.After(controlTick, timer)
 	c.ticks++
@@ -82,7 +84,9 @@ func (c *control) Wake(env nodes.Env, timer string) {
 	if s == nil {
 		return
 	}
-	if s.index != c.index { // what was frozen takes up first what came before that, within two ticks
+	// New entries show that the state was recently current. Date it two ticks back: a node that resumes after a pause
+	// first applies old entries, which can take that long.
+	if s.index != c.index {
 		c.fresh, c.since = c.ticks-2, c.ticked[1]
 	}
 	c.index, c.ticked = s.index, [2]time.Time{env.Now(), c.ticked[0]}
@@ -100,7 +104,8 @@ func (c *control) Wake(env nodes.Env, timer string) {
 	}
 }
 
-// enter puts something in the log, and says when it is there or will not be.
+// enter proposes an internal request, and calls then with the outcome. done is false if the request was rejected or
+// timed out. After a timeout, the request may still be applied.
 func (c *control) enter(env nodes.Env, request any, then func(env nodes.Env, done bool)) {
 	c.n.Ask(env, group, request, func(env nodes.Env, answer any) {
 		_, done := answer.(Entered)

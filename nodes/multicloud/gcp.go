@@ -1,6 +1,7 @@
 package multicloud
 
-// Gcp makes an insert safe to repeat by a request id, and wants to be told that an instance has no term.
+// gcp is the adapter for the provider gcp. A request id makes an insert idempotent. An instance expires unless the
+// insert disables that.
 type gcp struct{ bug string }
 
 func (g gcp) create(o order) ask {

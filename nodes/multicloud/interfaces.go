@@ -8,9 +8,9 @@ import (
 	"faultlab/nodes"
 )
 
-// The interfaces of the providers, each of its own kind. Number is the caller's, and comes back in the answer.
+// The messages of the three providers' APIs. The caller chooses the Number of a request, and the reply repeats it.
 type (
-	// RunInstance, TerminateInstance and DescribeInstances are those of aws.
+	// RunInstance creates an instance at aws.
 	RunInstance struct {
 		Number      uint64 `json:"number"`
 		Type        string `json:"instance_type"`
@@ -18,23 +18,28 @@ type (
 		ClientToken string `json:"client_token,omitempty"`
 		Tag         string `json:"tag"`
 	}
+	// InstanceRun is the reply to RunInstance.
 	InstanceRun struct {
 		Number     uint64 `json:"number"`
 		InstanceID string `json:"instance_id,omitempty"`
 		Code       string `json:"code,omitempty"`
 	}
+	// TerminateInstance deletes an instance at aws.
 	TerminateInstance struct {
 		Number     uint64 `json:"number"`
 		InstanceID string `json:"instance_id"`
 	}
+	// InstanceTerminated is the reply to TerminateInstance.
 	InstanceTerminated struct {
 		Number uint64 `json:"number"`
 		Code   string `json:"code,omitempty"`
 	}
+	// DescribeInstances requests one page of the listing of aws.
 	DescribeInstances struct {
 		Number    uint64 `json:"number"`
 		NextToken string `json:"next_token,omitempty"`
 	}
+	// Instances is the reply to DescribeInstances. NextToken is empty on the last page.
 	Instances struct {
 		Number    uint64     `json:"number"`
 		Instances []Instance `json:"instances"`
@@ -42,7 +47,7 @@ type (
 		Code      string     `json:"code,omitempty"`
 	}
 
-	// PutResource, DeleteResource, GetOperation and ListResources are those of azure.
+	// PutResource creates an instance at azure, unless one with that name exists.
 	PutResource struct {
 		Number uint64            `json:"number"`
 		Name   string            `json:"name"`
@@ -50,14 +55,17 @@ type (
 		SKU    int               `json:"sku"`
 		Tags   map[string]string `json:"tags"`
 	}
+	// DeleteResource deletes an instance at azure.
 	DeleteResource struct {
 		Number uint64 `json:"number"`
 		Name   string `json:"name"`
 	}
+	// GetOperation polls an asynchronous operation at azure.
 	GetOperation struct {
 		Number uint64 `json:"number"`
 		ID     string `json:"id"`
 	}
+	// Operation is the reply to PutResource, DeleteResource and GetOperation.
 	Operation struct {
 		Number   uint64 `json:"number"`
 		ID       string `json:"id"`
@@ -65,16 +73,18 @@ type (
 		Resource string `json:"resource,omitempty"`
 		Error    string `json:"error,omitempty"`
 	}
+	// ListResources requests the listing of azure.
 	ListResources struct {
 		Number uint64 `json:"number"`
 	}
+	// Resources is the reply to ListResources.
 	Resources struct {
 		Number uint64     `json:"number"`
 		Value  []Instance `json:"value"`
 		Error  string     `json:"error,omitempty"`
 	}
 
-	// Insert, Remove and AggregatedList are those of gcp.
+	// Insert creates an instance at gcp.
 	Insert struct {
 		Number    uint64 `json:"number"`
 		RequestID string `json:"request_id"`
@@ -82,20 +92,24 @@ type (
 		Kind      string `json:"kind"`
 		Size      int    `json:"size"`
 		Label     string `json:"label"`
-		Term      string `json:"term,omitempty"` // "none", or the provider deletes it after a while
+		Term      string `json:"term,omitempty"` // "none" disables expiry; if it is blank, the instance expires
 	}
+	// Remove deletes an instance at gcp.
 	Remove struct {
 		Number uint64 `json:"number"`
 		Name   string `json:"name"`
 	}
+	// Answered is the reply to Insert and Remove.
 	Answered struct {
 		Number uint64 `json:"number"`
 		Target string `json:"target,omitempty"`
 		Reason string `json:"reason,omitempty"`
 	}
+	// AggregatedList requests the listing of gcp.
 	AggregatedList struct {
 		Number uint64 `json:"number"`
 	}
+	// Items is the reply to AggregatedList.
 	Items struct {
 		Number uint64     `json:"number"`
 		Items  []Instance `json:"items"`
@@ -105,11 +119,11 @@ type (
 
 const (
 	pageOf      = 10
-	tokenFor    = 30 * time.Second // for which a token is known
-	termIfBlank = 8 * time.Second  // that gcp gives an instance with a blank term
+	tokenFor    = 30 * time.Second // how long a provider remembers an idempotency token
+	termIfBlank = 8 * time.Second  // the lifetime that gcp gives an instance with a blank Term
 )
 
-// serveAWS answers a call to aws.
+// serveAWS executes a call to aws, and returns the reply, or nil for an unknown request. busy throttles the call.
 func (c *cloud) serveAWS(env nodes.Env, request any, busy bool) any {
 	code := ""
 	if busy {
@@ -159,7 +173,7 @@ func (c *cloud) serveAWS(env nodes.Env, request any, busy bool) any {
 	return nil
 }
 
-// serveAzure answers a call to azure. What an operation is about is in its ID.
+// serveAzure is like serveAWS, for azure. The ID of an operation consists of its action and the instance's name.
 func (c *cloud) serveAzure(env nodes.Env, request any, busy bool) any {
 	operation := func(number uint64, id string) any {
 		what, name, _ := strings.Cut(id, " ")
@@ -202,7 +216,7 @@ func (c *cloud) serveAzure(env nodes.Env, request any, busy bool) any {
 	return nil
 }
 
-// serveGCP answers a call to gcp.
+// serveGCP is like serveAWS, for gcp.
 func (c *cloud) serveGCP(env nodes.Env, request any, busy bool) any {
 	reason := ""
 	if busy {

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// This file holds the invariants of the nodes. A violation is a bug in this package, so it panics. They are not checked
-// with a known bug, which the lab must find.
+// This file holds the invariants of the nodes. A violation is a bug in this package, so it panics. The control nodes
+// skip these checks when a known bug is enabled, because the lab must find that bug.
 
 // Holds panics if no sequence of log entries can lead to the state.
 func (s *state) Holds() {

@@ -6,7 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// work gives machines work, but for those of singles that newer ones have taken the place of.
+// work gives work to the machines that request it. It skips deleted resources, and singleton instances that a newer
+// generation has fenced.
 func (s *state) work(env nodes.Env, b Work) {
 	c := s.cloud(b.Cloud)
 	c.Heard++
@@ -27,14 +28,14 @@ func (s *state) work(env nodes.Env, b Work) {
 			singles = append(singles, k)
 		}
 		given++
-		s.ready(env, k) // or it would not ask
+		s.ready(env, k) // a machine that requests work is running
 	}
 	if given > 0 {
 		s.tell(env, Logged{What: LogGiven, Cloud: b.Cloud, Singles: singles})
 	}
 }
 
-// learn takes in what a provider shows.
+// learn applies the changes that a provider's listing or reply has revealed.
 func (s *state) learn(env nodes.Env, b Learn) {
 	for _, n := range b.Named {
 		if x := s.made(n.Key); x != nil && x.Name == "" {
@@ -47,7 +48,7 @@ func (s *state) learn(env nodes.Env, b Learn) {
 	for _, k := range b.Dead {
 		if x := s.made(k); x != nil && !x.Leaving {
 			x.Leaving = true
-			if r := s.resource(k.Resource); k.Generation == r.Generation { // else another is to take its place already
+			if r := s.resource(k.Resource); k.Generation == r.Generation { // an older generation already has a replacement
 				r.Need = "dead"
 			}
 		}
@@ -61,7 +62,7 @@ func (s *state) learn(env nodes.Env, b Learn) {
 	}
 }
 
-// ready has a generation take the place of older ones, which are deleted.
+// ready marks a generation as ready, and marks the older generations of its resource for deletion.
 func (s *state) ready(env nodes.Env, k Key) {
 	r, x := s.resource(k.Resource), s.made(k)
 	if x == nil || x.Ready || x.Leaving || x.Name == "" {
@@ -79,7 +80,7 @@ func (s *state) ready(env nodes.Env, k Key) {
 	}
 }
 
-// clear forgets deleted resources of which nothing is left.
+// clear removes the deleted resources that have no generation left.
 func (s *state) clear() {
 	s.Resources = slices.DeleteFunc(s.Resources, func(r Resource) bool { return r.Deleted && len(r.Made) == 0 })
 }

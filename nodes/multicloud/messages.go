@@ -8,9 +8,9 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// What clients ask of any control node.
+// Client requests and their replies. Any control node accepts these requests.
 type (
-	// Create asks for a machine, a bucket or an address, once for each ID.
+	// Create requests a new machine, bucket or address. It is applied at most once per ID.
 	Create struct {
 		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Kind   string `json:"kind" doc:"machine, bucket or address."`
@@ -18,15 +18,16 @@ type (
 		Where  string `json:"where" doc:"A cloud, or any."`
 		Single bool   `json:"single" doc:"Makes the resource a singleton: once a new instance has been given work, older instances get none."`
 	}
-	// Accepted answers it.
+	// Accepted is the reply to Create.
 	Accepted struct {
 		Resource string `json:"resource" doc:"The name of the resource."`
 	}
-	// Get asks how a resource is.
+	// Get requests the state of a resource.
 	Get struct {
 		Resource string `json:"resource" doc:"The resource."`
 	}
-	// Is answers it. With an age it is what a control node knew so long ago, since it has heard of no leader.
+	// Is is the reply to Get. If AgeMs is not 0, the control node could not reach a leader, and replied from local state
+	// of that age.
 	Is struct {
 		State      string `json:"state" doc:"making, ready or deleted."`
 		Cloud      string `json:"cloud,omitempty" doc:"The cloud that has the resource."`
@@ -34,26 +35,27 @@ type (
 		Generation uint64 `json:"generation,omitempty" doc:"Rises with each change of the resource."`
 		AgeMs      int    `json:"age_ms,omitempty" doc:"If the node knows no leader: the age of this information in milliseconds."`
 	}
-	// Update asks for another size, once for each ID; with If only while nothing has changed since that generation.
+	// Update changes the size of a resource. It is applied at most once per ID. If the field If is not 0, it must equal
+	// the resource's current generation.
 	Update struct {
 		ID       string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Resource string `json:"resource" doc:"The resource."`
 		Size     int    `json:"size" doc:"The new size."`
 		If       uint64 `json:"if,omitempty" doc:"If not 0, the request is refused unless this is the resource's current generation."`
 	}
-	// Updated answers it.
+	// Updated is the reply to Update.
 	Updated struct {
 		Generation uint64 `json:"generation" doc:"The resource's new generation."`
 	}
-	// Delete asks for the end of a resource.
+	// Delete starts the deletion of a resource.
 	Delete struct {
 		Resource string `json:"resource" doc:"The resource."`
 	}
-	// Deleting answers it.
+	// Deleting is the reply to Delete.
 	Deleting struct{}
-	// Bill asks what all that may be alive costs.
+	// Bill requests the cost of all instances that may be alive.
 	Bill struct{}
-	// Owes answers it.
+	// Owes is the reply to Bill.
 	Owes struct {
 		Limit int `json:"limit" doc:"The spending limit."`
 		AWS   int `json:"aws" doc:"The cost at aws."`
@@ -62,32 +64,33 @@ type (
 	}
 )
 
-// Name returns the name under which it is done once.
+// Name returns the key by which retries of the request are deduplicated.
 func (b Create) Name() replicated.Once { return replicated.Once{Session: b.ID} }
 
-// Name returns the name under which it is done once.
+// Name returns the key by which retries of the request are deduplicated.
 func (b Update) Name() replicated.Once { return replicated.Once{Session: b.ID} }
 
-// What an administrator may ask. Each says what is to be, and is answered with replicated.Done.
+// Admin requests. Each is safe to repeat, and its reply is replicated.Done.
 type (
-	// Evacuate has what can move leave a cloud, and nothing come there, or takes that back.
+	// Evacuate moves the unpinned machines out of a cloud, and stops placing unpinned resources there. With Off, it ends
+	// the evacuation.
 	Evacuate struct {
 		Cloud string `json:"cloud" doc:"The cloud."`
 		Off   bool   `json:"off,omitempty" doc:"Ends the evacuation."`
 	}
-	// Trouble is something wrong at a provider: its interface is silent ("outage") or throttles most calls ("throttle"), or its
-	// quota is half of what it was ("quota").
+	// Trouble starts or ends a fault at a provider. The API stops replying ("outage"), the API throttles most calls
+	// ("throttle"), or the quota is halved ("quota").
 	Trouble struct {
 		What string `json:"what" doc:"outage (the API does not reply), throttle (most calls are throttled) or quota (the quota is halved)."`
 		On   bool   `json:"on" doc:"Whether the problem is to be active."`
 	}
-	// Stray deletes an instance at a provider by hand, once for each ID.
+	// Stray deletes an instance at a provider without the control plane's knowledge. It is applied at most once per ID.
 	Stray struct {
 		ID string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 	}
 )
 
-// A Key is one generation of a resource. Its instance at a provider has it as a tag: r12.3.
+// A Key identifies one generation of a resource. The generation's instance has the key as its tag, such as "r12.3".
 type Key struct {
 	Resource   uint64 `json:"resource"`
 	Generation uint64 `json:"generation"`
@@ -95,14 +98,14 @@ type Key struct {
 
 func (k Key) String() string { return fmt.Sprintf("r%d.%d", k.Resource, k.Generation) }
 
-// KeyOf reads a tag; the zero Key if it is none.
+// KeyOf parses a tag such as "r12.3". A part that is missing or malformed is 0 in the result.
 func KeyOf(tag string) (k Key) {
 	resource, generation, _ := strings.Cut(tag, ".")
 	g, _ := strconv.Atoi(generation)
 	return Key{resourceNumber(resource), uint64(g)}
 }
 
-// resourceNumber is 12 for r12, and 0 for what is none.
+// resourceNumber returns the number in a resource name, such as 12 for "r12". It returns 0 for a malformed name.
 func resourceNumber(id string) uint64 {
 	digits, is := strings.CutPrefix(id, "r")
 	n, err := strconv.Atoi(digits)
@@ -112,61 +115,62 @@ func resourceNumber(id string) uint64 {
 	return uint64(n)
 }
 
-// What control nodes and machines enter in the log.
+// Internal requests that the leader and the machines send to the Raft group, and their replies.
 type (
-	// Work is what the machines of a cloud ask for, twice a second.
+	// Work requests work for all running machines of a cloud. The provider sends it every 0.5 s.
 	Work struct {
 		Cloud    string `json:"cloud"`
 		Machines []Key  `json:"machines"`
 	}
-	// Try comes before each call that creates an instance.
+	// Try records a create call in the log before the leader makes the call.
 	Try struct {
 		Key   Key   `json:"key"`
-		Tries int   `json:"tries"`           // before this one
-		Clock int64 `json:"clock,omitempty"` // the leader's, in Unix seconds
+		Tries int   `json:"tries"`           // the number of earlier calls
+		Clock int64 `json:"clock,omitempty"` // the leader's clock, in Unix seconds
 	}
-	// Second says that a leader has counted another second.
+	// Second records that another second has passed on a leader's timer.
 	Second struct {
-		After int `json:"after"` // how many were counted before it
+		After int `json:"after"` // the number of seconds counted before this one
 	}
-	// Refuse says that a provider has no quota for an instance.
+	// Refuse records that a provider has rejected a create call because its quota is full.
 	Refuse struct {
 		Key Key `json:"key"`
 	}
-	// Learn is what a list of a provider, or its reply, shows.
+	// Learn records the changes that a provider's listing or reply has revealed.
 	Learn struct {
 		Cloud string  `json:"cloud"`
-		Named []Named `json:"named,omitempty"` // the provider has made them, and calls them so
+		Named []Named `json:"named,omitempty"` // instances that the provider has created, with their names
 		Ready []Key   `json:"ready,omitempty"`
-		Dead  []Key   `json:"dead,omitempty"` // they were there, and are not
-		Gone  []Key   `json:"gone,omitempty"` // they were to be deleted, and will surely never be there again
+		Dead  []Key   `json:"dead,omitempty"` // instances that are still needed, but have disappeared
+		Gone  []Key   `json:"gone,omitempty"` // instances marked for deletion that are absent, and cannot appear again
 	}
-	// Named is an instance with its provider's name for it.
+	// Named pairs a generation with the provider's name for its instance.
 	Named struct {
 		Key  Key    `json:"key"`
 		Name string `json:"name"`
 	}
-	// Report is how a cloud seems to be.
+	// Report records the leader's assessment of a cloud's health.
 	Report struct {
 		Cloud string `json:"cloud"`
-		Heard uint64 `json:"heard"` // how often its machines had asked for work
-		Bad   bool   `json:"bad"`   // its interface is silent
-		Lost  bool   `json:"lost"`  // its machines are too
+		Heard uint64 `json:"heard"` // the value of Cloud.Heard on which the assessment is based
+		Bad   bool   `json:"bad"`   // the provider's API does not reply
+		Lost  bool   `json:"lost"`  // in addition, the cloud's machines do not request work
 	}
-	// Entered answers all of these.
+	// Entered is the reply to an internal request that has been applied.
 	Entered struct{}
-	// Wanted asks whether an instance of that name is wanted. It is answered with Entered if so, and else with Unwanted.
+	// Wanted is a linearizable read of whether the named instance is still needed. The reply is Entered if it is needed,
+	// and Unwanted otherwise.
 	Wanted struct {
 		Key  Key    `json:"key"`
 		Name string `json:"name"`
 	}
-	// Unwanted answers it, and holds for ever.
+	// Unwanted is the negative reply to Wanted. It is final: the instance will never be needed again.
 	Unwanted struct{}
 )
 
-// Logged is something that the log says, as each control node tells of it.
+// Logged is an event that each control node emits when a log entry changes the replicated state.
 type Logged struct {
-	Number     uint64 `json:"number"` // rises by one
+	Number     uint64 `json:"number"` // a sequence number, the same on all control nodes
 	What       string `json:"what"`
 	Key        Key    `json:"key,omitzero"`
 	Cloud      string `json:"cloud,omitempty"`
@@ -174,56 +178,57 @@ type Logged struct {
 	Kind       string `json:"kind,omitempty"`
 	Where      string `json:"where,omitempty"`
 	Single     bool   `json:"single,omitempty"`
-	ID         string `json:"id,omitempty"`         // of a Create
-	Cause      string `json:"cause,omitempty"`      // of a new generation
-	Name       string `json:"name,omitempty"`       // the provider's
-	Singles    []Key  `json:"singles,omitempty"`    // that were given work
-	Generation uint64 `json:"generation,omitempty"` // of the resource
+	ID         string `json:"id,omitempty"`         // the ID of the Create request
+	Cause      string `json:"cause,omitempty"`      // the reason for a new generation
+	Name       string `json:"name,omitempty"`       // the provider's name for the instance
+	Singles    []Key  `json:"singles,omitempty"`    // the singleton instances that were given work
+	Generation uint64 `json:"generation,omitempty"` // unused: Key holds the generation
 }
 
-// What Logged.What may be.
+// Values of Logged.What.
 const (
 	LogCreated   = "created"
-	LogPlaced    = "placed" // a generation, in a cloud
+	LogPlaced    = "placed" // a new generation was assigned to a cloud
 	LogReady     = "ready"
-	LogGone      = "gone" // a generation, which is not paid for any more
+	LogGone      = "gone" // a generation no longer counts against the spending limit
 	LogDeleted   = "deleted"
-	LogGiven     = "given"     // work, to machines of a cloud
-	LogEvacuated = "evacuated" // a cloud
-	LogOpened    = "opened"    // a cloud that was evacuated
-	LogShort     = "short"     // the limit or the quotas leave no place for a resource
+	LogGiven     = "given"     // machines of a cloud were given work
+	LogEvacuated = "evacuated" // the evacuation of a cloud started
+	LogOpened    = "opened"    // the evacuation of a cloud ended
+	LogShort     = "short"     // the spending limit or the quotas prevent a needed generation
 )
 
-// What a provider tells.
+// Events that a provider emits.
 type (
-	// Alive is an instance that is paid for from now on.
+	// Alive reports that a provider has started to create an instance, which costs money from then on.
 	Alive struct {
 		Cloud    string   `json:"cloud"`
 		Instance Instance `json:"instance"`
 	}
-	// Died is one that was deleted: because somebody asked the interface for it, by hand ("stray"), or since its term was over.
+	// Died reports that an instance was deleted. Why is "asked" for an API call, "stray" for a Stray request, and "term"
+	// if the instance expired.
 	Died struct {
 		Cloud string `json:"cloud"`
 		Name  string `json:"name"`
 		Why   string `json:"why"`
 	}
-	// Has is all that a provider has, as it boots, and what was ever deleted there by hand.
+	// Has reports a provider's instances when it boots, and all instances that Stray requests have deleted there.
 	Has struct {
 		Cloud     string     `json:"cloud"`
 		Instances []Instance `json:"instances"`
 		Strays    []Strayed  `json:"strays,omitempty"`
 	}
-	// Strayed is an instance that was deleted by hand, and the ID of the Stray.
+	// Strayed holds the ID of a Stray request and the name of the instance that it deleted.
 	Strayed struct {
 		ID   string `json:"id"`
 		Name string `json:"name"`
 	}
-	// Repeated is a call to create what was there already.
+	// Repeated reports a create call for an instance that the provider has already created.
 	Repeated struct {
 		Cloud string `json:"cloud"`
 		Tag   string `json:"tag"`
 	}
-	// Listed is a list that took several pages.
+	// Listed reports that a provider has served a page of a listing, and that another page follows.
 	Listed struct {
 		Cloud string `json:"cloud"`
 	}
@@ -237,7 +242,7 @@ var bodies = []any{
 	Logged{}, Alive{}, Died{}, Has{}, Repeated{}, Listed{},
 }
 
-// requests are all that is asked of the group.
+// requests lists the types of all requests to the Raft group.
 var requests = []any{
 	Create{}, Get{}, Update{}, Delete{}, Bill{}, Evacuate{}, Work{}, Try{}, Second{}, Refuse{}, Learn{}, Report{}, Wanted{},
 }

@@ -18,13 +18,13 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// group is the consensus group of the control nodes.
+// group is the name of the Raft group of the control nodes.
 const group = "M"
 
-// Clouds are the providers, by the names of their nodes.
+// Clouds lists the names of the clouds. Each is also the id of the node that simulates the cloud's provider.
 var Clouds = []string{"aws", "azure", "gcp"}
 
-// System is the control plane and the three clouds, with its known mistakes.
+// System returns the system of the control plane and the three providers, with its known bugs.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
 		Name:     "multi-cloud",
@@ -45,7 +45,7 @@ func System() nodes.System {
 	})
 }
 
-// Groups are the control nodes.
+// Groups returns the only Raft group, whose voters are the control nodes.
 func Groups(t nodes.Topology) []replicated.Group {
 	g := replicated.Group{Name: group}
 	for _, id := range t.IDs() {
@@ -56,7 +56,7 @@ func Groups(t nodes.Topology) []replicated.Group {
 	return []replicated.Group{g}
 }
 
-// IsCloud says whether a member is a provider, and not a control node.
+// IsCloud reports whether a node is a provider rather than a control node.
 func IsCloud(id nodes.ID) bool { return cloudNumber(string(id)) >= 0 }
 
 func groupOf(request any) string {
@@ -64,16 +64,17 @@ func groupOf(request any) string {
 	case Create, Update, Delete, Bill, Evacuate:
 		return group
 	}
-	return "" // a Get may be answered from what a control node knows itself
+	return "" // a Get goes to control.Receive, which can fall back on the node's local state
 }
 
-// How long a gateway hears nothing before it asks another control node, and when it gives up.
+// A gateway tries another control node after the first timeout of each pair, and gives up after the second.
 const (
 	getSilence, getWhole = 200 * time.Millisecond, 350 * time.Millisecond
 	silence, whole       = 300 * time.Millisecond, 900 * time.Millisecond
 )
 
-// patience has a Get answered in time by what a control node knows, if no leader does.
+// patience returns a gateway's timeouts for a request. Those of a Get are short, so that a control node can still serve
+// a stale read in time if no leader replies.
 func patience(request any) (time.Duration, time.Duration) {
 	if _, get := request.(Get); get {
 		return getSilence, getWhole
@@ -81,14 +82,14 @@ func patience(request any) (time.Duration, time.Duration) {
 	return silence, whole
 }
 
-// A role is what a node does beside its part in the log: it is a control node or a cloud.
+// A role is the unreplicated part of a node. It wraps either a control node or a provider.
 type role struct {
 	bug string
 	n   *replicated.Node
 	nodes.Node
 }
 
-// Start takes the part that the node's name says.
+// Start starts a provider if the node has the name of a cloud, and a control node otherwise.
 func (r *role) Start(env nodes.Env) {
 	if IsCloud(env.ID()) {
 		r.Node = newCloud(string(env.ID()), r.n)
@@ -98,7 +99,8 @@ func (r *role) Start(env nodes.Env) {
 	r.Node.Start(env)
 }
 
-// Receive handles a message. Clients speak to no provider, but an administrator may do it harm.
+// Receive passes a message to the control node or provider. From a sender outside the topology, it accepts only Get,
+// Trouble and Stray, so clients cannot call a provider's API.
 func (r *role) Receive(env nodes.Env, m nodes.Message) {
 	if _, member := env.Topology().Member(m.From); !member {
 		switch m.Body.(type) {

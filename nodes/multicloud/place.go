@@ -4,15 +4,16 @@ import (
 	"faultlab/nodes"
 )
 
-// What all that may be alive may cost, and how much of it is kept for what must be made anew, as after the loss of a cloud.
+// Limit is the spending limit for all instances that may be alive. Reserve is the part of it that clients' requests
+// cannot use. It is kept for replacement instances, such as those needed after the loss of a cloud.
 const (
 	Limit   = 300
 	Reserve = 90
 )
 
-const fullFor = 4 // seconds for which a cloud is not asked for more, once it had no quota left
+const fullFor = 4 // seconds for which a cloud gets no new instance after its quota was full
 
-// Price is what an instance costs.
+// Price returns the cost of an instance of the given kind and size in a cloud.
 func Price(cloud, kind string, size int) int {
 	switch {
 	case kind != "machine":
@@ -25,7 +26,7 @@ func Price(cloud, kind string, size int) int {
 	return 2 * size
 }
 
-// spent is the price of all that may be alive in a cloud, or in all of them.
+// spent returns the cost of all instances that may be alive in a cloud, or in all clouds if cloud is "".
 func (s *state) spent(cloud string) (sum int) {
 	for i := range s.Resources {
 		r := &s.Resources[i]
@@ -38,7 +39,7 @@ func (s *state) spent(cloud string) (sum int) {
 	return sum
 }
 
-// arrange makes anew what is not as it should be.
+// arrange starts a new generation of each resource that needs one. It marks a resource as Short if no cloud has room.
 func (s *state) arrange(env nodes.Env) {
 	for i := range s.Resources {
 		r := &s.Resources[i]
@@ -52,8 +53,8 @@ func (s *state) arrange(env nodes.Env) {
 	}
 }
 
-// needs says why a resource needs a new generation, "" if it does not. What is in a bucket, and the number of an address, cannot be
-// had elsewhere: so these wait for their cloud.
+// needs returns the reason why a resource needs a new generation, or "" if it needs none. A ready bucket or address
+// waits for its cloud, because a bucket's contents and an address's number cannot be recreated elsewhere.
 func (s *state) needs(r *Resource) string {
 	if r.Deleted {
 		return ""
@@ -77,7 +78,8 @@ func (s *state) needs(r *Resource) string {
 	return ""
 }
 
-// place begins a new generation of a resource, in the cheapest cloud that takes it. It says why there is none.
+// place starts a new generation of a resource in the cheapest cloud that is permitted and has quota left. The total cost
+// must stay within limit. It returns "" on success, and WhyQuota or WhyLimit otherwise.
 func (s *state) place(env nodes.Env, r *Resource, cause string, limit int) (why string) {
 	spent, best, least := s.spent(""), "", 0
 	why = WhyQuota
@@ -101,7 +103,7 @@ func (s *state) place(env nodes.Env, r *Resource, cause string, limit int) (why 
 		return why
 	}
 	l := Logged{What: LogPlaced, Cause: cause, Cloud: best, Kind: r.Kind, Size: r.Size, Where: r.Where, Single: r.Single}
-	for i := range r.Made { // what was never ready has nobody who would miss it
+	for i := range r.Made { // an instance that never became ready serves no client, so it can be deleted now
 		r.Made[i].Leaving = r.Made[i].Leaving || !r.Made[i].Ready
 	}
 	r.Generation++

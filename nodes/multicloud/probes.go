@@ -1,6 +1,6 @@
 package multicloud
 
-// probes are all that a node can reach, beside those of package replicated.
+// probes lists the probes that a node can reach, in addition to those of package replicated.
 var probes = []string{
 	"multicloud: a client was told what was known some time ago",
 	"multicloud: a provider had no quota left",

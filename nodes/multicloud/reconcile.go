@@ -10,21 +10,21 @@ import (
 
 const (
 	listEvery = 1 * second
-	badAfter  = 3 * second // without an answer an interface is silent
-	lostAfter = 3 * second // without a machine that asks for work, so is the cloud
-	sureAfter = 5 * second // after which two lists that say the same are believed
+	badAfter  = 3 * second // ticks without a reply after which a provider's API counts as down
+	lostAfter = 3 * second // ticks without a Work request after which such a cloud counts as lost
+	sureAfter = 5 * second // ticks between two listings that must agree before an instance is dead or unwanted
 	backOff   = second / 2
 
-	// Of the seconds that leaders count:
-	blindFor  = 5  // for which a call is made again though no list may show yet what it made
-	goneAfter = 15 // after which no call to create can arrive any more
+	// These two constants are in the seconds that leaders count in the log (state.Seconds).
+	blindFor  = 5  // for this long after the first create call, a retry does not wait for listings
+	goneAfter = 15 // after this long, a create call can no longer reach the provider
 )
 
 // The lab derives its bounds from these constants, so that its checks follow a change of the timers.
 const (
-	// SilentAfter is the time without a reply after which a provider's interface counts as silent.
+	// SilentAfter is the time without a reply after which a provider's API counts as down.
 	SilentAfter = badAfter * controlTick
-	// LostAfter is the time without a request for work after which a cloud with a silent interface counts as lost.
+	// LostAfter is the time without a request for work after which a cloud whose API is down counts as lost.
 	LostAfter = lostAfter * controlTick
 	// GoneAfter is the longest time that a create call may take to reach its provider.
 	GoneAfter = goneAfter * time.Second
@@ -32,33 +32,34 @@ const (
 	FullFor = fullFor * time.Second
 )
 
-// A tender is what the leader alone knows of the providers. Whoever takes the lead begins anew, and so waits rather too long.
+// A tender is the leader's unreplicated knowledge of the providers. A new leader starts with a new tender, so a leader
+// change can lengthen a wait but never shortens it.
 type tender struct {
 	sights  map[string]*sight
 	looks   map[Key]*look
-	strange map[string]int // instances that nobody wants, by cloud and name: since when
-	began   int            // the tick from which it counts seconds
+	strange map[string]int // by cloud and name, the tick at which an unrecorded instance was first listed
+	began   int            // the tick at which the current second started
 }
 
-// A sight is how a provider looks.
+// A sight holds the leader's observations of one provider.
 type sight struct {
 	listing  bool
-	listed   int // when a list was last asked for
-	second   int // the one that leaders had counted to by then
-	answered int // when it was last heard
+	listed   int // the tick at which the last listing was requested
+	second   int // state.Seconds at that tick
+	answered int // the tick of the last reply to a listing
 	heard    uint64
-	worked   int // when its machines last asked for work
+	worked   int // the tick at which the cloud's machines last requested work
 	telling  bool
 }
 
-// A look is how an instance looks that may be there.
+// A look holds the leader's observations of one generation, whose instance may exist.
 type look struct {
 	tries int
-	tried int // when it was last tried
-	lacks int // lists since then that lack it
-	first int // when the first of them was made
+	tried int // the tick at which this leader learned of the last create call
+	lacks int // the number of consecutive listings since then that lack the instance
+	first int // the tick at which the first of those listings was requested
 	busy  bool
-	from  int // when it may be tried again
+	from  int // the earliest tick for the next create call
 }
 
 func newTender(s *state, now int) *tender {
@@ -66,7 +67,7 @@ func newTender(s *state, now int) *tender {
 	for i, name := range Clouds {
 		known := &s.Clouds[i]
 		v := &sight{answered: now, heard: known.Heard, worked: now}
-		if known.Bad { // it is until it answers, whoever leads
+		if known.Bad { // across leader changes, the API counts as down until it replies
 			v.answered -= badAfter + 1
 		}
 		if known.Lost {
@@ -89,7 +90,8 @@ func (t *tender) look(k Key, x *Made, now int) *look {
 	return l
 }
 
-// tend does what is due.
+// tend does the leader's work of one tick. It counts seconds in the log, monitors the providers, and makes the create
+// calls that are due.
 func (c *control) tend(env nodes.Env, s *state) {
 	if c.ticks-c.began == second {
 		c.began = c.ticks
@@ -116,12 +118,13 @@ func (c *control) tend(env nodes.Env, s *state) {
 }
 
 // hasToken reports whether the first create call is so recent that the provider recognizes a repetition. The log counts
-// no seconds while there is no leader, so the clock must agree.
+// no seconds while there is no leader, so the call must also be recent by the node's clock.
 func (x *Made) hasToken(seconds int, now time.Time) bool {
 	return seconds-x.Asked < blindFor && now.Sub(time.Unix(x.AskedAt, 0)).Abs() < tokenFor-GoneAfter
 }
 
-// watch asks a provider for its list, and reports how the cloud seems to be.
+// watch requests a listing from a provider if one is due. It logs a Report if the provider's API has gone down or come
+// back, or if the cloud is newly lost.
 func (c *control) watch(env nodes.Env, name string, known *Cloud, seconds int) {
 	v, now := c.sights[name], c.ticks
 	if known.Heard != v.heard {
@@ -138,14 +141,16 @@ func (c *control) watch(env nodes.Env, name string, known *Cloud, seconds int) {
 	}
 }
 
-// create has an instance made. That a call is to be made is in the log before it is: so everybody knows what may be alive.
+// create calls a provider to create the instance of generation x. It first records the call in the log, so that every
+// later leader knows that the instance may be alive.
 func (c *control) create(env nodes.Env, r *Resource, x Made, l *look) {
 	k, at := Key{r.Number, x.Generation}, env.Now()
 	o := order{tag: k.String(), token: k.String(), kind: r.Kind, size: x.Size, again: x.Tries > 0}
 	l.busy, l.from = true, c.ticks
 	again := func() { l.busy, l.from = false, c.ticks+backOff }
 	send := func(env nodes.Env, entered bool) {
-		// Who was frozen meanwhile leaves it, since others may count on it that no call is made any more.
+		// A node that was paused since it proposed the entry must not make the call. Another leader may already assume
+		// that no more calls can arrive.
 		if !entered || env.Now().Sub(at).Abs() > time.Second {
 			again()
 			return
@@ -163,7 +168,7 @@ func (c *control) create(env nodes.Env, r *Resource, x Made, l *look) {
 			default:
 				again()
 			}
-		}).asked = nil // the log has each call that may create something
+		}).asked = nil // never resend the call: each create call needs its own log entry
 	}
 	if c.bug == recordsWhenRunning {
 		o.token = fmt.Sprint(o.token, " by ", env.ID())

@@ -9,60 +9,60 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A state is what the control nodes replicate.
+// A state is the state machine that the control nodes replicate.
 type state struct {
 	bug   string
-	index uint64 // the last entry
+	index uint64 // the index of the last applied entry
 
-	Last      uint64     // the number of the last resource
-	Told      uint64     // events
-	Seconds   int        // that leaders have counted, and so no more than have passed
-	Resources []Resource // by number, without those of which nothing is left
+	Last      uint64     // the number of the last resource created
+	Told      uint64     // the number of Logged events so far
+	Seconds   int        // the seconds that leaders have counted; never more than have really passed
+	Resources []Resource // sorted by number; a deleted resource stays until its last generation is gone
 	Clouds    [3]Cloud
 }
 
-// A Resource is what a client has asked for.
+// A Resource is a machine, bucket or address that a client has requested.
 type Resource struct {
 	Number     uint64
 	Kind       string
 	Size       int
 	Where      string
 	Single     bool
-	Generation uint64 // the newest
-	Fence      uint64 // if it is single, the oldest generation that is given work
+	Generation uint64 // the newest generation
+	Fence      uint64 // for a singleton, the oldest generation that may get work
 	Deleted    bool
-	Short      bool   // there is no place for a generation that it needs
-	Need       string // why it needs one, if that is no cloud's fault
+	Short      bool   // it needs a new generation, which the spending limit or the quotas prevent
+	Need       string // why its newest generation was given up: "unmade" (no quota), "dead", or ""
 	Made       []Made
 }
 
-// A Made is one generation of a resource at a provider: it may be alive, and is paid for.
+// A Made is one generation of a resource. Its instance may be alive, so it counts against the spending limit.
 type Made struct {
 	Generation uint64
 	Cloud      string
 	Size       int
-	Tries      int    // calls that may have created it
-	Asked      int    // the second of the first of them
-	AskedAt    int64  // the Try.Clock of the first
-	Tried      int    // the second of the last
-	Name       string // the provider's, "" if it is not known
+	Tries      int    // the number of create calls in the log
+	Asked      int    // state.Seconds at the first create call
+	AskedAt    int64  // Try.Clock of the first create call
+	Tried      int    // state.Seconds at the last create call
+	Name       string // the provider's name for the instance, or "" if it is not known yet
 	Ready      bool
-	Leaving    bool // it is to be deleted
-	Left       bool // in a cloud that was lost
+	Leaving    bool // the instance is marked for deletion
+	Left       bool // it was replaced while its cloud was lost; set only by the bug old-copy-runs-on
 }
 
-// A Cloud is how one seems to be.
+// A Cloud is the status of one cloud, as the log records it.
 type Cloud struct {
-	Heard  uint64 // how often its machines have asked for work
-	Bad    bool   // its interface is silent
-	Lost   bool   // its machines are too
-	FullTo int    // the second until which it has no quota left
-	Closed bool   // it is evacuated
+	Heard  uint64 // the number of Work requests from the cloud
+	Bad    bool   // the provider's API does not reply
+	Lost   bool   // in addition, the cloud's machines do not request work
+	FullTo int    // its quota counts as full until state.Seconds reaches this value
+	Closed bool   // the cloud is being evacuated
 }
 
 func newState(bug string) *state { return &state{bug: bug} }
 
-// At notes the number of an entry.
+// At records the index of the entry that is about to be applied.
 func (s *state) At(index uint64) { s.index = index }
 
 func cloudNumber(name string) int { return slices.Index(Clouds, name) }
@@ -77,7 +77,8 @@ func (s *state) resource(number uint64) *Resource {
 	return &s.Resources[i]
 }
 
-// find returns the resource that a client speaks of, nil if it was deleted. known says that there is or was one.
+// find returns the resource with the given name, or nil if it is deleted or unknown. known reports whether the resource
+// was ever created.
 func (s *state) find(id string) (r *Resource, known bool) {
 	n := resourceNumber(id)
 	if r = s.resource(n); r != nil && r.Deleted {
@@ -107,7 +108,7 @@ const (
 	whyID  = "an id has from 1 to 64 bytes"
 )
 
-// Why something is refused, as clients are told.
+// Reasons for which a valid request may be rejected. Clients get them in replicated.Refused.
 const (
 	WhyChanged = "it has changed since"
 	WhyDeleted = "it was deleted"
@@ -123,7 +124,7 @@ func (s *state) tell(env nodes.Env, l Logged) {
 	env.Emit(l)
 }
 
-// Do does a request.
+// Do applies a request from the log, and returns the reply.
 func (s *state) Do(env nodes.Env, request any) any {
 	answer := s.do(env, request)
 	s.clear()
@@ -155,7 +156,7 @@ func (s *state) do(env nodes.Env, request any) any {
 		x.Tried = s.Seconds
 		return Entered{}
 	case Second:
-		if b.After == s.Seconds { // or it was entered twice
+		if b.After == s.Seconds { // a duplicate entry must not count the same second again
 			s.Seconds++
 		}
 	case Refuse:
@@ -253,7 +254,7 @@ func (s *state) evacuate(env nodes.Env, b Evacuate) any {
 	return replicated.Done{}
 }
 
-// Read shows what can be asked of the state.
+// Read answers the read-only requests Get, Bill and Wanted. reads is false for any other request.
 func (s *state) Read(request any) (answer any, reads bool) {
 	switch b := request.(type) {
 	case Get:

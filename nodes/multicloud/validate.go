@@ -8,11 +8,11 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// validate is [replicated.Design.Validate].
+// validate implements [replicated.Design.Validate].
 func validate(_ *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Create:
-		if len(b.ID) > intake.NameBytes { // the session table would keep the id
+		if len(b.ID) > intake.NameBytes { // checked before the log, because the session table would store the id
 			return refused(whyID)
 		}
 	case Update:
