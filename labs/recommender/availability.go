@@ -14,7 +14,7 @@ import (
 	r "faultlab/nodes/recommender"
 )
 
-// rerouted is the time in which clients have turned to other nodes. Recommendations need no election.
+// rerouted is the time within which clients switch to other nodes after a fault. Recommendations need no election.
 const rerouted = 3 * time.Second
 
 // availability returns A1 to A3 and R1.
@@ -72,13 +72,13 @@ func noPromotionInCut(h *history.History) history.Result {
 	return judging.EnoughInFault(r, n, 1, "model promotions were requested in a region that was cut off")
 }
 
-// recommends says that an operation is a look of a user who is at home.
+// recommends reports whether op is a valid recommendation request to a node in the client's own region.
 func recommends(op *history.Op) bool {
 	_, is := op.In.(r.Recommend)
 	return is && labs.RegionOf(op.Node) == op.Region && !isInvalid(op.In)
 }
 
-// reports says that an operation is an event of a user.
+// reports reports whether op records a valid exposure or click.
 func reports(op *history.Op) bool {
 	switch op.In.(type) {
 	case r.Seen, r.Click:
@@ -87,7 +87,7 @@ func reports(op *history.Op) bool {
 	return false
 }
 
-// served says that a request was done, or was a click that is refused for what it is.
+// served reports whether a request succeeded, or was a click that got a reply. A click may rightly be rejected.
 func served(op *history.Op) bool {
 	_, clicks := op.In.(r.Click)
 	return op.Outcome == history.OK || clicks && labs.Answered(op)
@@ -109,7 +109,7 @@ func (f *facts) unreported() (all []string) {
 	return all
 }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered.
+// writeKinds selects the writes that must be acknowledged, and not merely answered: valid exposures and clicks.
 var writeKinds = judging.Writes(func(request any) bool {
 	return reports(&history.Op{In: request})
 })

@@ -10,8 +10,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A story is a small run with nothing wrong: in region A a user is shown the popular items, clicks one, and is shown some again.
-// Each case changes one thing, which one promise must find.
+// story returns a small, correct history: a user in region A is shown the popular items, clicks one, and gets another
+// recommendation. Each test case makes one change to it, which one guarantee must detect.
 func story() *history.History {
 	h := &history.History{End: 20 * time.Second}
 	at := time.Duration(0)

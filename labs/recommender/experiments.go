@@ -13,13 +13,14 @@ import (
 
 // This file judges S5 and S15 from the clients' history.
 
-const popular = "popular" // the name that stands for the most popular items in place of a model
+const popular = "popular" // the model name that stands for the most popular items
 
-// requestedExperiments returns the possible definitions of each experiment: that of the acknowledged request, or else
-// those of all requests with an unknown outcome. An experiment definitely runs between its from and to.
+// requestedExperiments returns the possible definitions of each experiment. If a request was acknowledged, its
+// definition is the only one. Otherwise each request with an unknown outcome contributes one. An experiment definitely
+// runs between its from and to.
 //
-// An experiment gets the lowest free buckets. The workload requests each one after the one before it was acknowledged, and
-// ends only the last, so their buckets follow each other.
+// An experiment gets the lowest free buckets. The workload requests each experiment after the previous one was
+// acknowledged, and ends only the last, so their bucket ranges are consecutive.
 func requestedExperiments(h *history.History) map[string][]started {
 	all, free := map[string][]started{}, 0
 	for i := range h.Ops {
@@ -123,7 +124,7 @@ func variantsUseTheirModels(f *facts) history.Result {
 		for _, x := range f.requested[experiment] {
 			at := slices.IndexFunc(x.Variants, func(v r.Variant) bool { return v.Name == name })
 			if at < 0 {
-				continue // S5 judges it
+				continue // S5 reports an unknown variant
 			}
 			switch want := x.Variants[at].Model; {
 			case out.Model == popular && want != popular:

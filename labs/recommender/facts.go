@@ -11,52 +11,53 @@ import (
 	r "faultlab/nodes/recommender"
 )
 
-// followed is the time in which a change in the registry reaches every node.
+// followed is the time within which a change in the registry reaches every node.
 const followed = r.FollowEvery + time.Second
 
 var regions = []string{"A", "B", "C"}
 
-// Facts are what the promises need to know of a history: the logs, as clients read them in the end, what the registry says, and
-// what a second computation makes of that.
+// facts holds the data that the checks extract from a history: the event logs that clients read in the final phase, the
+// registry's events, and the results that the oracle computes from both.
 type facts struct {
 	h       *history.History
 	logs    [3]diary
-	whole   bool   // read is true, and the logs have all entries that jobs read
+	whole   bool   // all logs were read, and they have every entry that a job read
 	read    bool   // all logs were read to their ends
-	wrong   string // a click in them that cannot be; nothing is computed from such logs
+	wrong   string // describes an impossible click in the logs; if it is set, no job is recomputed
 	records []record
-	tables  [][r.Items]int // by version
-	jobs    []job          // that ended
+	tables  [][r.Items]int // the popularity tables, by version
+	jobs    []job          // the jobs that ended
 	minds   map[string]*mind
-	trained map[string]bool    // and not planted
-	failed  map[string]bool    // models that failed their tests
+	trained map[string]bool    // the models that jobs trained, as opposed to uploaded ones
+	failed  map[string]bool    // the models that failed validation
 	started map[string]started // experiments, as the registry reports them
 
-	settle    time.Duration        // after a fault, every group has a leader again and every node has caught up
+	settle    time.Duration        // time after a fault until every group has a leader and all nodes have caught up
 	requested map[string][]started // experiments, as clients know them; see requestedExperiments
 }
 
-// A record is what a node told of the registry, when one first did.
+// A record is an event of the registry, with the time at which the first node emitted it.
 type record struct {
 	r.Recorded
 	at time.Duration
 }
 
-// A job is one that ended, with what it should have come to.
+// A job is a finished job, with the results that the oracle computed for it.
 type job struct {
 	record
 	sums  []r.Sum
 	model string
-	test  test // its rows, and by how much the models were wrong about them
+	test  test // the number of held-out rows, and both models' errors on them
 }
 
-// A test is on rows that a model has not seen.
+// A test is the result of validating a model on held-out rows.
 type test struct{ r.Proof }
 
-// passes says that a model is at most 2 % worse than the one before it.
+// passes reports whether there were held-out rows, and the model's error on them is at most 2% higher than that of the
+// previous model.
 func (t *test) passes() bool { return t.Rows > 0 && t.Misses <= float64(1.02*t.Before) }
 
-// started says when an experiment began, and how.
+// started is the definition of an experiment, with the times at which it started and ended.
 type started struct {
 	r.Running
 	from, to time.Duration
@@ -113,7 +114,8 @@ func (d *diary) read(entries []r.Entry) {
 	}
 }
 
-// register takes in what nodes told of the registry. Members tell of all entries, each in their order.
+// register collects the registry's events, and the experiments that they report. Every member emits all events in order,
+// so register keeps only the first event for each position.
 func (f *facts) register() {
 	for i := range f.h.Events {
 		b, ok := f.h.Events[i].Event.(r.Recorded)
@@ -133,7 +135,7 @@ func (f *facts) register() {
 	}
 }
 
-// redo does a job again, from the logs.
+// redo recomputes a finished job from the logs: its rows, popularity table, model and validation result.
 func (f *facts) redo(x record) {
 	j := job{record: x, model: x.Job.Offered}
 	var lessons, unseen [3][]lesson
@@ -141,7 +143,7 @@ func (f *facts) redo(x record) {
 	for i := range f.logs {
 		last := x.Job.Positions[i]
 		if last > len(f.logs[i].entries) {
-			f.whole = false // an entry that was told of is gone
+			f.whole = false // an entry that the job read is missing from the final log
 			return
 		}
 		lessons[i] = f.logs[i].lessons(last, f.tables)
@@ -168,7 +170,7 @@ func (f *facts) redo(x record) {
 	f.jobs = append(f.jobs, j)
 }
 
-// mind is a model by its hash, or one that knows nothing.
+// mind returns the model with the given hash, or a model with all weights 0 if the hash is unknown.
 func (f *facts) mind(hash string) *mind {
 	if m := f.minds[hash]; m != nil {
 		return m
@@ -181,7 +183,8 @@ func (f *facts) faultFree(from, to time.Duration) bool {
 	return judging.FaultFree{Of: judging.Harmful, Grace: f.settle}.Between(f.h, from, to)
 }
 
-// describe names an operation for a reason: "the click of A/u7 that client c3 sent to a1 at 5.000 s".
+// describe names an operation for the reason of a verdict, such as "the click of user A/u7 that client c3 sent to node
+// a1 at 5.000 s".
 func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {
@@ -205,7 +208,7 @@ func describe(op *history.Op) string {
 	return "the " + what + " that client " + op.Client + " sent to node " + op.Node + " at " + judging.Seconds(op.Call).Text
 }
 
-// got is a recommendation with what was asked.
+// got returns the request and the reply of a recommendation. ok is false if op is not a successful recommendation.
 func got(op *history.Op) (in r.Recommend, out r.Shown, ok bool) {
 	in, asks := op.In.(r.Recommend)
 	b, ok := op.Out.(r.Recommended)

@@ -27,7 +27,7 @@ func TestFigures(t *testing.T) {
 		switch {
 		case x.What == "begun" && x.Job.Offered == "":
 			begun = x.at
-		case x.What == "model" && x.Job.Offered == "": // a training job ended, and its model passed the test
+		case x.What == "model" && x.Job.Offered == "": // a training job ended, and its model passed validation
 			took["job"] = append(took["job"], x.at-begun)
 			for i := range f.h.Ops {
 				if _, out, ok := got(&f.h.Ops[i]); ok && out.Model == x.Model {

@@ -21,8 +21,8 @@ const jobsLeast = max(1, min(3, int(45*time.Second/r.JobEvery)))
 
 func guarantees(t nodes.Topology) []labs.Guarantee {
 	known := &labs.Facts[*facts]{Of: func(h *history.History) *facts { return factsOf(t, h) }}
-	// Clients never see training rows, trained weights, tables, test results or automatic promotions. The guarantees about
-	// them are Inside.
+	// Clients never see training rows, trained weights, popularity tables, validation results or automatic promotions.
+	// The guarantees about them are therefore marked Inside.
 	claims := []labs.Guarantee{
 		{
 			ID: "S1", Name: "no-future", Inside: true, Checker: known.Judge(whole(noFuture)),
@@ -86,7 +86,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		standard.MissingVoters(groups), func(h *history.History) []string { return known.In(h).unfinishedJobs() }),
 		standard.GroupsCommit(groups))
 	all := standard.Tiered(append(claims, availability(t, known)...), checks)
-	return append(all, labs.Guarantee{ // it holds only without faults
+	return append(all, labs.Guarantee{ // S7 holds only in a run without faults
 		ID: "S7", Name: "it-learns", Tier: labs.TierImplementation, Inside: true, Checker: known.Judge(whole(learns)),
 		Statement: "In a run without faults, models from the second training job onwards get at least 1.2 times as " +
 			"many clicks as the most popular items. A model built from the users' true preferences wins its A/B " +
@@ -96,7 +96,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 
 const incomplete = "the event logs could not be read completely at the end of the run"
 
-// whole judges by the logs if all of them were read.
+// whole wraps a check that needs the complete event logs. The verdict is unknown if the logs are incomplete.
 func whole(judge func(*facts) history.Result) func(*facts) history.Result {
 	return func(f *facts) history.Result {
 		if !f.whole {
@@ -225,7 +225,7 @@ func eventName(o replicated.Once) string {
 	return fmt.Sprint("event ", o.Number, " of session ", o.Session)
 }
 
-// reports checks every report against the logs.
+// reports checks every experiment report against the event logs.
 func (f *facts) reports() history.Result {
 	text := func(x r.Reported) string {
 		return fmt.Sprintf("users %v, exposures %v, clicks %v and the verdict %q", x.Users, x.Exposures, x.Clicks, x.Verdict)
@@ -251,7 +251,7 @@ func (f *facts) reports() history.Result {
 	return history.Passed("all experiment reports agree with the event logs")
 }
 
-// refusals wants clicks to be refused only on what was not seen.
+// refusals checks that a click was rejected as not shown only if the item really was not shown to the user.
 func (f *facts) refusals() history.Result {
 	for i := range f.h.Ops {
 		in, clicks := f.h.Ops[i].In.(r.Click)
@@ -270,7 +270,8 @@ func (f *facts) refusals() history.Result {
 	return history.Passed("every rejected click was on an item that was not shown")
 }
 
-// pages wants an answer to have the events that follow, and none only where no more do.
+// pages checks that each reply to Log has consecutive events from the requested position on. A reply must be empty
+// exactly if no event follows that position.
 func (f *facts) pages() history.Result {
 	for i := range f.h.Ops {
 		in, _ := f.h.Ops[i].In.(r.Log)
@@ -288,7 +289,8 @@ func (f *facts) pages() history.Result {
 	return history.Passed("the event logs have no gaps")
 }
 
-// untrue finds a click in a log on what its user was not shown, "" if there is none.
+// untrue describes the first click in the logs on an item that was not shown to the user. It returns "" if there is
+// none.
 func (f *facts) untrue() string {
 	for i := range f.logs {
 		all := f.logs[i].entries
@@ -302,7 +304,7 @@ func (f *facts) untrue() string {
 	return ""
 }
 
-// report is what an experiment comes to by the logs.
+// report computes the expected report of an experiment from the logs, up to the positions asOf.
 func (f *facts) report(x started, asOf []int) r.Reported {
 	out := r.Reported{AsOf: asOf, Users: make([]int, 2), Exposures: make([]int, 2), Clicks: make([]int, 2)}
 	known, sides := map[string]*viewer{}, [2][]*viewer{}

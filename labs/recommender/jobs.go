@@ -14,22 +14,24 @@ import (
 	r "faultlab/nodes/recommender"
 )
 
-// This file judges when jobs start and end, and what they read, from the events of the registry.
+// This file uses the registry's events to judge when jobs start and end, and which events they read.
 
 const (
-	jobIn     = r.Rounds * 300 * time.Millisecond // the longest job without faults
+	jobIn     = r.Rounds * 300 * time.Millisecond // the maximum duration of a job without faults
 	readAfter = 2 * time.Second                   // a job reads the events that were acknowledged this long before it
-	learnable = 300                               // requests, whose events are enough to learn from
+	learnable = 300                               // after this many requests, the logs have enough events for a job
 	soon      = 1500 * time.Millisecond
 )
 
-// jobsInTime judges S10: by when models were trained, and who led the registry meanwhile.
+// jobsInTime judges S10. The next job is due r.JobEvery after the last job ended, or after the registry's leader
+// changed.
 func jobsInTime(f *facts) history.Result {
 	if res := f.handed(); res.Verdict == history.Fail {
 		return res
 	}
 	judged, position := 0, 0
-	from, leader := time.Duration(0), "" // since when the leader counts, and who it is; "": nobody knows
+	// from is the start of the leader's wait for the next job. leader is "" if the leader or that start is unknown.
+	from, leader := time.Duration(0), ""
 	for i := range f.h.Events {
 		e := &f.h.Events[i]
 		switch b := e.Event.(type) {
@@ -44,7 +46,7 @@ func jobsInTime(f *facts) history.Result {
 			from, leader = e.At, e.Node
 		case r.Recorded:
 			if b.Position != position+1 {
-				continue // another member has told of it
+				continue // another member has already emitted this event
 			}
 			position++
 			switch {
@@ -73,7 +75,8 @@ func jobsInTime(f *facts) history.Result {
 		judged, 1, "training jobs started on schedule")
 }
 
-// due says that a job should have begun between two times.
+// due reports whether a job should have started in the given interval, at whose start the leader began to wait. It is
+// false if the logs may have had too few events, or if a fault may have delayed the job.
 func (f *facts) due(from, to time.Duration, leader string) bool {
 	at := from + r.JobEvery
 	if len(f.h.Ops) < learnable || f.h.Ops[learnable-1].Return > at {
@@ -83,14 +86,15 @@ func (f *facts) due(from, to time.Duration, leader string) bool {
 	return to > at+soon && leader != "" && faultFree && !f.lame(from, at+soon, leader)
 }
 
-// lame says that a leader may not have counted as it should.
+// lame reports whether a fault between from and to may have disturbed the leader's timer: a clock fault, or any fault on
+// the leader.
 func (f *facts) lame(from, to time.Duration, leader string) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
 		return w.Start < to && w.End > from && (judging.SkewsClocks.Has(w.Kind) || slices.Contains(w.Nodes, leader) || slices.Contains(w.Down, leader))
 	})
 }
 
-// handed wants a job to change hands, and only where something was wrong.
+// handed checks that each reassignment of a job names a different trainer, and follows a fault that explains it.
 func (f *facts) handed() history.Result {
 	var last nodes.ID
 	for _, x := range f.records {

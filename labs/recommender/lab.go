@@ -1,6 +1,6 @@
-// Package recommender is the lab of the recommender system in nodes/recommender: its topology, 600 users whose tastes
-// the nodes learn only from clicks, its admin operations, and its guarantees and implementation checks S1 to S17, A1 to
-// A4, R1 and R2. README.md explains the design, and REFERENCE.md lists the guarantees.
+// Package recommender is the lab of the recommender system in nodes/recommender. It defines the topology, the admin
+// operations, the guarantees and the implementation checks. Its workload has 600 users, whose tastes the nodes can learn
+// only from clicks. README.md explains the design, and REFERENCE.md lists the guarantees.
 package recommender
 
 import (
@@ -22,7 +22,7 @@ var readme string
 //go:embed REFERENCE.md
 var reference string
 
-// Lab returns the lab.
+// Lab returns the recommender lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "recommender",
@@ -32,17 +32,19 @@ func Lab() labs.Lab {
 		Topology: func(n int) (nodes.Topology, error) { return labs.ThreeRegions("recommender", n) },
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  2, // in 0, a retried experiment could be refused although it had started; 2 judges R1 by kind
-		Outcome:  labs.ToldBut(isReadOnly),
-		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
+		// In edition 0, a retried experiment could be rejected although it had started. Since edition 2, R1 also judges
+		// each kind of request separately.
+		Edition: 2,
+		Outcome: labs.ToldBut(isReadOnly),
+		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
-		FailureIsFinal: true, // what changes something has a session and a number, under which it is done once
+		FailureIsFinal: true, // every write is deduplicated by its session and number
 
 		Operations: operations,
 		Resolve:    resolve,
 		Guarantees: guarantees,
-		// What some promises speak of has turns of its own.
+		// Faults that a particular guarantee needs are listed separately, so that they are picked more often.
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=9s", "partition:region:for=10s", "kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s",
 			"kill:one", "ops:train", "ops:rollback", "ops:rollback:for=3s", "duplicate:late"),
 		Defaults: labs.Defaults{Clients: 18, Rate: 120, WarmUp: 3 * time.Second, Calm: 13 * time.Second},
@@ -51,10 +53,10 @@ func Lab() labs.Lab {
 	})
 }
 
-// core is all nodes of the registry. Most of what strikes at a role takes all of them.
+// core is the role of all nodes of the registry. Most faults that target a role get this one.
 var core = labs.Crew{Role: "all registry nodes", Has: func(id nodes.ID) bool { return id[1:] == "1" }}
 
-// trainer is the role of whoever trains a model now.
+// trainer is the role of the node that runs the current training job.
 const trainer = "trainer"
 
 func ground(t nodes.Topology) nemesis.Ground {
@@ -63,7 +65,8 @@ func ground(t nodes.Topology) nemesis.Ground {
 	return g
 }
 
-// resolve finds who has a role now.
+// resolve returns the nodes that have a role at the end of the history so far. No node is the trainer between jobs, or
+// while an uploaded model is being validated.
 func resolve(h *history.History, role string) []nodes.ID {
 	if role != trainer {
 		return core.Resolve(h, role)
@@ -79,7 +82,7 @@ func resolve(h *history.History, role string) []nodes.ID {
 	return nil
 }
 
-// isReadOnly says that a request changes nothing.
+// isReadOnly reports whether a request changes no state.
 func isReadOnly(in any) bool {
 	switch in.(type) {
 	case r.Recommend, r.Log, r.Report:

@@ -29,7 +29,7 @@ func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && slices.Contains(always, id) })
 }
 
-// Experiment has a field Name, which hides the method by which requests name their session.
+// The field Experiment.Name hides the method Name of the embedded Once. A retry must be deduplicated nevertheless.
 func TestAnExperimentThatIsSubmittedTwiceStartsOnce(t *testing.T) {
 	c, err := sim.Start(nodes.Spec{System: trial.Lab.System, Topology: topology(t), Seed: 1, Observer: deaf{}})
 	if err != nil {
@@ -73,7 +73,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Plan: labstest.Plan(t, "trainer")}, "recommender: a job was given to another trainer")
 }
 
-// The trainer dies three times, each time before its model is made.
+// The plan kills the trainer three times, each time before its job is finished.
 func TestAnotherTrainerMakesTheSameModel(t *testing.T) {
 	run := trial.Do(t, labs.Options{Seed: 1, Plan: labstest.Plan(t, "trainer")})
 	if n := run.Reached["recommender: a job was given to another trainer"]; n < 3 {

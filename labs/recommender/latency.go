@@ -14,14 +14,14 @@ import (
 const (
 	recommendIn  = 2 * time.Millisecond
 	loggedIn     = 5 * time.Millisecond
-	perOperation = 4 // messages between nodes
+	perOperation = 4 // the budget of messages between nodes for each client request
 )
 
 // perSecond returns the budget of messages between nodes that does not depend on the number of operations.
 func perSecond(t nodes.Topology) int {
 	const (
-		other  = 236 // a job, and log entries beyond perOperation
-		follow = 6   // a request to the registry, its reply, and a read index
+		other  = 236 // messages per second for jobs, and for log entries beyond perOperation
+		follow = 6   // messages per poll of the registry: the request, its reply, and a read index
 	)
 	follows := int(time.Duration(len(t.Members)) * time.Second / r.FollowEvery)
 	return other + judging.Heartbeats(r.System(), t, r.Groups(t)) + follow*follows

@@ -11,16 +11,17 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-const drawn = 20 // jobs and rollbacks that the nemesis can ask for
+const drawn = 20 // the number of distinct train requests, and of rollbacks, that the nemesis can send
 
-// operations are what an administrator may ask, beside what every group of consensus can be asked for.
+// operations lists the admin operations of every Raft group, and those of the registry.
 var operations = append(labs.Administered(r.Groups),
 	once("train", "start a training job now", func(o replicated.Once) any { return r.Train{Once: o} }),
 	once("rollback", "permanently withdraw the model that is being served",
 		func(o replicated.Once) any { return r.Rollback{Once: o} }),
 )
 
-// once is an operation of the registry that is done once under each name, however often it is asked for.
+// once returns an admin operation on the registry. Each target has its own session, so its request is applied at most
+// once.
 func once(name, about string, do func(replicated.Once) any) labs.Operation {
 	return labs.Operation{
 		Kind: "ops", Name: name, About: about, Takes: 3 * time.Second,

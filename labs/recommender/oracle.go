@@ -12,10 +12,11 @@ import (
 	r "faultlab/nodes/recommender"
 )
 
-// This file computes a second time, and plainly, what nodes compute: what was known of a user, the rows, the models, and who gets
-// what. It shares no code with them. Sums of fractions are in the same order, so that the results are the same to the bit.
+// This file is the oracle: a second, simple implementation of the nodes' features, training rows, models, rankings and
+// experiment verdicts. It shares none of that code with the nodes. It adds floating-point numbers in the same order as
+// they do, so that the results are bit-identical.
 
-// A mind is a model.
+// A mind is the oracle's representation of a model.
 type mind struct {
 	items [r.Items][8]float64
 	bias  [r.Items]float64
@@ -88,7 +89,7 @@ func (a *mind) score(u [8]float64, item, step int) float64 {
 	return sum
 }
 
-// likely is 1/(1+e^-score), with e^x as (1+x/1024)^1024.
+// likely returns 1/(1+e^-score), with e^x approximated as (1+x/1024)^1024.
 func likely(score float64) float64 {
 	power := 1 + -max(-20, min(20, score))/1024
 	for n := 1; n < 1024; n *= 2 {
@@ -97,7 +98,8 @@ func likely(score float64) float64 {
 	return 1 / (1 + power)
 }
 
-// A lesson is a row: what a user was shown, what they had clicked before as far as the log knew, and what they clicked of it.
+// A lesson is the oracle's training row: the user's earlier clicks that the log had at serving time, the items that were
+// shown, their popularity levels, and which of them were clicked.
 type lesson struct {
 	before []int
 	items  []int
@@ -144,7 +146,7 @@ func (a *mind) errs(all []lesson) (sum float64) {
 	return sum
 }
 
-// average is the mean of three minds.
+// average returns the element-wise mean of three models.
 func average(x, y, z *mind) *mind {
 	a := &mind{}
 	for i := range a.items {
@@ -159,13 +161,13 @@ func average(x, y, z *mind) *mind {
 	return a
 }
 
-// A diary is the log of a region.
+// A diary is the event log of one region.
 type diary struct {
 	entries []r.Entry
-	clicks  map[string][]r.Entry // of each user, in the order of the log
+	clicks  map[string][]r.Entry // each user's clicks, in log order
 }
 
-// known are the last items that a user had clicked, by when they did, as far as the log knew it at a position.
+// known returns a user's features as of a log position: the most recently clicked items, ordered by event time.
 func (d *diary) known(user string, position int) (items []int) {
 	var all []r.Entry
 	for _, e := range d.clicks[user] {
@@ -182,9 +184,9 @@ func (d *diary) known(user string, position int) (items []int) {
 	return items
 }
 
-// lessons are those of the log up to a position.
+// lessons returns the training rows of the log up to the position last.
 func (d *diary) lessons(last int, tables [][r.Items]int) (all []lesson) {
-	at := make([]int, last+1) // of a position, the place of its lesson from 1
+	at := make([]int, last+1) // by log position, the index of the exposure's row plus 1, or 0
 	for _, e := range d.entries[:last] {
 		if e.Seen != nil && e.Seen.Table < len(tables) {
 			l := lesson{before: d.known(e.Seen.User, e.Seen.AsOf), items: e.Seen.Items, hits: make([]bool, len(e.Seen.Items))}
@@ -202,10 +204,11 @@ func (d *diary) lessons(last int, tables [][r.Items]int) (all []lesson) {
 	return all
 }
 
-// step is 0 for no clicks, 1 for one, 2 for up to three, 3 for up to seven, and so on.
+// step returns the popularity level for a number of clicks: 0 for none, 1 for 1, 2 for up to 3, 3 for up to 7, and so
+// on. The highest level is 7.
 func step(clicks int) int { return min(7, bits.Len(uint(clicks))) }
 
-// sum is what lessons add up to.
+// sum returns the checksum of training rows.
 func sum(all []lesson) r.Sum {
 	total := pack.Mix
 	n := uint64(len(all))
@@ -224,7 +227,7 @@ func sum(all []lesson) r.Sum {
 	return r.Sum(strconv.FormatUint(n, 16))
 }
 
-// four are the best items by a score; of equals the one with the lower number comes first.
+// four returns the 4 items with the highest scores, highest first. In a tie, the item with the lower number wins.
 func four(score func(item int) float64) []int {
 	var scores [r.Items]float64
 	all := make([]int, 0, 4)
@@ -243,7 +246,7 @@ func four(score func(item int) float64) []int {
 	return all
 }
 
-// train is a job.
+// train returns the model that a training job must produce from a seed and the rows of the three regions.
 func train(seed uint64, lessons [3][]lesson) *mind {
 	a := newborn(seed)
 	for range r.Rounds {
@@ -260,11 +263,12 @@ func train(seed uint64, lessons [3][]lesson) *mind {
 	return a
 }
 
-// A viewer is a user of one variant.
+// A viewer holds one user's numbers of exposures and clicks in one variant.
 type viewer struct{ shown, clicked int }
 
-// better names the variant whose users click more for what they are shown, each of them by at most six exposures. Sides are unsound
-// if users fall to them as they do once in ten thousand times, and differ if equal ones do as rarely.
+// better returns the expected verdict of an experiment: the variant with the significantly higher click rate, or "draw".
+// Each user is weighted by the number of exposures, up to 6. The verdict is "unsound" if the split of users differs
+// significantly from the split of buckets. Both tests have a significance level of 0.01%.
 func better(v []r.Variant, sides [2][]*viewer) string {
 	const sure, most = 15.14, 6
 	all, share := float64(len(sides[0])+len(sides[1])), float64(v[0].Buckets)/float64(v[0].Buckets+v[1].Buckets)

@@ -14,9 +14,9 @@ import (
 
 // This file generates invalid requests, and judges the replies to them.
 
-const invalidShare = 2 // of a hundred looks
+const invalidShare = 2 // percentage of a client's requests, apart from its events, that are invalid
 
-// invalid makes a request of which one thing is wrong: another one each time. The first client alone asks for experiments.
+// invalid returns a request with one defect. Successive calls cycle through all defects.
 func (w *workload) invalid(c *labs.Client) any {
 	w.wrong++
 	once, user := replicated.Once{Session: c.Identity, Number: c.Number}, name(w.someone(c))
@@ -55,7 +55,8 @@ func (w *workload) invalid(c *labs.Client) any {
 	return all[w.wrong%len(all)]
 }
 
-// known is the name of an experiment that there is or was.
+// known picks one of the three experiments at random. It returns the name if that experiment has started, and ""
+// otherwise.
 func (w *workload) known(c *labs.Client) string {
 	if name := fmt.Sprint("x", 1+c.Rand.IntN(3)); w.began[name] {
 		return name
@@ -105,7 +106,8 @@ func rejections(f *facts) history.Result {
 		refused), refused, 20, "invalid requests were rejected")
 }
 
-// wronglyRefused reports whether a reason cannot apply to a valid request, whatever the state of the system.
+// wronglyRefused reports whether a reason for rejection can never apply to the given valid request, in any state of the
+// system.
 func wronglyRefused(in any, why string) bool {
 	switch in := in.(type) {
 	case r.Seen:

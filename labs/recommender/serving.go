@@ -11,15 +11,15 @@ import (
 	r "faultlab/nodes/recommender"
 )
 
-// This file judges what users were shown: S2, S6 and S7.
+// This file judges the recommendations that users got: S2, S6 and S7.
 
 func servedAsTrained(f *facts) history.Result {
 	served, models := 0, map[string]bool{}
-	var others [4]draws // the fifth items, by quarters of all items
+	var others [4]draws // how often the random item fell into each quarter of the item numbers
 	for i := range f.h.Ops {
 		in, out, ok := got(&f.h.Ops[i])
 		if !ok || out.Table >= len(f.tables) {
-			continue // the run ended before the job did whose table it is
+			continue // the history lacks the end of the job that produced this table
 		}
 		table := &f.tables[out.Table]
 		score := func(item int) float64 { return float64(table[item]) }
@@ -29,7 +29,7 @@ func servedAsTrained(f *facts) history.Result {
 			served++
 			models[out.Model] = true
 		} else if out.Model != popular {
-			continue // S4 judges it
+			continue // S4 reports an unknown model
 		}
 		if want := four(score); len(out.Items) != 5 || !slices.Equal(out.Items[:4], want) || slices.Contains(want, out.Items[4]) {
 			return history.Refuted([]int{i}, "%s returned the items %v, but the top 4 items of model %s are %v",
@@ -58,7 +58,8 @@ func servedAsTrained(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, judging.Enough(res, served, 300, "recommendations came from a model"), len(models), 2, "models were served")
 }
 
-// Draws are how often something was drawn that has a known chance each time.
+// draws counts the successes in a series of random trials with known probabilities, and holds the count's expected value
+// and variance.
 type draws struct{ seen, mean, variance float64 }
 
 func (d *draws) add(is bool, chance float64) {
@@ -69,7 +70,8 @@ func (d *draws) add(is bool, chance float64) {
 	d.variance += float64(chance * (1 - chance))
 }
 
-// seldom says whether it was drawn so often, or so rarely, as in fewer than one of ten million runs (Bernstein's bound).
+// seldom reports whether the count is so far from its expected value that the probability is below 1e-8, by Bernstein's
+// inequality.
 func (d *draws) seldom() bool {
 	off := math.Abs(d.seen - d.mean)
 	return 2*math.Exp(-off*off/2/(d.variance+off/3)) < 1e-8
@@ -77,7 +79,7 @@ func (d *draws) seldom() bool {
 
 func rollbackHolds(f *facts) history.Result {
 	served, withdrawn, failed, next := 0, 0, 0, 0
-	serves, since := "", time.Duration(0) // what the registry says, and from when on
+	serves, since := "", time.Duration(0) // the registry's current model, and the time of the registry's last change
 	for _, x := range f.records {
 		if x.What == "withdrawn" {
 			withdrawn++
@@ -111,7 +113,7 @@ func rollbackHolds(f *facts) history.Result {
 	return judging.Enough(res, served, 100, "recommendations were made while no fault was active")
 }
 
-// modelOf returns the model that an experiment has for a user at a time; "" if the user gets the default model.
+// modelOf returns the model that an experiment assigns to a user at a time, or "" if the user gets the default model.
 func (f *facts) modelOf(user string, at time.Duration) string {
 	for _, x := range f.started {
 		if v, in := x.variantOf(user); in && x.from <= at && at <= x.to {

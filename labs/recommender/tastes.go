@@ -12,14 +12,14 @@ const (
 	themes = 8
 )
 
-// Tastes are what decides who clicks what. Nodes never learn them but by clicks.
+// tastes holds the users' true preferences, which determine their clicks. The nodes can learn them only from clicks.
 type tastes struct {
-	theme  [r.Items]int     // of each item
-	appeal [r.Items]float64 // of each item to those who like its theme
+	theme  [r.Items]int     // the theme of each item
+	appeal [r.Items]float64 // each item's click probability for users who like its theme
 	likes  [people][themes]bool
 }
 
-// newTastes returns the same people each time, for the workload and for who judges it.
+// newTastes always returns the same tastes, so that the workload and the checkers agree on them.
 func newTastes() *tastes {
 	t, g := &tastes{}, rand.New(rand.NewPCG(1, 5))
 	for place, item := range g.Perm(r.Items) {
@@ -34,7 +34,7 @@ func newTastes() *tastes {
 	return t
 }
 
-// chance is how probable it is that somebody clicks an item that is shown.
+// chance returns the probability that a user clicks an item that is shown.
 func (t *tastes) chance(person, item int) float64 {
 	if person >= 0 && person < people && t.likes[person][t.theme[item]] {
 		return t.appeal[item]
@@ -42,7 +42,7 @@ func (t *tastes) chance(person, item int) float64 {
 	return 0.03
 }
 
-// model is one that knows the themes: who clicked items of some gets others of them.
+// model returns a model built from the true themes. It recommends items of the same themes as a user's recent clicks.
 func (t *tastes) model() r.Model {
 	m := make(r.Model, r.Items*r.Width+r.Items+r.Steps)
 	for item, theme := range t.theme {
@@ -50,12 +50,12 @@ func (t *tastes) model() r.Model {
 		m[r.Items*r.Width+item] = -3 + float64(3*t.appeal[item])
 	}
 	for step := range r.Steps {
-		m[r.Items*r.Width+r.Items+step] = 0.2 * float64(step) // for those of whom nothing is known
+		m[r.Items*r.Width+r.Items+step] = 0.2 * float64(step) // users without clicks get popular items
 	}
 	return m
 }
 
-// worse is a model that is sure of what is wrong.
+// worse returns a model that fails validation, because it predicts a click on every item.
 func worse() r.Model {
 	m := make(r.Model, r.Items*r.Width+r.Items+r.Steps)
 	for item := range r.Items {

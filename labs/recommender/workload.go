@@ -13,44 +13,44 @@ import (
 )
 
 const (
-	speakers = 18 // clients, over which users are spread
+	speakers = 18 // the number of clients over which the users are spread
 
-	eager   = 20 // of a hundred looks are by the first two users of a client
-	abroad  = 1  // of a hundred looks are at another region's nodes
-	lates   = 10 // of a hundred clicks come late, since their user was offline
-	repeats = 6  // of a hundred events are sent again, though they were answered
-	wrongs  = 1  // of a hundred clicks are on what was not shown, and of as many exposures another table is named
-	doubles = 3  // of a hundred are made twice
-	tries   = 5  // of an event that is not answered
+	eager   = 20 // percentage of recommendation requests that are reserved for a client's first two users
+	abroad  = 1  // percentage of recommendation requests that go to another region
+	lates   = 10 // percentage of clicks that are reported late, as if the user had been offline
+	repeats = 6  // percentage of acknowledged events that are sent again
+	wrongs  = 1  // percentage of clicks that name the wrong exposure, and of exposures that name the wrong table
+	doubles = 3  // percentage of timely clicks that the user makes twice
+	tries   = 5  // the maximum number of attempts for an event that gets no reply
 )
 
-// A workload has users look at what is recommended to them, and click by their tastes. Each client speaks for some users of its
-// region. The first ones are analysts too: one for each region.
+// A workload makes users request recommendations, and click items according to their tastes. Each client acts for some
+// users of its region. The first client of each region also acts as an analyst.
 type workload struct {
 	t      nodes.Topology
 	tastes *tastes
 	users  map[nodes.ID]*device
 
-	planted string          // the model that knows the tastes
-	bad     string          // one that fails its test
-	began   map[string]bool // experiments
-	ended   bool            // the last one
-	wrong   int             // invalid requests so far
+	planted string          // the hash of the uploaded model that is built from the true tastes
+	bad     string          // the hash of the uploaded model that fails validation
+	began   map[string]bool // the experiments whose start was acknowledged
+	ended   bool            // the end of experiment x3 was acknowledged
+	wrong   int             // the number of invalid requests so far
 	final   map[nodes.ID]int
 }
 
-// A device is what a client has to report.
+// A device is the state of one client, including the events that it has yet to report.
 type device struct {
-	now   []event  // in this order
-	later []event  // it is offline for these
-	wait  int      // requests until then
-	saw   []string // models that served it, the last one last
-	after int      // position up to which it has read the log in the end
+	now   []event  // the events to report next, in order
+	later []event  // the clicks that are held back, to be reported late
+	wait  int      // the number of requests until those clicks are released
+	saw   []string // the models that served it outside experiments, the most recent one last
+	after int      // the position up to which it has read the log in the final phase
 	done  bool
 }
 
 type event struct {
-	body  any // a Seen or a Click, without a session until it is first sent
+	body  any // a Seen or a Click; it gets its session and number when it is first sent
 	tries int
 }
 
@@ -58,10 +58,11 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{t: t, tastes: newTastes(), users: map[nodes.ID]*device{}, began: map[string]bool{}, final: map[nodes.ID]int{}}
 }
 
-// Roles returns the number of clients that speak for all users.
+// Roles returns the number of clients that are needed to cover all users.
 func (w *workload) Roles() int { return speakers }
 
-// Next has a client report what happened, or a user look.
+// Next returns a client's next request. Pending events come first. Otherwise the request is usually for a
+// recommendation, and occasionally an invalid request or an analyst's request.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	d := w.users[c.ID]
 	if d == nil {
@@ -95,7 +96,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return q, true
 }
 
-// someone is one of the users that a client speaks for. A few of them come much more often than the others.
+// someone returns a random one of the client's users. Two of them are picked much more often than the others.
 func (w *workload) someone(c *labs.Client) int {
 	mine := people / speakers
 	if c.Rand.IntN(100) < eager {
@@ -104,7 +105,7 @@ func (w *workload) someone(c *labs.Client) int {
 	return c.Rand.IntN(mine)*speakers + c.Place()%speakers
 }
 
-// named gives an event its name, which it keeps.
+// named gives an event the session and number o, unless it has them from an earlier attempt.
 func named(body any, o replicated.Once) any {
 	switch b := body.(type) {
 	case r.Seen:
@@ -121,7 +122,8 @@ func named(body any, o replicated.Once) any {
 	return body
 }
 
-// analyst is what one of the first clients asks beside its users.
+// analyst returns an analyst's next request, or nil if none is due. The first client uploads models and runs the
+// experiments. The other two analysts occasionally promote an earlier model.
 func (w *workload) analyst(c *labs.Client, d *device, phase history.Phase) any {
 	once := replicated.Once{Session: c.Identity, Number: c.Number}
 	if c.Place() > 0 {
@@ -139,14 +141,14 @@ func (w *workload) analyst(c *labs.Client, d *device, phase history.Phase) any {
 		return r.Offer{Once: once, Model: w.tastes.model()}
 	case !w.began["x1"] && c.Number%8 == 0:
 		return r.Experiment{Once: once, Name: "x1", Variants: inAnyOrder(c, r.Variant{Name: "a", Model: "popular", Buckets: 284}, r.Variant{Name: "b", Model: w.planted, Buckets: 285})}
-	case w.began["x1"] && !w.began["x3"] && c.Number > 120: // too few users get popular items for anybody to win
+	case w.began["x1"] && !w.began["x3"] && c.Number > 120: // variant a gets too few users for x3 to have a winner
 		return r.Experiment{Once: once, Name: "x3", Variants: inAnyOrder(c, r.Variant{Name: "a", Model: "popular", Buckets: 1}, r.Variant{Name: "b", Model: w.planted, Buckets: 150})}
 	case w.began["x3"] && !w.ended && c.Number > 220:
 		return r.Experiment{Once: once, Name: "x3", End: true}
 	case w.bad == "" && c.Number > 100:
 		return r.Offer{Once: once, Model: worse()}
 	case c.Number > 100 && c.Rand.IntN(10) == 0:
-		return r.Promote{Once: once, Model: w.bad} // which nobody may
+		return r.Promote{Once: once, Model: w.bad} // this model fails validation, so the request must be rejected
 	case c.Rand.IntN(60) == 0:
 		return r.Report{Experiment: []string{"x1", "x2", "x3"}[c.Rand.IntN(3)]}
 	}
@@ -160,7 +162,8 @@ func inAnyOrder(c *labs.Client, variants ...r.Variant) []r.Variant {
 	return variants
 }
 
-// read is what a client looks at in the end: the first one of each region at its log, and then at an experiment.
+// read returns a client's next request in the final phase. The first client of each region reads the region's whole log,
+// and then the report of one experiment.
 func (w *workload) read(c *labs.Client, d *device) (labs.Request, bool) {
 	switch place := c.Place(); {
 	case place >= 3 || d.done && (place == 2 && !w.began["x3"] || w.final[c.ID] > 0):
@@ -172,7 +175,8 @@ func (w *workload) read(c *labs.Client, d *device) (labs.Request, bool) {
 	}
 }
 
-// near is a request to the nodes of a client's region, in any order: users roam.
+// near returns a request to the nodes of the client's region. It starts at a random node, so that a user is served by
+// different nodes.
 func (w *workload) near(c *labs.Client, body any) labs.Request {
 	q := labs.Near(w.t, c, body)
 	first := c.Rand.IntN(len(q.To))
@@ -180,7 +184,8 @@ func (w *workload) near(c *labs.Client, body any) labs.Request {
 	return q
 }
 
-// Done has a user click what they were shown.
+// Done updates a client's state after an operation. A recommendation leads to an exposure event, and an acknowledged
+// exposure leads to clicks.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if isInvalid(op.In) {
 		return
@@ -196,7 +201,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 				d.saw = append(slices.DeleteFunc(d.saw, func(model string) bool { return model == out.Model }), out.Model)
 			}
 			if c.Rand.IntN(100) < wrongs {
-				out.Table++ // there may be none yet
+				out.Table++ // that table may not exist yet
 			}
 			d.now = append(d.now, event{body: r.Seen{User: in.User, Shown: out.Shown, AtMs: now}})
 		}
@@ -224,8 +229,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
-// reported has an event sent again if nobody answered, and now and then if somebody did. It says whether it was answered for the
-// first time.
+// reported handles the outcome of the client's first pending event. It keeps the event for a retry if the outcome is
+// unknown, and occasionally for a resend after an acknowledgement. It returns false if op will be retried, or if op was
+// such a resend.
 func (d *device) reported(c *labs.Client, op *history.Op) (first bool) {
 	e := d.now[0]
 	if op.Outcome == history.Unknown && e.tries < tries {
@@ -241,7 +247,8 @@ func (d *device) reported(c *labs.Client, op *history.Op) (first bool) {
 	return first
 }
 
-// click has a user click what they like. Some of it becomes known late.
+// click generates a user's clicks on the items of an exposure, according to the user's tastes. Some clicks are reported
+// late or twice, or name the wrong exposure.
 func (w *workload) click(c *labs.Client, d *device, seen r.Seen, position, now int) {
 	person := number(seen.User)
 	for _, item := range seen.Items {

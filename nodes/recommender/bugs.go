@@ -5,7 +5,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The known bugs. The last three have no public incident.
+// The known bugs. The last three are not based on a public incident.
 const (
 	joinByTime     = "join-by-event-time"
 	lastWritten    = "last-written-wins"

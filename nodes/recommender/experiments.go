@@ -7,14 +7,16 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A Side is what a variant of an experiment comes to. Users are compared, and not exposures, since what one user clicks is alike.
+// A Side holds the statistics of one variant of an experiment. Each user counts as one sample, not each exposure,
+// because one user's clicks are correlated.
 type Side struct {
 	Users     int `json:"users"`
 	Exposures int `json:"exposures"`
 	Clicks    int `json:"clicks"`
 
-	// Sums over users of their weights, which are their exposures but no more than a few, and of their rates, which are clicks for
-	// 1000 exposures: so nobody who comes often decides alone.
+	// These are sums over all users of products of a weight W and a rate R. A user's rate is the number of clicks per
+	// 1,000 exposures. The weight is the number of exposures, capped at heaviest, so that no very active user decides
+	// the result.
 	W    int `json:"w"`
 	WR   int `json:"wr"`
 	WW   int `json:"ww"`
@@ -22,11 +24,11 @@ type Side struct {
 	WWRR int `json:"wwrr"`
 }
 
-// tally adds up what the log has of an experiment.
+// tally computes the statistics of an experiment's variants from the region's log.
 func (s *region) tally(b Tally) Tallied {
 	type counts struct{ exposures, clicks int }
 	t := Tallied{Position: len(s.Entries), Sides: make([]Side, len(b.Variants))}
-	clicks := map[int]int{} // by exposure
+	clicks := map[int]int{} // the number of clicked items, by the exposure's position
 	for x := range s.clicked(len(s.Entries)) {
 		clicks[x[0]]++
 	}
@@ -45,13 +47,13 @@ func (s *region) tally(b Tally) Tallied {
 	return t
 }
 
-// Of is what one user comes to.
+// Of returns the statistics of a single user with the given numbers of exposures and clicks.
 func Of(exposures, clicks int) Side {
 	w, r := min(exposures, heaviest), 1000*clicks/exposures
 	return Side{1, exposures, clicks, w, w * r, w * w, w * w * r, w * w * r * r}
 }
 
-// Add adds another side, or a user.
+// Add adds the statistics of o to s.
 func (s *Side) Add(o Side) {
 	s.Users += o.Users
 	s.Exposures += o.Exposures
@@ -63,7 +65,8 @@ func (s *Side) Add(o Side) {
 	s.WWRR += o.WWRR
 }
 
-// report asks all regions what an experiment comes to there.
+// report collects an experiment's statistics from all regions, and replies to the client. It replies NotNow if this node
+// does not know the experiment.
 func (s *server) report(env nodes.Env, client nodes.ID, b Report) {
 	for _, r := range slices.Concat(s.Running, s.Past) {
 		if r.Name == b.Experiment {
@@ -80,7 +83,7 @@ func (s *server) gather(env nodes.Env, client nodes.ID, r Running) {
 		s.n.Ask(env, region, Tally{r.Name, []string{r.Variants[0].Name, r.Variants[1].Name}}, func(env nodes.Env, answer any) {
 			b, ok := answer.(Tallied)
 			if !ok {
-				return // the client asks again
+				return // the client will retry
 			}
 			if got[region] = b; len(got) < len(regions) {
 				return
@@ -102,9 +105,10 @@ func (s *server) gather(env nodes.Env, client nodes.ID, r Running) {
 }
 
 const (
-	// Sure is the square of how many deviations apart two sides are, of which one in ten thousand pairs of equals is.
+	// Sure is the significance threshold for a squared z-score. Two equal variants exceed it with a probability of
+	// 0.01%.
 	Sure = 15.14
-	few  = 30 // users, with whom no side wins
+	few  = 30 // the minimum number of users in each variant for a winner to be named
 
 	heaviest = 6
 )
@@ -115,7 +119,8 @@ const (
 	unsound = "unsound"
 )
 
-// Verdict names the variant whose users click more. They are unsound to compare if there are too many of one side for chance.
+// Verdict returns the name of the variant with the significantly higher click rate, or "draw" if there is none. It
+// returns "unsound" if the split of users differs significantly from the split of buckets (a sample ratio mismatch).
 func Verdict(v []Variant, sides []Side) string {
 	a, b := sides[0], sides[1]
 	all := float64(a.Users + b.Users)
@@ -136,10 +141,10 @@ func Verdict(v []Variant, sides []Side) string {
 	return v[1].Name
 }
 
-// mean is the rate of a side.
+// mean returns the weighted mean of the users' rates, in clicks per 1,000 exposures.
 func (s Side) mean() float64 { return float64(s.WR) / float64(s.W) }
 
-// spread is the variance of the mean, where users are drawn and not exposures.
+// spread returns the variance of the mean, with each user as one sample.
 func (s Side) spread() float64 {
 	m := s.mean()
 	off := float64(s.WWRR) - float64(2*m*float64(s.WWR)) + float64(float64(m*m)*float64(s.WW))

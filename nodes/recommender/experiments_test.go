@@ -9,8 +9,8 @@ import (
 	r "faultlab/nodes/recommender"
 )
 
-// side draws what so many users do: each comes some times, and clicks as often as they are inclined to, a little more or less than
-// the others.
+// side generates the statistics of a variant with the given number of users. Each user has a random number of exposures,
+// and an individual click probability whose mean is rate.
 func side(g *rand.Rand, users int, rate float64) (s r.Side) {
 	comes, inclined := distuv.Poisson{Lambda: 4, Src: g}, distuv.Beta{Alpha: 8 * rate, Beta: 8 * (1 - rate), Src: g}
 	for range users {

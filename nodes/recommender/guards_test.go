@@ -50,7 +50,8 @@ func TestInvalidRequestsAreRejected(t *testing.T) {
 	}
 }
 
-// What is known online of a user is what training finds at the same position, in whatever order clicks come.
+// A user's features in serving equal those that training computes for the same log position, in whatever order the
+// clicks arrive.
 func TestOnlineAndOfflineFeaturesAreTheSame(t *testing.T) {
 	s := &region{users: map[string]*profile{}}
 	s.Do(nil, Seen{User: "A/u1", Shown: Shown{Items: []int{0, 1, 2, 3, 9}, Model: popular}})

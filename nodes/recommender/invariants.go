@@ -7,12 +7,12 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// What always holds of a node. A breach is a mistake of ours and never of the world, so it panics, and says what should hold and
-// what was seen. With a known mistake nothing is checked: that is for the lab to find by what clients see.
+// This file holds the invariants of the nodes. A violation is a bug in this package, and never the result of a fault, so
+// it panics. The invariants are not checked when a known bug is enabled, because the lab must find that bug.
 
 func breach(format string, args ...any) { panic("recommender: " + fmt.Sprintf(format, args...)) }
 
-// Holds panics if the registry's state is none that its log can lead to.
+// Holds panics if no sequence of log entries can lead to the registry's state.
 func (s *registry) Holds() {
 	for _, hash := range s.Gone {
 		if s.Models[hash] != nil || slices.Contains(s.Line, hash) {
@@ -42,7 +42,8 @@ func (s *registry) Holds() {
 	s.checkJob()
 }
 
-// checkJob panics if the job under way is not the next one, or the last one has left fewer clicks than there were.
+// checkJob panics if the current job is out of sequence or lacks its models, or if a click count in the newest
+// popularity table is lower than in the previous one.
 func (s *registry) checkJob() {
 	last := len(s.Tables) - 1
 	for item := range s.Tables[max(0, last-1)] {
@@ -61,7 +62,7 @@ func (s *registry) checkJob() {
 	}
 }
 
-// Holds panics if an event is not where it says that it stands.
+// Holds panics if the last log entry has the wrong position, or does not hold exactly one event.
 func (s *region) Holds() {
 	if n := len(s.Entries); n > 0 {
 		if e := s.Entries[n-1]; e.Position != n || (e.Seen == nil) == (e.Click == nil) {
@@ -70,13 +71,13 @@ func (s *region) Holds() {
 	}
 }
 
-// Sum is what the state adds up to: all events, in their order.
+// Sum returns the checksum of the region's state, which covers all events in log order.
 func (s *region) Sum() uint64 {
 	s.fold()
 	return s.sum
 }
 
-// note adds an event to the sum.
+// note adds an event to the checksum.
 func (s *region) note(e *Entry) {
 	add := func(text string, numbers ...int) {
 		s.sum = pack.Mix(s.sum ^ pack.Hash(text))
@@ -91,7 +92,7 @@ func (s *region) note(e *Entry) {
 	}
 }
 
-// checkFollowed panics if a server has other models than those that may serve.
+// checkFollowed panics if the server's models are not exactly those that the registry lists.
 func (s *server) checkFollowed() {
 	if s.bug != "" {
 		return

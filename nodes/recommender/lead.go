@@ -12,40 +12,42 @@ import (
 // JobEvery is the time from the end of one training job to the start of the next.
 const JobEvery = jobEvery * replicated.TickInterval
 
-// In ticks of 50 ms.
+// Durations, in ticks of 50 ms.
 const (
 	jobEvery   = 300
-	askEvery   = 20 // until all regions have said how long their logs are
-	silentMost = 60 // of a trainer
+	askEvery   = 20 // between retries of the requests for log lengths, and of an Assign
+	silentMost = 60 // without a heartbeat, after which a job is reassigned
 )
 
-const fewest = 60 // events, with which there is something to learn
+const fewest = 60 // the minimum number of events, in all regions together, for a job to start
 
-// A leader of the registry begins jobs, and sees that somebody works on them.
+// A leader is the logic of the registry's leader. It starts jobs, and reassigns a job whose trainer is unresponsive.
 type leader struct {
 	s      *registry
 	l      *replicated.Lead
-	ticks  int // since a model was last trained
-	wait   int // ticks until the regions are asked again how long their logs are
-	silent int // ticks, of the trainer
+	ticks  int // ticks since the last training job ended, or since this node started to lead
+	wait   int // ticks until the regions' log lengths may be requested again
+	silent int // ticks since the trainer's last heartbeat
 }
 
-// Lead implements what package replicated asks of a state whose leader does more than its log says.
+// Lead returns the leader-only logic. Package replicated calls it when this member starts to lead.
 func (s *registry) Lead(_ nodes.Env, l *replicated.Lead) replicated.Leader {
 	return &leader{s: s, l: l}
 }
 
-// Asked puts a request in the log.
+// Asked proposes a request to the registry's log.
 func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) { d.l.Propose(env, a, request) }
 
-// Told hears that a trainer is at work, and so knows its job.
+// Told handles a trainer's heartbeat, and restarts the trainer's timeout. The count restarts at 1, so that the next tick
+// does not resend the assignment, which the trainer evidently has.
 func (d *leader) Told(_ nodes.Env, message any) {
 	if d.s.Job != nil && message == d.s.Job.busy() {
 		d.silent = 1
 	}
 }
 
-// Tick begins a job if one is due, or looks after the one under way.
+// Tick starts a job if one is due. During a job, it sends the assignment until the trainer responds, and reassigns the
+// job after a timeout.
 func (d *leader) Tick(env nodes.Env) {
 	d.ticks++
 	job := d.s.Job
@@ -67,13 +69,13 @@ func (d *leader) Tick(env nodes.Env) {
 	}
 }
 
-// trainer is the node whose turn it is.
+// trainer returns the node that runs a job in the given epoch. The nodes take turns.
 func trainer(env nodes.Env, number, epoch int) nodes.ID {
 	all := env.Topology().IDs()
 	return all[(number+epoch)%len(all)]
 }
 
-// ask begins a job once all regions have said how long their logs are.
+// ask requests the length of each region's log, and proposes a job once all regions have replied.
 func (d *leader) ask(env nodes.Env) {
 	regions, lasts := env.Topology().Regions(), map[string]int{}
 	for _, region := range regions {
@@ -89,7 +91,7 @@ func (d *leader) ask(env nodes.Env) {
 	}
 }
 
-// begin proposes a job for logs of such lengths.
+// begin proposes a job that reads each region's log up to its position in lasts, if there are enough events.
 func (d *leader) begin(env nodes.Env, lasts map[string]int) {
 	job, all := Job{Number: len(d.s.Tables), Epoch: 1, Seed: env.Rand().Uint64() >> 11}, 0
 	job.Trainer = trainer(env, job.Number, job.Epoch)
@@ -103,10 +105,10 @@ func (d *leader) begin(env nodes.Env, lasts map[string]int) {
 	}
 }
 
-// Busy has the leader count ticks.
+// Busy always returns true, so that Tick is called even when no request is waiting.
 func (d *leader) Busy() bool { return true }
 
-// Resign forgets all: the next leader counts anew.
+// Resign does nothing. The next leader restarts all timeouts.
 func (d *leader) Resign(nodes.Env) {}
 
 func sorted[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

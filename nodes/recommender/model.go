@@ -8,29 +8,30 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// How much a model knows.
+// The dimensions of a model, and the parameters of training.
 const (
 	Items  = 200
-	Width  = 8  // factors of an item
-	Steps  = 8  // in which it is counted how often an item was clicked
-	Recent = 10 // clicks of a user that count, the last ones
+	Width  = 8  // the number of latent factors per item
+	Steps  = 8  // the number of popularity levels
+	Recent = 10 // the number of recent clicks in a user's features
 
-	biases  = Items * Width // where the biases stand among the weights
+	biases  = Items * Width // the index of the first bias in a Model
 	steps   = biases + Items
 	weights = steps + Steps
 
-	rate = 0.08 // by which one click changes a weight
-	held = 1e-3 // by which a weight shrinks meanwhile
+	rate = 0.08 // the learning rate
+	held = 1e-3 // the weight decay per update
 )
 
-// A Model foretells who clicks what: by the factors of items, a bias for each item, and a weight for each step. A user is the mean
-// of the factors of what they clicked last. Nobody changes one that has a hash.
+// A Model predicts clicks. It holds the factors of each item, a bias for each item, and a weight for each popularity
+// level. A user is represented by the mean of the factors of the recently clicked items. A model must not be modified
+// once it is known by its hash.
 //
-// The same rows make the same model on every processor: each product is converted, so that none is fused with a sum, and the
-// exponential is our own.
+// The same rows give the same model on every CPU. Each product is converted explicitly, so that the compiler cannot fuse
+// it with an addition, and this package computes the exponential function itself.
 type Model []float64
 
-// begin is a model that knows nothing yet.
+// begin returns an untrained model, with random factors that depend only on seed.
 func begin(seed uint64) Model {
 	m, r := make(Model, weights), rand.New(rand.NewPCG(seed, 1))
 	for i := range biases {
@@ -42,7 +43,7 @@ func begin(seed uint64) Model {
 	return m
 }
 
-// Hash names a model by what it is.
+// Hash returns a hash of the model's weights, which serves as the model's name.
 func (m Model) Hash() string {
 	b := make([]byte, 0, 8*len(m))
 	for _, w := range m {
@@ -55,7 +56,7 @@ func (m Model) Hash() string {
 
 func (m Model) item(i int) []float64 { return m[i*Width : i*Width+Width : i*Width+Width] }
 
-// User is the mean of the factors of some items.
+// user returns a user's vector: the mean of the factors of the recently clicked items.
 func (m Model) user(recent []int) (u [Width]float64) {
 	for _, i := range recent {
 		for k, f := range m.item(i) {
@@ -68,7 +69,7 @@ func (m Model) user(recent []int) (u [Width]float64) {
 	return u
 }
 
-// score is higher the more probable a click is.
+// score returns the predicted log-odds that the user u clicks an item with the popularity level step.
 func (m Model) score(u *[Width]float64, item, step int) float64 {
 	s := m[biases+item] + m[steps+step]
 	for k, f := range m.item(item) {
@@ -77,7 +78,7 @@ func (m Model) score(u *[Width]float64, item, step int) float64 {
 	return s
 }
 
-// chance makes a probability of a score.
+// chance converts a score to a probability. It approximates the logistic function.
 func chance(score float64) float64 {
 	x := 1 - max(-20, min(20, score))/1024
 	for range 10 {
@@ -86,7 +87,7 @@ func chance(score float64) float64 {
 	return 1 / (1 + x)
 }
 
-// A row is an exposure as a model learns from it: with what was known of its user when it was served.
+// A row is one training example: an exposure, its clicks, and the user's features at the time when it was served.
 type row struct {
 	recent  []int
 	items   []int
@@ -94,7 +95,7 @@ type row struct {
 	clicked []bool
 }
 
-// learn goes over rows once, in their order.
+// learn makes one pass of stochastic gradient descent over rows, in order.
 func (m Model) learn(rows []row) {
 	for i := range rows {
 		r := &rows[i]
@@ -120,7 +121,7 @@ func (m Model) learn(rows []row) {
 	}
 }
 
-// misses adds up by how much a model is wrong about rows, squared.
+// misses returns the sum of the model's squared prediction errors on rows.
 func (m Model) misses(rows []row) (sum float64) {
 	for i := range rows {
 		r := &rows[i]
@@ -139,7 +140,7 @@ func (m Model) misses(rows []row) (sum float64) {
 	return sum
 }
 
-// mean is that of several models.
+// mean returns the element-wise mean of the models.
 func mean(all []Model) Model {
 	m := make(Model, weights)
 	for _, o := range all {

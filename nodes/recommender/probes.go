@@ -1,6 +1,6 @@
 package recommender
 
-// probes are all that a node can reach, beside those of package replicated.
+// probes lists the probes that a node can reach, in addition to those of package replicated.
 var probes = []string{
 	"recommender: a click on what was not seen was refused",
 	"recommender: a job was given to another trainer",

@@ -2,7 +2,7 @@ package recommender
 
 import "math/bits"
 
-// A Table says how often each item was clicked, in all regions.
+// A Table is a popularity table: the number of clicks on each item.
 type Table []int
 
 func (t Table) count(item int) int {
@@ -12,13 +12,14 @@ func (t Table) count(item int) int {
 	return 0
 }
 
-// step is the class of an item: each step is for twice as many clicks as the one before.
+// step returns an item's popularity level. The level increases by one each time that the number of clicks doubles, up to
+// Steps-1.
 func (t Table) step(item int) int { return min(Steps-1, bits.Len(uint(t.count(item)))) }
 
-// Best are so many items as are shown for what is known of a user.
+// Best is the number of top-ranked items in a recommendation.
 const Best = 4
 
-// best are the items with the highest scores, the first one first. Of equals the one with the lower number is first.
+// best returns the Best items with the highest scores, highest first. In a tie, the item with the lower number wins.
 func best(score func(item int) float64) []int {
 	top, scores := make([]int, 0, Best+1), [Best + 1]float64{}
 	for item := range Items {
@@ -38,7 +39,8 @@ func best(score func(item int) float64) []int {
 	return top
 }
 
-// Rank are the best items for a user by a model, or the most popular ones without one.
+// rank returns the model's top-ranked items for a user with the given recent clicks. If m is nil, it returns the most
+// popular items.
 func rank(m Model, t Table, recent []int) []int {
 	if m == nil {
 		return best(func(item int) float64 { return float64(t.count(item)) })

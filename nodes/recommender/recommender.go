@@ -17,10 +17,11 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Registry is the name of the group that has the models. The others are named as their regions.
+// Registry is the name of the Raft group that stores the models. Each other group has the name of its region.
 const Registry = "registry"
 
-// Groups are one in each region, which one of its other nodes leads at first, and the registry with the first node of each.
+// Groups returns one Raft group per region, and the registry. The registry consists of the first node of each region. A
+// region's group is initially led by its second node.
 func Groups(t nodes.Topology) (all []replicated.Group) {
 	registry := replicated.Group{Name: Registry}
 	for _, region := range t.Regions() {
@@ -31,7 +32,7 @@ func Groups(t nodes.Topology) (all []replicated.Group) {
 	return append(all, registry)
 }
 
-// System is the platform, with its known mistakes.
+// System returns the system of the recommender platform, with its known bugs.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
 		Name:   "recommender",
@@ -65,7 +66,8 @@ func System() nodes.System {
 	})
 }
 
-// groupOf names the group that a request is for: that of its user's region, or the registry.
+// groupOf returns the Raft group for a client's request: a region's group, or the registry. It returns "" for a request
+// that the receiving node handles itself, or that names no region.
 func groupOf(request any) string {
 	switch b := request.(type) {
 	case Seen:
@@ -80,7 +82,7 @@ func groupOf(request any) string {
 	return ""
 }
 
-// home is the region of a user: A/u7 is at home in A.
+// home returns the region in a user's name, such as "A" for "A/u7". It returns "" for a malformed name.
 func home(user string) string {
 	region, _, named := strings.Cut(user, "/")
 	if !named || region == Registry {

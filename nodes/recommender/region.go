@@ -8,12 +8,13 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-const page = 400 // entries that Log is answered with at most
+const page = 400 // the maximum number of entries in a reply to Log
 
-// NotShown is why a click is refused.
+// NotShown is the reason for rejecting a click on an item that the named exposure did not show to the user.
 const NotShown = "it was not shown to this user there"
 
-// A region is the log of its users. What follows from the log is folded from it, and is in no snapshot.
+// A region is the replicated state of one region: the log of its users' events. The profiles and the checksum are
+// derived from the log by fold, and are not part of a snapshot.
 type region struct {
 	bug     string
 	Entries []Entry
@@ -23,10 +24,10 @@ type region struct {
 	sum    uint64
 }
 
-// A profile is what is known of a user.
+// A profile holds the clicks of one user.
 type profile struct {
-	clicks []click // in the order of the log
-	recent []click // the last ones, in the order in which they happened
+	clicks []click // all clicks, in log order
+	recent []click // the last Recent clicks, ordered by event time
 }
 
 type click struct{ item, at, position int }
@@ -35,7 +36,7 @@ func earlier(a, b click) int {
 	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.position, b.position))
 }
 
-// Do takes an event in.
+// Do appends an exposure or a click to the log, or rejects it if it is invalid.
 func (s *region) Do(env nodes.Env, request any) any {
 	e := Entry{Position: len(s.Entries) + 1}
 	switch b := request.(type) {
@@ -55,7 +56,8 @@ func (s *region) Do(env nodes.Env, request any) any {
 	return Taken{e.Position}
 }
 
-// possible says whether this system can have shown that, at some time.
+// possible reports whether b has the form of a real recommendation: Best+1 distinct items that exist, and no negative
+// position or table version.
 func (b Shown) possible() bool {
 	for i, item := range b.Items {
 		if item < 0 || item >= Items || slices.Contains(b.Items[:i], item) {
@@ -65,7 +67,7 @@ func (b Shown) possible() bool {
 	return len(b.Items) == Best+1 && b.AsOf >= 0 && b.Table >= 0
 }
 
-// shown is what stands at a position of the log, nil if it is no exposure.
+// shown returns the exposure at a log position, or nil if there is no exposure at that position.
 func (s *region) shown(position int) *Seen {
 	if position < 1 || position > len(s.Entries) {
 		return nil
@@ -73,7 +75,7 @@ func (s *region) shown(position int) *Seen {
 	return s.Entries[position-1].Seen
 }
 
-// Read shows the log, or what an experiment comes to.
+// Read answers the read-only requests Log and Tally.
 func (s *region) Read(request any) (answer any, reads bool) {
 	switch b := request.(type) {
 	case Log:
@@ -85,7 +87,7 @@ func (s *region) Read(request any) (answer any, reads bool) {
 	return nil, false
 }
 
-// fold takes in what has come to the log since it was last called.
+// fold updates the profiles and the checksum with the entries that were appended since its last call.
 func (s *region) fold() {
 	for ; s.folded < len(s.Entries); s.folded++ {
 		e := &s.Entries[s.folded]
@@ -109,7 +111,7 @@ func (s *region) fold() {
 	}
 }
 
-// online are the items that a user clicked last, as they are known now.
+// online returns a user's features for serving: the most recently clicked items, as of the end of the log.
 func (s *region) online(user string) (items []int) {
 	s.fold()
 	if p := s.users[user]; p != nil && s.bug != missingOnline {

@@ -8,48 +8,49 @@ import (
 )
 
 const (
-	popular = "popular" // in place of a model
-	keeps   = 3         // models to go back to
-	buckets = 1000      // into which users fall
+	popular = "popular" // the model name that stands for the most popular items
+	keeps   = 3         // the length of the rollback history, including the current model
+	buckets = 1000      // the number of hash buckets for users
 )
 
-// NoExperiment is why one is refused for what it is.
+// NoExperiment is the reason for rejecting a malformed experiment.
 const NoExperiment = "an experiment has a name, and two variants with some buckets"
 
-// NoModel is why one is refused, or a promotion, for a model that it names.
+// NoModel is the reason for rejecting an experiment or a promotion that names a model that may not be served.
 const NoModel = "no model of that name may serve"
 
-// A registry has the models that may serve, the experiments, the tables and the job under way.
+// A registry is the replicated state of the registry: the validated models, the experiments, the popularity tables and
+// the current job.
 type registry struct {
 	bug      string
 	Position int
-	Models   map[string]Model // that passed their tests, and may serve
-	Line     []string         // those that served all, the current one last
-	Gone     []string         // those that were withdrawn, for ever
+	Models   map[string]Model // the models that passed validation and may be served, by hash
+	Line     []string         // the rollback history: promoted models, with the current one last
+	Gone     []string         // the models that were permanently withdrawn
 	Running  []Running
-	Past     []Running // experiments that ended
-	Tables   []Table   // by version: one that is empty, and that of each job that ended
-	Orders   []Model   // jobs that were asked for: to test a model, or to train one where it is nil
+	Past     []Running // experiments that have ended
+	Tables   []Table   // by version: an empty table, and then one per finished job
+	Orders   []Model   // queued jobs: a model to validate, or nil to train a new one
 	Job      *Job
-	Given    Model // that the job is to test
-	Old      Model // and that it is to be compared with, though it may be withdrawn meanwhile
-	Ordered  bool  // somebody asked for the job
+	Given    Model // the uploaded model that the current job validates, or nil
+	Old      Model // the model to compare with, kept here because it may be withdrawn during the job
+	Ordered  bool  // the current job came from Orders
 }
 
-// A Job is all that a new model depends on, beside the logs.
+// A Job describes one training or validation job. A trained model depends only on the Job and the regions' logs.
 type Job struct {
 	Number    int      `json:"number"`
-	Epoch     int      `json:"epoch"` // rises with each trainer
+	Epoch     int      `json:"epoch"` // increases with each reassignment
 	Trainer   nodes.ID `json:"trainer"`
 	Seed      uint64   `json:"seed"`
-	Positions []int    `json:"positions"` // in the log of each region, up to which it is read
-	Before    string   `json:"before"`    // the model that serves, to compare with
-	Offered   string   `json:"offered"`   // the model that is to be tested; "": one is to be trained
+	Positions []int    `json:"positions"` // for each region, the last log position that the job reads
+	Before    string   `json:"before"`    // the model to compare with: the current one when the job started
+	Offered   string   `json:"offered"`   // the uploaded model to validate, or "" to train a new one
 }
 
 func (j *Job) busy() Busy { return Busy{j.Number, j.Epoch} }
 
-// A Running experiment has the buckets from From on.
+// Running describes an experiment that has started. Its variants own consecutive buckets, starting at From.
 type Running struct {
 	Name     string    `json:"name"`
 	From     int       `json:"from"`
@@ -69,7 +70,7 @@ func (s *registry) current() string {
 	return s.Line[len(s.Line)-1]
 }
 
-// Do makes an entry of the registry.
+// Do applies a request from the registry's log, and returns the reply.
 func (s *registry) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Train:
@@ -131,7 +132,8 @@ func (s *registry) begin(env nodes.Env, job Job) {
 	s.tell(env, Recorded{What: "begun", Job: s.Job})
 }
 
-// finish takes a model in if it passes its test, and the table in any case.
+// finish ends the current job, and stores its popularity table. It accepts the model if the model passed validation and
+// was never withdrawn. It also promotes an accepted model, unless that model was uploaded.
 func (s *registry) finish(env nodes.Env, b Finish) {
 	hash, what := b.Model.Hash(), "failed"
 	if (b.Passes() || s.bug == untested) && !slices.Contains(s.Gone, hash) {
@@ -150,7 +152,7 @@ func (s *registry) finish(env nodes.Env, b Finish) {
 	}
 }
 
-// Passes says whether a model was at most 2 % worse than the one before it, on rows that it had not seen.
+// Passes reports whether the model's error on the held-out rows is at most 2% higher than that of the previous model.
 func (p *Proof) Passes() bool { return p.Misses <= float64(1.02*p.Before) }
 
 func (s *registry) promote(env nodes.Env, hash string) {
@@ -165,7 +167,7 @@ func (s *registry) promote(env nodes.Env, hash string) {
 	}
 }
 
-// tried says whether an experiment is about a model.
+// tried reports whether a running experiment uses the model.
 func (s *registry) tried(hash string) bool {
 	return slices.ContainsFunc(s.Running, func(r Running) bool {
 		return slices.ContainsFunc(r.Variants, func(v Variant) bool { return v.Model == hash })
@@ -178,14 +180,14 @@ func (s *registry) rollback(env nodes.Env) any {
 		return RolledBack{}
 	}
 	left := slices.DeleteFunc(slices.Clone(s.Line), func(h string) bool { return h == hash })
-	s.Line = slices.Compact(left) // what served before it and after it may be one model
+	s.Line = slices.Compact(left) // the same model may have preceded and followed the withdrawn one
 	s.Gone = append(s.Gone, hash)
 	delete(s.Models, hash)
 	s.tell(env, Recorded{What: "withdrawn", Model: hash})
 	return RolledBack{hash}
 }
 
-// experiment begins one where buckets are free, or ends it.
+// experiment starts an experiment in the lowest range of free buckets that is large enough, or ends an experiment.
 func (s *registry) experiment(env nodes.Env, b Experiment) any {
 	at := slices.IndexFunc(s.Running, func(r Running) bool { return r.Name == b.Name })
 	if b.End {
@@ -209,7 +211,7 @@ func (s *registry) experiment(env nodes.Env, b Experiment) any {
 		}
 	}
 	r := Running{Name: b.Name, Variants: b.Variants}
-	for _, o := range s.Running { // in the order of their buckets
+	for _, o := range s.Running { // s.Running is sorted by first bucket
 		if r.From+r.size() <= o.From {
 			break
 		}
@@ -224,7 +226,7 @@ func (s *registry) experiment(env nodes.Env, b Experiment) any {
 	return replicated.Done{}
 }
 
-// Read tells a node what has changed.
+// Read answers Follow with the registry's current state, leaving out the models that the sender already has.
 func (s *registry) Read(request any) (answer any, reads bool) {
 	b, reads := request.(Follow)
 	if !reads || b.Since == s.Position {

@@ -8,12 +8,13 @@ import (
 	"faultlab/nodes"
 )
 
-// quiet is a world in which nobody listens.
+// quiet is an Env that discards events.
 type quiet struct{ nodes.Env }
 
 func (quiet) Emit(any) {}
 
-// Two models serve in turn, and one is withdrawn: the other one serves, and can be promoted like any.
+// Two models are promoted alternately, and one is withdrawn. The other one becomes current, and promoting it again does
+// not list it twice.
 func TestRollbackLeavesRepromotedModelListedOnce(t *testing.T) {
 	s := newRegistry("")
 	one, two := begin(1), begin(2)

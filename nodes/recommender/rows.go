@@ -7,10 +7,11 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// A Sum is what rows add up to, with all that is in them.
+// A Sum is a checksum of training rows, in hexadecimal.
 type Sum string
 
-// offline are the items that a user had clicked last as the log knew it at a position. It is what online was then.
+// offline returns a user's features for training: the most recently clicked items, as of the log position from which the
+// exposure was served. The result equals that of online at that position.
 func (s *region) offline(e *Seen) (items []int) {
 	p := s.users[e.User]
 	if p == nil {
@@ -29,7 +30,7 @@ func (s *region) offline(e *Seen) (items []int) {
 	return items
 }
 
-// clicked are the items of exposures that were clicked, up to a position.
+// clicked returns the set of clicks up to the log position last. A key is the position of an exposure and an item.
 func (s *region) clicked(last int) map[[2]int]bool {
 	all := map[[2]int]bool{}
 	for i := range s.Entries[:last] {
@@ -40,8 +41,8 @@ func (s *region) clicked(last int) map[[2]int]bool {
 	return all
 }
 
-// rows are all exposures up to a position, as a model learns from them. One that names a table that there was not yet is left
-// out.
+// rows returns one training row for each exposure up to the log position last. It skips an exposure that names a
+// popularity table that is not in tables.
 func (s *region) rows(last int, tables []Table) (all []row) {
 	s.fold()
 	clicked := s.clicked(last)
@@ -60,7 +61,7 @@ func (s *region) rows(last int, tables []Table) (all []row) {
 	return all
 }
 
-// sumOf adds rows up.
+// sumOf returns the checksum of rows.
 func sumOf(rows []row) Sum {
 	sum := uint64(len(rows))
 	add := func(n int) { sum = pack.Mix(sum ^ uint64(n)) }
@@ -80,7 +81,7 @@ func sumOf(rows []row) Sum {
 	return Sum(strconv.FormatUint(sum, 16))
 }
 
-// table counts the clicks up to a position.
+// table returns the number of clicks on each item, up to the log position last.
 func (s *region) table(last int) Table {
 	t := make(Table, Items)
 	for i := range s.Entries[:last] {

@@ -12,7 +12,8 @@ import (
 // FollowEvery is the interval at which a node requests changes from the registry.
 const FollowEvery = time.Second
 
-// A server is what a node does beside its part in the logs: it recommends, and trains. What it knows of the registry may be old.
+// A server is the unreplicated part of a node. It serves recommendations and reports, and takes part in training. Its
+// copy of the registry's state may be stale.
 type server struct {
 	bug string
 	n   *replicated.Node
@@ -27,10 +28,10 @@ func newServer(bug string, n *replicated.Node) *server {
 	return &server{bug: bug, n: n, models: map[string]Model{}}
 }
 
-// Start begins to follow the registry.
+// Start starts to poll the registry.
 func (s *server) Start(env nodes.Env) { s.follow(env) }
 
-// Wake handles a timer.
+// Wake handles the timers for polling the registry and for training.
 func (s *server) Wake(env nodes.Env, timer string) {
 	switch timer {
 	case "follow":
@@ -40,7 +41,7 @@ func (s *server) Wake(env nodes.Env, timer string) {
 	}
 }
 
-// Receive handles a message.
+// Receive handles a training message from another node, or a client's request.
 func (s *server) Receive(env nodes.Env, m nodes.Message) {
 	if _, member := env.Topology().Member(m.From); member {
 		s.told(env, m)
@@ -71,7 +72,7 @@ func (s *server) asked(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// follow asks the registry what has changed.
+// follow polls the registry, and updates the server's models, popularity table and experiments from the reply.
 func (s *server) follow(env nodes.Env) {
 	env.After(FollowEvery, "follow")
 	s.n.Ask(env, Registry, Follow{s.Position, sorted(s.models)}, func(_ nodes.Env, answer any) {
@@ -132,7 +133,8 @@ func (s *server) recommend(env nodes.Env, user string) any {
 	return Recommended{shown}
 }
 
-// variant is that of the experiment that a user is in, if any, and the model that they get.
+// variant returns a user's variant as "EXPERIMENT/NAME", or "" if the user is in no experiment. It also returns the hash
+// of the model that the user gets.
 func (s *server) variant(env nodes.Env, user string) (variant, hash string) {
 	bucket := int(pack.Hash(user) % buckets)
 	if s.bug == drawnEach {

@@ -9,26 +9,28 @@ import (
 )
 
 const (
-	// Rounds are how often each region goes over its rows. After the last one the model is tested.
+	// Rounds is the number of rounds of federated averaging in a job. The model is validated after the last round.
 	Rounds = 10
 
 	trainTick  = 100 * time.Millisecond
-	resendTick = 4 // after which another node of a silent region is asked
+	resendTick = 4 // ticks without a reply after which the trainer tries another node of a region
 )
 
-// A training is a job under way, at its trainer. It is lost with the node, and begun anew elsewhere.
+// A training is the trainer's state of a job in progress. It is not durable: after a crash, the job restarts from the
+// first round.
 type training struct {
 	Assign
 	round int
 	model Model
-	got   []*Worked // by region
-	quiet int       // ticks since regions were last asked, or the job was handed in
-	sent  int       // how often they were, in this round
+	got   []*Worked // the replies in this round, by region
+	quiet int       // ticks since the last Work or Finish was sent
+	sent  int       // the number of attempts in this round
 }
 
 func (t *training) turn() Turn { return Turn{t.Number, t.Epoch, t.round} }
 
-// assign starts a job. It ignores an assignment that is not newer than the job in hand, because a message may arrive late.
+// assign starts a job. It ignores an assignment that is not newer than the current job, because a message may arrive
+// late.
 func (s *server) assign(env nodes.Env, b Assign) {
 	if t := s.training; t != nil && cmp.Or(cmp.Compare(b.Number, t.Number), cmp.Compare(b.Epoch, t.Epoch)) <= 0 {
 		return
@@ -37,20 +39,20 @@ func (s *server) assign(env nodes.Env, b Assign) {
 	if t.model == nil {
 		t.model = begin(b.Seed)
 	} else {
-		t.round = Rounds // there is nothing to train
+		t.round = Rounds // an uploaded model only needs validation
 	}
 	s.training = t
 	env.After(trainTick, "train")
 	s.round(env, t)
 }
 
-// round has each region go over its rows.
+// round starts a round by sending the model to every region.
 func (s *server) round(env nodes.Env, t *training) {
 	t.got, t.sent = make([]*Worked, len(t.Positions)), 0
 	s.send(env, t)
 }
 
-// send asks the regions that have not answered yet: another node of each every time.
+// send sends Work to each region that has not replied in this round. Each attempt goes to the region's next node.
 func (s *server) send(env nodes.Env, t *training) {
 	for i, region := range env.Topology().Regions() {
 		if t.got[i] != nil {
@@ -67,7 +69,8 @@ func (s *server) send(env nodes.Env, t *training) {
 	t.quiet = 0
 }
 
-// worked takes the answer of a region, and goes on once all have answered.
+// worked records a region's reply. Once all regions have replied, it averages their models and starts the next round.
+// After the validation round, it finishes the job instead.
 func (s *server) worked(env nodes.Env, b Worked) {
 	t := s.training
 	if t == nil || t.turn() != b.Turn {
@@ -94,7 +97,7 @@ func (s *server) worked(env nodes.Env, b Worked) {
 	s.round(env, t)
 }
 
-// finish adds up what the regions say of the model, and hands it in.
+// finish adds up the regions' validation results and click counts, and submits them to the registry with the model.
 func (s *server) finish(env nodes.Env, t *training) {
 	t.quiet = 0
 	f := Finish{Number: t.Number, Epoch: t.Epoch, Model: t.model, Proof: Proof{Table: make(Table, Items)}}
@@ -114,7 +117,8 @@ func (s *server) finish(env nodes.Env, t *training) {
 	})
 }
 
-// train tells the leader that the job goes on, and looks after silence, until the job is handed in.
+// train handles a tick of the trainer, until the registry has acknowledged the job's result. It sends a heartbeat to the
+// registry's leader, and retries a Work or Finish that got no reply.
 func (s *server) train(env nodes.Env) {
 	t := s.training
 	if t == nil {
@@ -133,7 +137,7 @@ func (s *server) train(env nodes.Env) {
 	}
 }
 
-// lacks says whether a region has not answered in this round.
+// lacks reports whether any region has not replied in this round.
 func (t *training) lacks() bool {
 	for _, g := range t.got {
 		if g == nil {

@@ -14,10 +14,10 @@ import (
 
 const (
 	nameMost   = intake.NameBytes
-	weightMost = 1e100 // in magnitude, so that no score overflows
+	weightMost = 1e100 // the maximum magnitude of a weight, so that no score overflows
 )
 
-// validate is [replicated.Design.Validate].
+// validate implements [replicated.Design.Validate].
 func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Seen:

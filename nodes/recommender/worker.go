@@ -6,22 +6,23 @@ import (
 	"faultlab/nodes"
 )
 
-// A worker learns from the rows of its region. It keeps nothing but the rows of the last job, so that whoever asks again, or asks
-// another node, is answered alike.
+// A worker trains models on the rows of its region. Its only state is a cache of the last job's rows, so a retry gets
+// the same reply from any node of the region.
 type worker struct {
-	job  int // of which it has the rows; 0: none
+	job  int // the number of the job whose rows are cached, or 0
 	rows []row
 	sum  Sum
 
-	done Worked // by mistake
+	done Worked // the last training reply; read only by the bug retry-trains-twice
 }
 
-// work goes over the rows once, or tests a model on those that it has not seen: the last tenth.
+// work trains the model in one pass over the first 90% of the region's rows. After the last round, it validates the
+// model on the remaining 10% instead.
 func (s *server) work(env nodes.Env, from nodes.ID, b Work) {
 	log, _ := s.n.State(env.Topology().Regions()[b.Region]).(*region)
 	if log == nil || len(log.Entries) < b.Last {
 		env.Reached("recommender: a node lacked the log to work on")
-		return // another one is asked
+		return // the trainer will try another node
 	}
 	if s.job != b.Number {
 		s.job, s.rows = b.Number, log.rows(b.Last, b.Tables)
