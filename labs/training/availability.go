@@ -19,7 +19,7 @@ import (
 const pace = 4 * slowestStep
 
 func availability(known *labs.Facts[*facts]) []labs.Guarantee {
-	// Stores need no leader to answer, so the time for a failover does not follow the election timeout.
+	// Stores need no leader to answer, so this bound does not depend on the election timeout.
 	letters := standard.OneNodeDown(nodes.Topology{},
 		standard.Requests{Name: "prediction requests", Of: standard.Matching(isNext)})
 	letters.Name, letters.Settle = "available-without-workers", time.Second
@@ -99,7 +99,8 @@ func killsAll(f nemesis.Fault, role byte) bool {
 	return f.Is("kill:zone") && f.For >= 2*pace && !slices.ContainsFunc(f.Nodes, other)
 }
 
-// without returns the times in which all nodes of a role were down for long enough, and no other fault was harmful.
+// without returns the intervals in which all nodes of a role were down for long enough to be judged, and no other
+// harmful fault was active.
 func (f *facts) without(role byte) (all []span) {
 	for i, w := range f.h.Windows {
 		differs := func(m history.Member) bool { return (m.ID[0] == role) != slices.Contains(w.Down, m.ID) }
@@ -137,7 +138,7 @@ func stepsWithoutCoordinators(f *facts) history.Result {
 	return judging.EnoughInFault(r, steps, 10, "training steps completed while all coordinators were down")
 }
 
-// stepsWithoutStores uses only the operations and the fault windows of f.
+// stepsWithoutStores judges A3. It uses only the operations and the fault windows of f, so it needs no events.
 func stepsWithoutStores(f *facts) history.Result {
 	steps := 0
 	for _, down := range f.without(store) {
@@ -151,8 +152,8 @@ func stepsWithoutStores(f *facts) history.Result {
 	return judging.EnoughInFault(r, steps, 10, "training steps were observed while all storage nodes were down")
 }
 
-// progress returns how many steps clients saw running jobs do in a time, and a clause for each job that stalled. While the
-// stores are down, a generation that is at its checkpoint may be unable to load it, which is no stall.
+// progress returns how many steps clients saw running jobs complete in an interval, and a description of each stall.
+// While the stores are down, a new generation may be unable to load its checkpoint, which does not count as a stall.
 func progress(h *history.History, in span) (steps int, stalls []string) {
 	type sighting struct {
 		step    int
@@ -209,7 +210,7 @@ func haltsSaving(f *facts) history.Result {
 		"outages of all coordinators or all storage nodes occurred without another fault")
 }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered.
+// writeKinds selects the writes that must be acknowledged, and not merely answered: valid Submit and Save requests.
 var writeKinds = judging.Writes(func(request any) bool {
 	switch request.(type) {
 	case training.Submit, training.Save:

@@ -12,54 +12,56 @@ import (
 	"faultlab/nodes/training"
 )
 
-// Facts are what the promises need to know of a history: which steps were done, by whom, and which of them count.
+// facts holds the data that the checks extract from a history: the generations, their steps and checkpoints, and which
+// steps were discarded.
 type facts struct {
 	h           *history.History
-	generations []*generation // in their order
+	generations []*generation // in order of their numbers
 	kept        []checkpoint
-	done        []time.Duration // when steps were, of the generation of the time
-	queued      []time.Duration // when jobs came
-	over        []time.Duration // and when they were done
+	done        []time.Duration // when each step completed, unless its generation had already ended
+	queued      []time.Duration // when each job was accepted
+	over        []time.Duration // when each job's final checkpoint completed
 	limits      []limit
-	first       []turn                                       // what was done while another job had the right to go first
-	stored      map[training.Stored]map[string]time.Duration // who had a chunk on disk, and when that was told last
-	forgot      history.Phrase                               // what a store had said to have, and had not when it started again
+	first       []turn                                       // steps that ran while a job of higher priority was overdue
+	stored      map[training.Stored]map[string]time.Duration // by chunk and store, when the store last reported having it
+	forgot      history.Phrase                               // describes an acknowledged chunk that a store lost in a restart
 
-	failover, resumes, preempts time.Duration // the bounds that follow the election timeout
+	failover, resumes, preempts time.Duration // time bounds that depend on the election timeout
 }
 
-// A turn is a step of a job at a time when one of higher priority had waited for a while.
+// A turn records a step that one job (before) completed while a job of higher priority (job) had waited too long. at is
+// the time of the step, and since the time at which the waiting job was accepted.
 type turn struct {
 	job, before string
 	at, since   time.Duration
 }
 
-// A checkpoint is one that was logged as whole.
+// A checkpoint describes one checkpoint that the coordinators recorded as complete, and when they did so.
 type checkpoint struct {
 	job  string
 	step int
 	at   time.Duration
 	sums []uint64
-	thin int // ranks whose chunk two stores did not have by then
+	thin int // the number of its chunks that were on fewer than two stores at that time
 }
 
-// A limit is how many workers jobs may have from some time on.
+// A limit is the maximum number of workers for a job, and the time from which it applies.
 type limit struct {
 	workers int
 	at      time.Duration
 }
 
-// A generation is what was done under one.
+// A generation records the training steps completed in one generation of a job.
 type generation struct {
 	training.Formed
 	at     time.Duration
 	steps  []training.Stepped
 	loaded []training.Loaded
-	until  int             // the last step that all ranks have done
-	most   int             // the last step that any has
-	done   []time.Duration // when they had done each
-	over   time.Duration   // when they had done the last one of its job; 0: never
-	counts int             // and that was not done again
+	until  int             // the last step that all ranks completed
+	most   int             // the last step that any rank completed
+	done   []time.Duration // when all ranks had completed each step
+	over   time.Duration   // when all ranks had completed the job's last step, or 0
+	counts int             // the last step that no later generation discarded
 
 	// discarded counts the steps that were lost when this generation replaced the previous one. They belong to the job of the
 	// previous generation, which may repeat them much later.
@@ -80,8 +82,10 @@ func factsOf(t nodes.Topology) func(*history.History) *facts {
 }
 
 func (f *facts) readEvents() {
-	ranks := map[[2]int]int{}                                    // that have done a step, by generation and step
-	saved, jobs, open := 0, map[string]bool{}, map[string]turn{} // of those that are not done: when they came
+	// ranks counts the ranks that have completed a step, by generation and step.
+	ranks := map[[2]int]int{}
+	// open holds the time at which each unfinished job was accepted.
+	saved, jobs, open := 0, map[string]bool{}, map[string]turn{}
 	priority := map[string]int{}
 	for i := range f.h.Events {
 		e := &f.h.Events[i]
@@ -96,12 +100,12 @@ func (f *facts) readEvents() {
 				f.queued = append(f.queued, e.At)
 				open[b.Job], priority[b.Job] = turn{at: e.At}, b.Priority
 			}
-		case training.Resized: // each coordinator tells of it, and one that was down of all over again
-			if b.Number > len(f.limits) || b.Number == 0 { // as earlier versions have it
+		case training.Resized: // every coordinator emits it, and does so again when it replays its log
+			if b.Number > len(f.limits) || b.Number == 0 { // events of earlier versions have no number
 				f.limits = append(f.limits, limit{b.Workers, e.At})
 			}
 		case training.Formed:
-			if len(f.generations) < b.Generation { // each coordinator tells of all, in their order
+			if len(f.generations) < b.Generation { // every coordinator emits all of these, in order
 				f.begin(&generation{Formed: b, at: e.At, until: b.From, counts: b.From})
 				saved = b.From
 			}
@@ -147,7 +151,7 @@ func (f *facts) readEvents() {
 	}
 }
 
-// has notes that a store has a chunk on disk.
+// has records that the store that emitted e has a chunk on disk.
 func (f *facts) has(chunk training.Stored, e *history.Event) {
 	if f.stored[chunk] == nil {
 		f.stored[chunk] = map[string]time.Duration{}
@@ -155,7 +159,9 @@ func (f *facts) has(chunk training.Stored, e *history.Event) {
 	f.stored[chunk][e.Node] = e.At
 }
 
-// found compares what a store has when it starts with what it had said to have. What it died too soon to say counts from then on.
+// found checks that a restarted store still has its acknowledged chunks of each job's last checkpoint, unless a fault
+// destroyed its data. It then records all chunks that the store found, because the store may have crashed before it
+// acknowledged some.
 func (f *facts) found(b training.Found, e *history.Event) {
 	last := map[string]checkpoint{}
 	for _, c := range f.kept {
@@ -180,7 +186,7 @@ func (f *facts) found(b training.Found, e *history.Event) {
 	}
 }
 
-// begin notes a generation. Steps of its job that are later than its checkpoint do not count any more.
+// begin records a new generation. It discards the job's earlier steps that follow the checkpoint from which g starts.
 func (f *facts) begin(g *generation) {
 	earlier := f.generations
 	f.generations = append(f.generations, g)
@@ -205,7 +211,7 @@ func (f *facts) generation(number int) *generation {
 	return f.generations[number-1]
 }
 
-// savedBy returns the step of a job's last checkpoint that was whole at a time, or 0.
+// savedBy returns the step of a job's last checkpoint that was complete at a time, or 0.
 func (f *facts) savedBy(job string, at time.Duration) (step int) {
 	for _, c := range f.kept {
 		if c.job == job && c.at <= at {
@@ -215,7 +221,7 @@ func (f *facts) savedBy(job string, at time.Duration) (step int) {
 	return step
 }
 
-// during returns the current generation at a time, or nil.
+// during returns the generation that was current at a time, or nil.
 func (f *facts) during(at time.Duration) (last *generation) {
 	for _, g := range f.generations {
 		if g.at <= at {
@@ -231,12 +237,12 @@ func (g *generation) by(at time.Duration) int {
 	return g.From + n
 }
 
-// String names the generation in a reason.
+// String names the generation for the reason of a verdict.
 func (g *generation) String() string {
 	return fmt.Sprintf("worker generation %d, started at %s", g.Generation, seconds(g.at))
 }
 
-// workers is how many it had.
+// workers returns the number of distinct workers in the generation.
 func (g *generation) workers() int {
 	hosts := slices.Clone(g.Hosts)
 	slices.Sort(hosts)

@@ -10,13 +10,13 @@ import (
 	"faultlab/nodes/training"
 )
 
-// A span is some time of a run.
+// A span is a time interval of a run.
 type span struct{ from, to time.Duration }
 
-// replacedIn is how long a coordinator or a store that has lost its disk, or a vote, may take to be one again.
+// replacedIn is the time that a coordinator or a store may need to rejoin after it has lost its disk or its vote.
 const replacedIn = 10 * time.Second
 
-// The first letters of the names of nodes that are not workers.
+// The first letters of the names of coordinators and stores.
 const coordinator, store = 'k', 's'
 
 func anyNode(string) bool     { return true }
@@ -25,7 +25,7 @@ func isServer(id string) bool { return !isWorker(id) }
 // degrades reports whether w delays or loses messages, or restarts nodes at unknown times. No deadline holds under it.
 func degrades(w history.Window) bool { return judging.Degrades.Has(w.Kind) || w.Kind == "upgrade" }
 
-// hits reports whether w affects a node that is selects, or a link of one.
+// hits reports whether w affects a node that satisfies the predicate, or a link of such a node.
 func hits(w history.Window, is func(id string) bool) bool {
 	link := func(l history.Link) bool { return is(l.From) || is(l.To) }
 	return slices.ContainsFunc(slices.Concat(w.Nodes, w.Down), is) || slices.ContainsFunc(slices.Concat(w.Cuts, w.Hurts), link)
@@ -39,7 +39,8 @@ func until(w history.Window) time.Duration {
 	return w.End
 }
 
-// faultFree reports whether, between from and to, no fault affected the network, the clients or the nodes that is selects.
+// faultFree reports whether no fault between from and to affected the network, the clients, or a node that satisfies the
+// predicate.
 func (f *facts) faultFree(from, to time.Duration, is func(id string) bool) bool {
 	return judging.FaultFree{
 		Of: judging.Any, Grace: f.failover, Rejoin: replacedIn + f.failover,
@@ -49,15 +50,15 @@ func (f *facts) faultFree(from, to time.Duration, is func(id string) bool) bool 
 	}.Between(f.h, from, to)
 }
 
-// faultFreeButOneStore is like faultFree for all nodes but any one store.
+// faultFreeButOneStore is like faultFree for all nodes, but tolerates faults on any one store.
 func (f *facts) faultFreeButOneStore(from, to time.Duration) bool {
 	return slices.ContainsFunc(f.h.Members, func(m history.Member) bool {
 		return m.ID[0] == store && f.faultFree(from, to, func(id string) bool { return id != m.ID })
 	})
 }
 
-// connected returns the times in which four workers, two stores and two coordinators could reach each other, and had been
-// able to for long enough to resume.
+// connected returns the intervals in which four workers, two stores and two coordinators could reach each other. Each
+// interval starts f.resumes late, which leaves time for training to resume.
 func (f *facts) connected() (all []span) {
 	marks := []time.Duration{0, f.h.End}
 	for _, w := range f.h.Windows {
@@ -83,7 +84,8 @@ func (f *facts) connected() (all []span) {
 	return all
 }
 
-// connectedAt reports whether enough nodes can reach each other at a time.
+// connectedAt reports whether four workers, two stores and two coordinators can reach each other at a time. It is false
+// while any fault delays or loses messages.
 func (f *facts) connectedAt(at time.Duration) bool {
 	gone, cuts := map[string]bool{}, map[history.Link]bool{}
 	for _, w := range f.h.Windows {
@@ -105,7 +107,7 @@ func (f *facts) connectedAt(at time.Duration) bool {
 			cuts[l] = true
 		}
 	}
-	for { // whoever is cut off from most goes first
+	for { // remove the node with the most cut links, until no cut link remains
 		broken := map[string]int{}
 		for l := range cuts {
 			if !gone[l.From] && !gone[l.To] {
@@ -137,8 +139,8 @@ func (f *facts) connectedAt(at time.Duration) bool {
 	return workers >= training.Fewest && others[coordinator] >= 2 && others[store] >= 2
 }
 
-// leaderless reports whether a coordinator failed, or was cut off from another, shortly before a time. If it was the leader,
-// no checkpoint became whole for a while, which adds to the cost of a worker's failure.
+// leaderless reports whether a coordinator failed, or was cut off from another, shortly before a time. If it was the
+// leader, no checkpoint completed for a while, so a worker's failure loses more steps.
 func (f *facts) leaderless(at time.Duration) bool {
 	leads := func(id string) bool { return id[0] == coordinator }
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
@@ -147,7 +149,8 @@ func (f *facts) leaderless(at time.Duration) bool {
 	})
 }
 
-// waits are the times between one step and the next, or until the end, while a job waited for its turn or had it.
+// waits returns the intervals in which a job was unfinished and no step completed. An interval starts at a step or a new
+// job. It ends at the next of those, when the last job finishes, or at the end of the run.
 func (f *facts) waits() (all []span) {
 	marks := append(slices.Clone(f.done), f.queued...)
 	slices.Sort(marks)
@@ -158,19 +161,19 @@ func (f *facts) waits() (all []span) {
 			continue
 		}
 		if over := slices.IndexFunc(f.over, func(at time.Duration) bool { return s.from < at && at < to && !f.open(at) }); over >= 0 {
-			s.to = f.over[over] // its checkpoint was whole, and no other one waits
+			s.to = f.over[over] // the job's final checkpoint completed, and no other job was waiting
 		}
 		all = append(all, s)
 	}
 	return all
 }
 
-// open says that a job was not done at some time.
+// open reports whether any accepted job was unfinished at a time.
 func (f *facts) open(at time.Duration) bool {
 	queued, _ := slices.BinarySearch(f.queued, at+1)
 	over, _ := slices.BinarySearch(f.over, at+1)
 	return queued > over
 }
 
-// meet is the time that two spans have in common; it is not above 0 if they have none.
+// meet returns the length of the overlap of two spans. The result is 0 or negative if they do not overlap.
 func (s span) meet(o span) time.Duration { return min(s.to, o.to) - max(s.from, o.from) }

@@ -17,19 +17,19 @@ import (
 
 const long = 2 * time.Minute
 
-// TestFigures measures; it judges nothing but that there is something to measure.
+// TestFigures measures the figures in README.md. It sets no bounds on them, but fails if a run violates a guarantee.
 func TestFigures(t *testing.T) {
 	figures.Measure(t)
 	full := 0.0
 	for _, workers := range []string{"12", "8", "4"} {
 		plan := nemesis.Schedule{{Kind: "ops", Form: "resize", Group: workers, For: long}}
 		if workers == "12" {
-			plan = nil // as it is
+			plan = nil // 12 is the default
 		}
 		h := planned(t, plan)
 		steps, products := 0, 0
 		for _, s := range stepped(h) {
-			if s.Rank != 0 { // of the first stage, a half in the first slot
+			if s.Rank != 0 { // measure only rank 0, a half of the first stage
 				continue
 			}
 			steps++

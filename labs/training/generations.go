@@ -11,18 +11,19 @@ import (
 	"faultlab/nodes/training"
 )
 
-// This file judges when generations changed, and what the changes cost.
+// This file judges when generations changed, and how many steps and how much time the changes cost.
 
 const (
-	slowestStep = 500 * time.Millisecond // on the fewest workers
+	slowestStep = 500 * time.Millisecond // the duration of a step on the fewest workers
 	interval    = training.CheckpointEvery * slowestStep
 
 	repeatedMost  = training.CheckpointEvery + 10 // steps: one interval, and those done while a failure is detected
-	discardedMost = 5                             // steps that are done while a planned change takes effect
+	discardedMost = 5                             // the steps that may complete while a planned change takes effect
 	joinsWithin   = interval + training.SilentAfter
 )
 
-// resumesWithin returns the time in which steps resume after a failure: its detection, an election, and the load.
+// resumesWithin returns the time within which training must resume after a failure. It covers the detection of the
+// failure, an election, and the loading of a checkpoint.
 func resumesWithin(t nodes.Topology) time.Duration {
 	return judging.Failover(t) + 2*training.SilentAfter
 }
@@ -98,7 +99,8 @@ func (f *facts) limitAt(at time.Duration) limit {
 	return last
 }
 
-// asResized allows 1 s after a new limit, in which a generation that was proposed under the old limit may start.
+// asResized judges G10. It allows 1 s after a new limit, in which a generation that was proposed under the old limit may
+// start.
 func asResized(f *facts) history.Result {
 	judged := 0
 	for _, g := range f.generations {
@@ -157,7 +159,8 @@ func endsForAReason(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, len(f.generations), 3, "worker generations started")
 }
 
-// idle names a time after the recovery in which a job did no step, or ran without some of the workers.
+// idle describes the first period after recovery in which a job completed no step, or ran without some of the workers.
+// It returns nil if there is none.
 func (f *facts) idle() []string {
 	late := span{f.h.Healed + judging.Recovery, f.h.End}
 	for _, s := range f.waits() {

@@ -20,15 +20,15 @@ func guarantees(t nodes.Topology, o *oracle) []labs.Guarantee {
 	return standard.Tiered(slices.Concat(safety(t, known, o), availability(known)), checks(t, known, o))
 }
 
-// hasOneOf returns Guarantee.Exercised for a guarantee that needs one of some faults.
+// hasOneOf returns the Guarantee.Exercised function for a guarantee that needs at least one of the given faults.
 func hasOneOf(specs ...string) func(nemesis.Schedule) string {
 	return labs.Lacks("this run has none of these faults: "+strings.Join(specs, ", "), func(f nemesis.Fault) bool {
 		return slices.ContainsFunc(specs, f.Is)
 	})
 }
 
-// safety returns the guarantees other than availability and recovery. Those that are Inside are about steps, samples,
-// chunks and memory, which no reply shows, or about the administrator's requests, which are not in the clients' history.
+// safety returns the guarantees other than availability and recovery. A guarantee is marked Inside if it is about steps,
+// samples, chunks or memory, which no reply shows, or about admin requests, which are not in the clients' history.
 func safety(t nodes.Topology, known *labs.Facts[*facts], o *oracle) []labs.Guarantee {
 	failures := []string{"kill", "power-loss", "pause", "partition", "wipe", "upgrade", "restart-all"}
 	restarts := hasOneOf(append(slices.Clone(failures), "ops:resize", "ops:preempt")...)

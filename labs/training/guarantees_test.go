@@ -13,15 +13,15 @@ import (
 	"faultlab/nodes/training/model"
 )
 
-// A story is a history that is told step by step: ten of them take a second.
+// A story builds a history step by step. Each training step takes 100 ms.
 type story struct {
 	history.History
 	o   *oracle
 	now time.Duration
 	g   training.Formed
 
-	unsaved bool // no checkpoint becomes whole
-	urgent  bool // generations are of a job of higher priority
+	unsaved bool // no checkpoint completes
+	urgent  bool // new generations belong to j2, a job of higher priority
 }
 
 var asked = training.Submit{ID: "c1/1", Steps: 1000, Seed: 5, Exchange: "ring"}
@@ -40,7 +40,7 @@ func (s *story) emit(node string, event any) {
 	s.Events = append(s.Events, history.Event{At: s.now, Node: node, Event: event})
 }
 
-// form begins a generation of so many workers from a checkpoint.
+// form starts a generation with the given number of workers. from is the step of the checkpoint that it loads.
 func (s *story) form(from, workers int) *story {
 	hosts := make([]nodes.ID, training.Ranks)
 	for rank := range hosts {
@@ -58,7 +58,7 @@ func (s *story) form(from, workers int) *story {
 	return s
 }
 
-// planned begins a generation from a checkpoint though no worker was lost.
+// planned is like form, but the generation is a planned change: no worker has failed.
 func (s *story) planned(from, workers int) *story {
 	first := len(s.Events)
 	s.form(from, workers).g.Lost = false
@@ -66,7 +66,7 @@ func (s *story) planned(from, workers int) *story {
 	return s
 }
 
-// do has all ranks do the steps up to one; every tenth is saved.
+// do makes all ranks complete the given range of steps. Unless s.unsaved is set, every tenth step gets a checkpoint.
 func (s *story) do(from, to int) *story {
 	for step := from; step <= to; step++ {
 		s.now += 100 * time.Millisecond
@@ -86,7 +86,7 @@ func (s *story) do(from, to int) *story {
 	return s
 }
 
-// last changes the last event of a type.
+// last applies change to the last event of type E.
 func last[E any](s *story, change func(*E)) *story {
 	for i := len(s.Events) - 1; i >= 0; i-- {
 		if e, is := s.Events[i].Event.(E); is {
@@ -98,7 +98,7 @@ func last[E any](s *story, change func(*E)) *story {
 	panic("there is no such event")
 }
 
-// gone notes that nodes are down from now on, for so long.
+// gone records a fault that kills the nodes now, and lasts for the given duration.
 func (s *story) gone(long time.Duration, ids ...string) *story {
 	s.Windows = append(s.Windows, history.Window{Kind: "kill", Start: s.now, End: s.now + long, Nodes: ids, Down: ids, Took: true})
 	return s
@@ -118,7 +118,7 @@ func (s *story) tell(in, out any) *story {
 // Steps are lost when a job is interrupted, so the faults of that time decide the verdict, not those of its resumption.
 func TestLostStepsAreJudgedWhenTheJobIsInterrupted(t *testing.T) {
 	o := &oracle{jobs: map[task]*process{}}
-	// preempted has j2 interrupt j1 after step 16, with a checkpoint at step 10. j1 resumes 10 s later.
+	// preempted makes j2 interrupt j1 after step 16, with a checkpoint at step 10. j1 resumes 10 s later.
 	preempted := func(downAtInterruption, downAtResumption []string) *story {
 		s := newStory(o).form(0, 12).do(1, 16).gone(time.Second, downAtInterruption...)
 		s.urgent = true
@@ -148,12 +148,12 @@ func TestLostStepsAreJudgedWhenTheJobIsInterrupted(t *testing.T) {
 	}
 }
 
-// Each promise passes a short history, and fails one that differs in one thing.
+// Each guarantee passes a short, correct history, and fails the same history with one violation added.
 func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
 	o := &oracle{jobs: map[task]*process{}}
 	top, _ := topology(0)
 	all := guarantees(top, o)
-	twice := func(s *story) *story { // two failures, 20 seconds apart, after which three steps are done again
+	twice := func(s *story) *story { // two worker failures, each of which repeats three steps
 		s.form(0, 12).do(1, 93).gone(2*time.Second, "x1").wait(2*time.Second).form(90, 8).do(91, 133).gone(time.Second, "x1")
 		return s.wait(2*time.Second).form(130, 4).do(131, 180)
 	}
@@ -165,7 +165,7 @@ func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
 		}
 		return s
 	}
-	polled := func(s *story, from, to, each int) *story { // a client sees a new step in each poll, if each is 1
+	polled := func(s *story, from, to, each int) *story { // polls the status; each is the steps per poll
 		s.tell(asked, training.Accepted{Job: "j1"})
 		for i := range to - from {
 			s.wait(200*time.Millisecond).tell(training.Status{Job: "j1"},
@@ -174,7 +174,7 @@ func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
 		return s
 	}
 	coordinators, stores := []string{"kx", "ky", "kz"}, []string{"sx", "sy", "sz"}
-	without := func(ids []string) func(*story) *story { // steps go on, and nothing is saved
+	without := func(ids []string) func(*story) *story { // the nodes are down: steps continue, but no checkpoint completes
 		return func(s *story) *story {
 			s.form(0, 12).do(1, 89).gone(8*time.Second, ids...).unsaved = true
 			s.do(90, 169).unsaved = false
@@ -183,7 +183,7 @@ func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
 	}
 	for _, c := range []struct {
 		id           string
-		right, wrong func(*story) *story // wrong goes on from right; nil: there is none
+		right, wrong func(*story) *story // wrong continues the story of right; either may be nil
 	}{
 		{id: "G22", right: twice, wrong: func(s *story) *story { return last(s, func(e *training.Stepped) { e.Sum++ }) }},
 		{id: "G2", right: twice, wrong: func(s *story) *story {

@@ -1,6 +1,6 @@
-// Package training is the lab of the training platform in nodes/training: its topology, its workload, its admin
-// operations, and its guarantees and implementation checks G1 to G25, A1 to A3, R1 and R2. README.md explains the
-// design, and REFERENCE.md lists the guarantees.
+// Package training is the lab of the training platform in nodes/training. It defines the topology, the workload, the
+// admin operations, the guarantees and the implementation checks. README.md explains the design, and REFERENCE.md lists
+// the guarantees.
 package training
 
 import (
@@ -24,7 +24,7 @@ var readme string
 //go:embed REFERENCE.md
 var reference string
 
-// Lab returns the lab.
+// Lab returns the training lab.
 func Lab() labs.Lab {
 	o := &oracle{jobs: map[task]*process{}}
 	return standard.WithProtocol("", protocol(), labs.Lab{
@@ -35,17 +35,17 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1, // 1 judges R1 by kind
+		Edition:  1, // since edition 1, R1 also judges each kind of request separately
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
-		FailureIsFinal: true, // a job has an ID, under which it is one; all else changes nothing
+		FailureIsFinal: true, // a Submit is deduplicated by its ID, and other requests are safe to repeat
 
 		Operations: operations,
 		Resolve:    labs.Leader,
 		Guarantees: func(t nodes.Topology) []labs.Guarantee { return guarantees(t, o) },
-		// What some promises speak of has turns of its own.
+		// Faults that a particular guarantee needs are listed separately, so that they are picked more often.
 		Faults: append(slices.Clone(labs.SafetyFaults), "kill:zone:for=5s", "kill:zone:for=5500ms", "kill:zone:for=6s", "kill:zone:for=6500ms", "kill:zone:for=7s",
 			"kill:zone:for=8s", "kill:zone:for=9s",
 			"kill:one:for=6s", "kill:one:for=7s", "partition:region", "ops:resize", "duplicate:late"),
@@ -55,7 +55,8 @@ func Lab() labs.Lab {
 	})
 }
 
-// topology is a coordinator, a store and four workers in each rack. Coordinators share a zone, and so do stores.
+// topology returns three racks, each with a coordinator, a store and four workers. The coordinators form one zone and
+// the stores another, so kill:zone can kill all coordinators or all stores.
 func topology(n int) (nodes.Topology, error) {
 	if n != 0 && n != 18 {
 		return nodes.Topology{}, fmt.Errorf("training cannot run on %d nodes; it needs exactly 18: a coordinator, "+
@@ -76,8 +77,8 @@ func topology(n int) (nodes.Topology, error) {
 	return t, nil
 }
 
-// ground has the stores as a group too: of three that hold a checkpoint, one may be lost. So kill:zone takes all coordinators, or
-// all stores.
+// ground returns the fault targets. It treats the three stores as a group too, because a checkpoint survives the loss of
+// only one of them.
 func ground(t nodes.Topology) nemesis.Ground {
 	g := labs.Grouped(t, training.Groups(t))
 	g.Groups, g.First = append(g.Groups, training.PerRack(t, 1)), map[string]string{"kill": "one"}

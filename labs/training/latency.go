@@ -11,13 +11,14 @@ import (
 )
 
 const (
-	fresh        = 8 * training.BeatEvery                 // the age of a status
-	servedWithin = 300 * time.Millisecond                 // stores answer from a new checkpoint
-	savedWithin  = (training.SaveAhead + 2) * slowestStep // a requested checkpoint is whole
-	wholeWithin  = 100 * time.Millisecond                 // after its step, any checkpoint is whole
+	fresh        = 8 * training.BeatEvery                 // the maximum age of a status
+	servedWithin = 300 * time.Millisecond                 // time until stores answer from a new checkpoint
+	savedWithin  = (training.SaveAhead + 2) * slowestStep // time until a requested checkpoint is complete
+	wholeWithin  = 100 * time.Millisecond                 // time from a step until its checkpoint is complete
 )
 
-// steady returns the generation that was doing steps for the whole time between from and to, or nil.
+// steady returns the generation that was current throughout the given interval, if it had completed a step before that
+// interval. Otherwise it returns nil.
 func (f *facts) steady(from, to time.Duration) *generation {
 	g := f.during(from)
 	if g == nil || g != f.during(to) || g.by(from) == g.From {

@@ -11,9 +11,9 @@ import (
 	"faultlab/nodes/training"
 )
 
-const urgent = 8 // jobs of high priority that the nemesis can draw
+const urgent = 8 // the number of distinct high-priority jobs that the nemesis can submit
 
-// operations are what an administrator may ask, beside what every group of consensus can be asked for.
+// operations lists the admin operations of every Raft group, and those of the training platform.
 var operations = append(labs.Administered(training.Groups),
 	labs.Operation{
 		Kind: "ops", Name: "resize", About: "temporarily limit jobs to 4, 6 or 8 workers", Takes: 9 * time.Second,

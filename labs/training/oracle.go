@@ -7,14 +7,15 @@ import (
 	"faultlab/nodes/training/model"
 )
 
-// An oracle does what one process would that computes all ranks in a loop, and remembers what the weights came to after each
-// step. It shares the arithmetic with the platform, and nothing of what is distributed. Runs of the same jobs share it.
+// An oracle trains each job in a single process, which computes all ranks in a loop. It caches the weights after each
+// step, and the runs of one Lab share that cache. It shares the arithmetic with the nodes, but none of their distributed
+// logic.
 type oracle struct {
 	mu   sync.Mutex
 	jobs map[task]*process
 }
 
-// A task is all of a job that its weights depend on.
+// A task holds the parameters of a job on which its weights depend.
 type task struct {
 	seed     uint64
 	compress bool
@@ -25,17 +26,17 @@ type process struct {
 	kept          [model.Parts][]float64
 	first, second [model.Parts][]float64
 	carried       [training.Ranks][]int64
-	after         []weights // by step
+	after         []weights // the weights after each step
 }
 
-// Weights are what those of each part add up to, and all of them together.
+// weights holds a model's weights after a step, with the checksum of each part and of the whole model.
 type weights struct {
 	parts [model.Parts]uint64
 	all   string
 	whole [model.Parts][]float64
 }
 
-// after returns the weights after a step; 0: those that a job begins with.
+// after returns a job's weights after a step. Step 0 gives the initial weights.
 func (o *oracle) after(job training.Submit, step int) weights {
 	o.mu.Lock()
 	defer o.mu.Unlock()

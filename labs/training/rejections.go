@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/training"
 )
 
-// possible reports whether a request is valid and can be done.
+// possible reports whether a request is valid and can be fulfilled.
 func possible(in any) bool {
 	switch b := in.(type) {
 	case training.Submit:
@@ -25,8 +25,9 @@ func possible(in any) bool {
 	return true
 }
 
-// layout tries all layouts there are. Weights and gradients, 4 bytes of each weight, fill half of the memory at most, and moments, 12
-// bytes, a quarter.
+// layout finds the best layout by exhaustive search. can is false if the request is invalid or no layout fits. Weights
+// and gradients take 4 bytes per weight, and may fill half of the memory. Moments take 12 bytes per weight, and may fill
+// a quarter.
 func layout(b training.Fit) (best training.Layout, can bool) {
 	if b.Parameters < 1 || b.MemoryGB < 1 || b.MemoryGB > 1e6 {
 		return best, false

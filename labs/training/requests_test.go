@@ -32,7 +32,7 @@ func TestImpossibleReadOfWeightsIsRefused(t *testing.T) {
 func FuzzRequests(f *testing.F) {
 	requestfuzz.Fuzz(f, requestfuzz.Design{Lab: Lab(), Waits: func(request, reply any) bool {
 		switch request.(type) {
-		case training.Next, training.Weights: // a job has no checkpoint until it is submitted and has had its turn
+		case training.Next, training.Weights: // a job has no checkpoint until it has been submitted and has run
 			_, waits := reply.(replicated.NotNow)
 			return waits
 		}

@@ -10,6 +10,8 @@ import (
 	"faultlab/nodes/training"
 )
 
+// ownJob judges G9. It checks that request ids and job names correspond one to one, that each status is consistent with
+// its job, and that a job's last checkpoint never goes back.
 func ownJob(h *history.History) history.Result {
 	jobs, names, accepted := map[string]training.Submit{}, map[string]string{}, map[string]time.Duration{}
 	for i := range h.Ops {

@@ -9,9 +9,9 @@ import (
 	"faultlab/nodes/training/model"
 )
 
-// This file judges what was computed: weights, checkpoints and samples.
+// This file judges the results of training: weights, checkpoints and samples.
 
-const learnedAfter = 200 // steps
+const learnedAfter = 200 // the number of steps after which the model must beat the baseline
 
 // submitted returns the jobs that clients submitted, by their names.
 func submitted(h *history.History) map[string]training.Submit {
@@ -190,7 +190,8 @@ func fenced(f *facts) history.Result {
 	return judging.EnoughInFault(r, late, 1, "messages arrived from an earlier assignment of workers")
 }
 
-// memoryBound relies on the workers' own counts. A job has its weights, one gradient per slot, and two moments.
+// memoryBound judges G6 from the workers' own counts. A job's state consists of its weights, one gradient per slot, and
+// two moments.
 func memoryBound(f *facts) history.Result {
 	const most = (1 + training.Slots + 2) * model.Total / 2
 	few, highest := 0, 0

@@ -14,31 +14,33 @@ import (
 )
 
 const (
-	firstSteps = 210 // of the first job, which is to learn something
-	queued     = 2   // jobs that wait or are under way, as long as clients ask
+	firstSteps = 210 // the steps of the first job, which must be long enough for the model to learn
+	queued     = 2   // clients submit a new job while fewer than this many are unfinished
 )
 
 var texts = []string{"the ca", "otter swim", "queen l", "a", "", "Zebra 7 "}
 
-// Models and accelerators, some of which just fit each other.
+// The model sizes and accelerator memories for Fit requests. Some combinations fit exactly.
 var (
 	parameters = []int64{0, 1, 1e9, 1e10, 2e10, 4e10, 3e11, 1e12, 7e12, 1e13, 2e13, 1e18}
 	memories   = []int64{0, 1, 48, 80, 80, 192, 1e6, 1e6 + 1}
 )
 
-// edges are the least and the most that can be asked for, and what is just beyond. Clients ask in the end, since some of it takes long.
+// edges holds requests at and just beyond the allowed limits. Clients send them only in the final phase, because some
+// start a long job.
 var edges = []any{
 	training.Submit{Steps: 1, Exchange: "ring"}, training.Submit{Steps: 10000, Exchange: "servers"}, training.Resize{Workers: 4}, training.Resize{Workers: 12},
 	training.Submit{Exchange: "ring"}, training.Submit{Steps: 10001, Exchange: "servers"}, training.Resize{Workers: 3}, training.Resize{Workers: 13},
 	training.Submit{Steps: 9, Exchange: "mail"},
 }
 
-// A workload has clients submit jobs, one long and then shorter ones, and ask how far they are, for letters and for weights.
+// A workload makes clients submit one long job and then shorter ones. Clients also request job status, predictions and
+// checksums of the weights.
 type workload struct {
 	t     nodes.Topology
-	asked int                        // jobs
-	open  map[string]training.Submit // that were accepted and are not done, as far as anybody was told
-	named []string                   // jobs that have a checkpoint
+	asked int                        // the number of jobs submitted so far
+	open  map[string]training.Submit // the accepted jobs that no client has seen finished
+	named []string                   // the jobs that are known to have a checkpoint
 	final map[nodes.ID]int
 }
 
@@ -46,7 +48,8 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{t: t, open: map[string]training.Submit{}, final: map[nodes.ID]int{}}
 }
 
-// Next has a client ask.
+// Next returns a client's next request. In the final phase, each client reads a job's weights, and then sends one of
+// edges.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final {
 		if w.final[c.ID]++; w.final[c.ID] == 1 {
@@ -65,7 +68,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		if c.Rand.IntN(2) == 0 {
 			b.Exchange = "servers"
 		}
-		if w.asked == 2 { // the shortest there is
+		if w.asked == 2 { // the second job has the minimum length
 			b.Steps = 1
 		} else if w.asked > 2 {
 			b.Steps = 60 + c.Rand.IntN(60)
@@ -73,11 +76,11 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return w.near(c, 0, b), true
 	}
 	switch n := c.Rand.IntN(100); {
-	case n == 0: // there is no such job, and never will be
+	case n == 0: // this job never exists
 		return w.near(c, 0, training.Status{Job: "j0"}), true
 	case n == 1:
 		return w.near(c, 0, training.Submit{ID: fmt.Sprint(c.ID, "/", c.Number), Exchange: "ring"}), true
-	case n == 2 && len(w.open) > 0: // as who has not heard the answer would
+	case n == 2 && len(w.open) > 0: // resubmit a job, as a client would after a lost reply
 		return w.near(c, 0, w.open[slices.Min(slices.Collect(maps.Keys(w.open)))]), true
 	case n == 3:
 		return w.near(c, 0, training.Save{}), true
@@ -97,7 +100,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return w.near(c, 1, training.Next{Job: w.job(c), Text: texts[c.Rand.IntN(len(texts))]}), true
 }
 
-// job is one that has a checkpoint, or the first one.
+// job returns a random job that has a checkpoint, or the first job if none is known to have one.
 func (w *workload) job(c *labs.Client) string {
 	if len(w.named) == 0 {
 		return "j1"
@@ -105,13 +108,13 @@ func (w *workload) job(c *labs.Client) string {
 	return w.named[c.Rand.IntN(len(w.named))]
 }
 
-// near is a request to the coordinators or the stores, that of the client's rack first.
+// near returns a request to the coordinators (place 0) or the stores (place 1). It tries the client's own rack first.
 func (w *workload) near(c *labs.Client, place int, body any) labs.Request {
 	all, first := training.PerRack(w.t, place), slices.Index(w.t.Regions(), c.Region)
 	return labs.Request{Body: body, To: slices.Concat(all[first:], all[:first]), Wait: 300 * time.Millisecond, Deadline: time.Second}
 }
 
-// Done notes which jobs there are.
+// Done records which jobs were accepted, have a checkpoint, or have finished.
 func (w *workload) Done(_ *labs.Client, op *history.Op) {
 	switch out := op.Out.(type) {
 	case training.Accepted:

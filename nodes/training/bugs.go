@@ -2,7 +2,7 @@ package training
 
 import "faultlab/nodes"
 
-// The known mistakes. The last four are our own.
+// The known bugs. The last four were invented for this lab.
 const (
 	shardsFirst = "shards-before-tying"
 	meanOfMeans = "mean-of-means"

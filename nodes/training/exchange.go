@@ -7,34 +7,34 @@ import (
 	"faultlab/nodes/training/model"
 )
 
-// What ranks send each other once all texts are through, in this order.
+// The kinds of pieces that ranks exchange after the last micro-batch of a step, in order.
 const (
-	ties   = "tie"     // the gradient of letters that the other stage keeps
-	adds   = "add"     // gradients of the weights that another slot moves, or what they come to so far
-	moves  = "move"    // weights that a slot has moved
-	spells = "letters" // weights of letters that the other stage keeps
+	ties   = "tie"     // gradients of embeddings, for the stage that owns them
+	adds   = "add"     // gradients of a shard, or their partial sum, for the slot that owns the shard
+	moves  = "move"    // the updated weights of a slot's shard
+	spells = "letters" // updated embeddings, from the stage that owns them
 )
 
-// An exchange is how far a rank has come with the gradients of a step.
+// An exchange is a rank's progress in the gradient exchange of one step.
 type exchange struct {
-	ready    bool    // all texts are through
-	tied     []int64 // from the other stage
-	own      []int64 // the gradient of what the part keeps; nil: it is not known yet
-	carried  []int64 // what is left of it for later steps
-	early    []Piece // gradients that came before that
-	total    []int64 // of the weights that this slot moves
-	added    int     // pieces in it
+	ready    bool    // all micro-batches are done
+	tied     []int64 // the embedding gradients from the other stage
+	own      []int64 // the gradient of the weights that the part owns; nil until tie has run
+	carried  []int64 // the residual that compression holds back for later steps
+	early    []Piece // gradients from other slots that arrived before own was set
+	total    []int64 // the gradient of this slot's shard, summed over the slots so far
+	added    int     // the number of pieces added to total
 	moved    [Slots]bool
 	lettered bool
 	sent     int // bytes of gradients that this rank has sent in this step
 }
 
-// shard is which of the weights that a part keeps a slot moves.
+// shard returns the range of a part's own weights that the given slot updates.
 func shard(p model.Part, slot int) (from, to int) {
 	return slot * p.Keeps() / Slots, (slot + 1) * p.Keeps() / Slots
 }
 
-// tell gives the other stage the gradient of the letters that it keeps.
+// tell starts the exchange. It sends the other stage the gradients of the embeddings that the other stage owns.
 func (r *rank) tell(env nodes.Env) {
 	from, to, _ := r.part.Rest()
 	r.ready = true
@@ -42,7 +42,7 @@ func (r *rank) tell(env nodes.Env) {
 	r.tie(env)
 }
 
-// add takes in a piece of the exchange.
+// add handles a piece of the gradient exchange.
 func (r *rank) add(env nodes.Env, p Piece) {
 	switch p.Kind {
 	case ties:
@@ -70,7 +70,8 @@ func (r *rank) add(env nodes.Env, p Piece) {
 	}
 }
 
-// tie adds up both stages' gradients of letters, before anything is divided among slots.
+// tie adds up both stages' gradients of the tied embeddings, once both are known. This must happen before the gradient
+// is sharded. tie then compresses the gradient if the job requires it, and starts to send the other slots their shards.
 func (r *rank) tie(env nodes.Env) {
 	if !r.ready || r.tied == nil {
 		return
@@ -106,7 +107,8 @@ func (r *rank) tie(env nodes.Env) {
 	}
 }
 
-// give sends gradients of the weights that a slot moves, without the zeros if they are compressed.
+// give sends the gradients of one shard to another slot. The parameter of is the slot that owns the shard. With
+// compression, zeros are omitted.
 func (r *rank) give(env nodes.Env, to, of int, sums []int64) {
 	p := Piece{Kind: adds, Of: of, Sums: slices.Clone(sums)}
 	if r.w.Task.Compress {
@@ -121,13 +123,14 @@ func (r *rank) give(env nodes.Env, to, of int, sums []int64) {
 	r.send(env, peer(to, r.part), p)
 }
 
-// sum adds gradients from another slot. In a ring they go on, with this slot's own, until they reach the one that moves the weights.
+// sum handles gradients from another slot. In a ring, it adds this slot's gradients to those of another slot's shard,
+// and forwards the result. For this slot's own shard, it updates the weights once the sum is complete.
 func (r *rank) sum(env nodes.Env, p Piece) {
 	if p.Of != r.slot {
 		from, to := shard(r.part, p.Of)
 		sums := slices.Clone(r.own[from:to])
 		merge(sums, p)
-		r.give(env, p.Of, p.Of, sums) // of three slots the next one is the last one
+		r.give(env, p.Of, p.Of, sums) // with three slots, the next slot in the ring is the owner
 		return
 	}
 	merge(r.total, p)
@@ -145,7 +148,8 @@ func merge(sums []int64, p Piece) {
 	}
 }
 
-// update moves this slot's weights, with the moments from disk.
+// update applies the optimizer to this slot's shard, using the moments on disk. It sends the new weights to the other
+// slots, directly or around the ring.
 func (r *rank) update(env nodes.Env) {
 	m := r.load(env)
 	kept, _ := r.part.Kept()
@@ -161,7 +165,8 @@ func (r *rank) update(env nodes.Env) {
 	r.move(env, r.slot)
 }
 
-// move notes that a slot's weights are new. With the last of them the other stage is told of its letters.
+// move records that a slot's shard has been updated. After the last shard, it sends the embeddings that this part owns
+// to the other stage.
 func (r *rank) move(env nodes.Env, slot int) {
 	r.moved[slot] = true
 	if r.moved != [Slots]bool{true, true, true} {
@@ -173,7 +178,8 @@ func (r *rank) move(env nodes.Env, slot int) {
 	r.end(env)
 }
 
-// end ends a step once all weights are new, and begins the next one.
+// end completes the step once all of the rank's weights are updated. It takes a checkpoint chunk if one is due, and
+// starts the next step.
 func (r *rank) end(env nodes.Env) {
 	if !r.lettered || r.moved != [Slots]bool{true, true, true} {
 		return

@@ -2,16 +2,18 @@ package training
 
 import "faultlab/nodes/replicated"
 
-// How a real model is laid out: what is left of an accelerator's memory is for what the way forward leaves for the way back.
+// The assumptions for the layout of a realistic model. The last quarter of an accelerator's memory is left for
+// activations.
 const (
-	perWeight = 4  // bytes of a weight and its gradient, which each copy has: half of the memory
-	perMoment = 12 // bytes of what the optimizer keeps, which copies share: a quarter
-	machine   = 8  // accelerators that share a matrix at most: those of one machine
+	perWeight = 4  // bytes for a weight and its gradient, in every replica; they may fill half of the memory
+	perMoment = 12 // bytes of optimizer state per weight, sharded over the replicas; they may fill a quarter
+	machine   = 8  // the maximum tensor parallelism: the accelerators of one machine
 	stages    = 128
 )
 
-// layout is that with the fewest accelerators, all in powers of two; of those with as many, the one with the fewest stages, which
-// wait for each other. A matrix is shared before stages are added.
+// layout returns the Layout with the fewest accelerators, using only powers of two, or a refusal. In a tie it picks the
+// layout with the fewest stages, because stages wait for each other. It therefore increases tensor parallelism before it
+// adds stages.
 func (b Fit) layout() any {
 	if b.Parameters < 1 || b.MemoryGB < 1 || b.MemoryGB > 1e6 {
 		return replicated.Refused{Why: "a model has parameters, and an accelerator has a gigabyte of memory or more"}
@@ -33,12 +35,12 @@ func (b Fit) layout() any {
 	return l
 }
 
-// holds says that each accelerator has room for its weights and gradients.
+// holds reports whether each accelerator has room for its weights and gradients.
 func (l Layout) holds(b Fit) bool {
 	return 2*perWeight*float64(b.Parameters) <= float64(l.Tensor*l.Pipeline)*float64(b.MemoryGB)*1e9
 }
 
-// shares says that it has room for its share of the moments.
+// shares reports whether each accelerator has room for its share of the optimizer state.
 func (l Layout) shares(b Fit) bool {
 	return 4*perMoment*float64(b.Parameters) <= float64(l.Tensor*l.Pipeline*l.Data)*float64(b.MemoryGB)*1e9
 }

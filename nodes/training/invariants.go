@@ -8,10 +8,11 @@ import (
 	"faultlab/nodes/training/model"
 )
 
-// What always holds, and what workers tell of themselves that no client can see. A breach is a mistake of ours, so it panics. With a
-// known mistake nobody looks: that one is to be caught by what is seen from outside.
+// This file holds the invariants of the nodes, and the measurements that workers report because no client can see them.
+// A violation is a bug in this package, so it panics. The invariants of coordinators and workers are not checked when a
+// known bug is enabled, because the lab must find that bug.
 
-// Holds panics if the state is none that the log can lead to.
+// Holds panics if no sequence of log entries can lead to the state.
 func (s *state) Holds() {
 	if s.Job > 0 {
 		checkHosts(s.Hosts)
@@ -52,14 +53,15 @@ func (s *store) found() (f Found) {
 	return f
 }
 
-// lookAtDisk has the disk checked now and then.
+// lookAtDisk calls checkDisk if the store has written at least 8 checkpoints' worth of records since the last check.
 func (s *store) lookAtDisk() {
 	if s.last >= s.checked+8*Ranks {
 		s.checkDisk()
 	}
 }
 
-// checkDisk panics if a store would not have after its next start what it has now.
+// checkDisk panics if a restart would recover another state than the store has in memory, or if the store still has a
+// chunk of an outdated checkpoint.
 func (s *store) checkDisk() {
 	s.checked = s.last
 	has := &store{log: s.log}
@@ -80,18 +82,18 @@ func (s *store) checkDisk() {
 	}
 }
 
-// A took is what a rank took in during a step.
+// A took records the pieces that a rank has received in the current step.
 type took struct {
-	oldest int                // generation of it
-	pieces [len(kinds)]uint64 // a bit for each rank that sends, and what it speaks of
+	oldest int                // the oldest generation of any of them
+	pieces [len(kinds)]uint64 // by kind, one bit for each combination of Piece.From and Piece.Of
 }
 
 var kinds = [...]string{reads, learns, scores, ties, adds, moves, spells}
 
-// fresh begins with nothing.
+// fresh clears the record of received pieces for a new step.
 func (r *rank) fresh() { r.took = took{oldest: r.w.Generation} }
 
-// check panics if a piece comes too late, or for the second time.
+// check records a received piece. It panics if the piece is for an earlier step, or is a duplicate.
 func (r *rank) check(p Piece) {
 	r.oldest = min(r.oldest, p.Generation)
 	if r.w.bug != "" {
@@ -105,16 +107,16 @@ func (r *rank) check(p Piece) {
 	*all |= bit
 }
 
-// Seen is what a worker has counted since it last told.
+// seen holds a worker's counts since its last Stepped event.
 type seen struct {
-	late int // pieces of older generations
+	late int // dropped pieces of older generations
 }
 
 func (w *worker) turnedAway() { w.late++ }
 
 func (r *rank) gave(p Piece) { r.sent += 8*len(p.Sums) + 2*len(p.At) }
 
-// did tells of a step that is over.
+// did emits the Stepped event for the step that the rank has completed.
 func (r *rank) did(env nodes.Env) {
 	w := r.w
 	e := Stepped{Generation: w.Generation, Step: r.step, Rank: r.number, Sum: model.Sum(w.whole[r.part]), Oldest: r.oldest, Late: w.late, Held: w.holds(), Sent: r.sent}
@@ -127,8 +129,8 @@ func (r *rank) did(env nodes.Env) {
 	w.late = 0
 }
 
-// holds counts the numbers that a worker has in memory in the middle of a step: weights, gradients with that of the text under
-// way, and the moments that are being moved.
+// holds returns how many numbers a worker has in memory in the middle of a step. It counts the weights, the summed
+// gradients, the current micro-batch's gradient, the moments of one shard, and any loaded chunks.
 func (w *worker) holds() int {
 	n, moving := len(w.gradient), 0
 	for _, r := range w.ranks {

@@ -10,39 +10,40 @@ import (
 )
 
 const (
-	silent    = 20 // ticks of 50 ms after which a worker counts as gone
-	tellsEach = 10 // ticks between two words to the stores
-	ahead     = 4  // steps to one that was asked for: by then all workers know
+	silent    = 20 // ticks of 50 ms without a heartbeat after which a worker counts as failed
+	tellsEach = 10 // ticks between two Wholes messages to the stores
+	ahead     = 4  // steps from a Save to its checkpoint, so that all workers learn of it in time
 )
 
-// A leader knows which workers are there, and hear each other. It begins with the best: all have just been heard.
+// A leader is the logic of the coordinators' leader. It tracks which workers are alive and can reach each other. A new
+// leader collects heartbeats for one timeout before it starts any generation.
 type leader struct {
 	s       *state
 	l       *replicated.Lead
 	t       nodes.Topology
 	workers []nodes.ID
 	ticks   int
-	heard   map[nodes.ID]int // when, in ticks
+	heard   map[nodes.ID]int // the tick of each worker's last heartbeat
 	said    map[nodes.ID]Beat
 	beats   serial.Filter[nodes.ID] // a late duplicate of a beat must not revive a worker
 	plan
 }
 
-// A plan is what a leader has under way in a generation.
+// A plan is the leader's pending work in one generation.
 type plan struct {
 	of      int                    // the generation
-	chunks  map[int]map[int]uint64 // sums of those that two stores have, by step and rank
-	forming bool                   // the next one is proposed
-	saving  int                    // the step of the checkpoint that is proposed
-	extra   int                    // a step after which there is to be one, since an administrator has asked
+	chunks  map[int]map[int]uint64 // checksums of the chunks that are on two stores, by step and rank
+	forming bool                   // the next generation has been proposed
+	saving  int                    // the step of the checkpoint that has been proposed, or 0
+	extra   int                    // the step of the additional checkpoint that Save has requested
 }
 
-// Lead implements what package replicated asks of a state whose leader does more than its log says.
+// Lead returns the leader-only logic. Package replicated calls it when this member starts to lead.
 func (s *state) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 	d := &leader{
 		s: s, l: l, t: env.Topology(), workers: Workers(env.Topology()), heard: map[nodes.ID]int{}, said: map[nodes.ID]Beat{}, plan: newPlan(s.Generation),
 	}
-	for _, id := range d.workers { // those that told the one before would find out too late
+	for _, id := range d.workers { // announce the new leader, or the workers would find it too late
 		env.Send(id, replicated.Relayed{Group: Coordinators, Leader: env.ID()})
 	}
 	return d
@@ -50,14 +51,14 @@ func (s *state) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 
 func newPlan(generation int) plan { return plan{of: generation, chunks: map[int]map[int]uint64{}} }
 
-// Asked answers how far a job is, and begins what changes something.
+// Asked answers Status and Save after confirming the leadership. It proposes all other requests to the log.
 func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	switch b := request.(type) {
 	case Status:
 		d.l.Confirm(env, a, func(nodes.Env) any { return d.status(b.Job) })
 	case Save:
 		d.l.Confirm(env, a, func(nodes.Env) any {
-			if last := d.step(); d.s.Job > 0 && d.extra <= last { // or one is about to be made
+			if last := d.step(); d.s.Job > 0 && d.extra <= last { // otherwise a requested checkpoint is still pending
 				d.extra = min(last+ahead, d.s.Jobs[d.s.Job-1].Steps)
 			}
 			return replicated.Done{}
@@ -85,7 +86,7 @@ func (d *leader) status(job string) any {
 	return at
 }
 
-// step is the last one that a worker of this generation has told of.
+// step returns the highest step that a worker of the current generation has reported.
 func (d *leader) step() (last int) {
 	for _, id := range d.s.Hosts {
 		if b := d.said[id]; b.Generation == d.s.Generation {
@@ -95,7 +96,8 @@ func (d *leader) step() (last int) {
 	return last
 }
 
-// Told hears a worker, and tells it what it is to do.
+// Told handles a worker's heartbeat, and replies with the current assignment. It also collects the chunks that the
+// worker has saved, and proposes a checkpoint once the chunks of all ranks are saved.
 func (d *leader) Told(env nodes.Env, message any) {
 	b, ok := message.(Beat)
 	if !ok || !d.beats.Fresh(b.Worker, b.Serial) {
@@ -128,7 +130,7 @@ func (d *leader) assignment() Assign {
 	return a
 }
 
-// whole logs a checkpoint, since two stores have each of its chunks.
+// whole proposes to record the checkpoint of a step as complete. Each of its chunks must be on two stores.
 func (d *leader) whole(env nodes.Env, step int) {
 	sums := make([]uint64, Ranks)
 	for rank := range sums {
@@ -139,7 +141,8 @@ func (d *leader) whole(env nodes.Env, step int) {
 	maps.DeleteFunc(d.chunks, func(s int, _ map[int]uint64) bool { return s <= step })
 }
 
-// Applied goes on after an entry of the log: with what was waiting for a checkpoint.
+// Applied reacts to an applied log entry. It announces a new generation to the workers. After a checkpoint, it notifies
+// the stores, and starts any planned change that was waiting for the checkpoint.
 func (d *leader) Applied(env nodes.Env) {
 	if d.of != d.s.Generation {
 		d.plan = newPlan(d.s.Generation)
@@ -149,12 +152,12 @@ func (d *leader) Applied(env nodes.Env) {
 	}
 	if d.saving != 0 && d.s.Jobs[d.s.Job-1].Saved == d.saving {
 		d.saving = 0
-		d.tell(env) // before anybody can ask a store for it
+		d.tell(env) // at once, before a worker or a client requests the checkpoint from a store
 		d.look(env, true)
 	}
 }
 
-// Tick looks whether all is well.
+// Tick starts a new generation if one is needed, and periodically notifies the stores of the complete checkpoints.
 func (d *leader) Tick(env nodes.Env) {
 	d.ticks++
 	d.look(env, false)
@@ -163,12 +166,13 @@ func (d *leader) Tick(env nodes.Env) {
 	}
 }
 
-// look begins a generation where this one cannot go on. What is but better waits until a checkpoint was just saved, so that no step is
-// done twice for it: another job whose turn it is, and more workers or fewer.
+// look proposes a new generation if the current job has finished, or one of its workers has failed or restarted. A
+// planned change, to another job or another number of workers, happens only if saved is true. That means that a
+// checkpoint has just completed, so the change repeats as few steps as possible.
 func (d *leader) look(env nodes.Env, saved bool) {
 	turn := d.s.turn()
 	if d.forming || turn == 0 || d.ticks < silent {
-		return // a new leader has to hear the workers first
+		return // a new leader must first collect the workers' heartbeats
 	}
 	there := d.there()
 	over, lost := d.s.Job == 0 || d.s.Jobs[d.s.Job-1].done(), false
@@ -191,7 +195,8 @@ func (d *leader) look(env nodes.Env, saved bool) {
 	d.l.Propose(env, replicated.Asker{}, f)
 }
 
-// there are the workers that are heard and hear each other: those who have work, and of the others all who can join them.
+// there returns a set of live workers that can all reach each other. It prefers the workers of the current generation,
+// and adds each idle worker that can reach all those chosen so far.
 func (d *leader) there() (all []nodes.ID) {
 	var idle, busy []nodes.ID
 	for _, id := range d.workers {
@@ -214,7 +219,7 @@ func (d *leader) there() (all []nodes.ID) {
 	return slices.DeleteFunc(slices.Clone(d.workers), func(id nodes.ID) bool { return !slices.Contains(left, id) })
 }
 
-// tell tells the stores which checkpoints are whole.
+// tell sends the last complete checkpoint of each job to all stores.
 func (d *leader) tell(env nodes.Env) {
 	var all []Checkpoint
 	for i := range d.s.Jobs {
@@ -227,8 +232,8 @@ func (d *leader) tell(env nodes.Env) {
 	}
 }
 
-// Busy has the leader count ticks.
+// Busy always returns true, so that Tick is called even when no request is waiting.
 func (d *leader) Busy() bool { return true }
 
-// Resign forgets all: the next leader hears the workers for itself.
+// Resign does nothing. The next leader rebuilds its state from the workers' heartbeats.
 func (d *leader) Resign(nodes.Env) {}

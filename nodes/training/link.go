@@ -6,20 +6,20 @@ import (
 	"faultlab/nodes"
 )
 
-// A link is what this worker and another one have sent each other in a generation. Pieces may be lost, and come twice or in any
-// order: each is sent again until the other has all up to it.
+// A link is the state of the reliable channel to another worker, in one generation. Pieces may be lost, duplicated or
+// reordered. Each piece is retransmitted until a cumulative acknowledgement covers it.
 type link struct {
-	heard int // the beat at which the other was heard last
+	heard int // the beat at which the last message from the other worker arrived
 
 	sent uint64
-	open []Piece // that the other may not have
-	when []int   // the beats at which they were sent
+	open []Piece // the pieces that are not acknowledged yet
+	when []int   // the beat at which each of them was last sent
 
-	got   uint64   // all up to here have come
-	ahead []uint64 // and these
+	got   uint64   // all pieces up to this number have arrived
+	ahead []uint64 // the numbers above got that have arrived
 }
 
-// renew forgets all but whether the other is there.
+// renew resets the link for a new generation. It keeps only the time of the last message.
 func (l *link) renew() { *l = link{heard: l.heard} }
 
 func (l *link) send(env nodes.Env, to nodes.ID, p Piece, beat int) {
@@ -29,7 +29,8 @@ func (l *link) send(env nodes.Env, to nodes.ID, p Piece, beat int) {
 	env.Send(to, p)
 }
 
-// acked hears up to where the other has all, and sends again what should have come by now.
+// acked handles the acknowledgement of all pieces up to got. It retransmits each remaining piece that was last sent more
+// than one beat ago.
 func (l *link) acked(env nodes.Env, to nodes.ID, got uint64, beat int) {
 	has := 0
 	for has < len(l.open) && l.open[has].Number <= got {
@@ -45,7 +46,7 @@ func (l *link) acked(env nodes.Env, to nodes.ID, got uint64, beat int) {
 	}
 }
 
-// take says whether a piece has not come before.
+// take records the arrival of a piece, and reports whether the piece is new rather than a duplicate.
 func (l *link) take(number uint64) bool {
 	if number <= l.got || slices.Contains(l.ahead, number) {
 		return false

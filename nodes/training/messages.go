@@ -2,9 +2,9 @@ package training
 
 import "faultlab/nodes"
 
-// What clients ask, and are answered. Jobs are asked for at any node, weights and letters at a store.
+// Client requests and their replies. Weights and Next must be sent to a store. Any node accepts the other requests.
 type (
-	// Submit asks for a training. With the same ID it is one job.
+	// Submit requests a training job. Requests with the same ID create only one job.
 	Submit struct {
 		ID       string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Steps    int    `json:"steps" doc:"The number of training steps."`
@@ -13,15 +13,15 @@ type (
 		Compress bool   `json:"compress,omitempty" doc:"Compresses the gradients."`
 		Priority int    `json:"priority,omitempty" doc:"A job with a higher priority preempts one with a lower priority."`
 	}
-	// Accepted answers it.
+	// Accepted is the reply to Submit.
 	Accepted struct {
 		Job string `json:"job" doc:"The name of the job."`
 	}
-	// Status asks how far a job is.
+	// Status requests the progress of a job.
 	Status struct {
 		Job string `json:"job" doc:"The job."`
 	}
-	// At answers it.
+	// At is the reply to Status.
 	At struct {
 		Step       int     `json:"step" doc:"The last step that a worker has reported."`
 		Generation int     `json:"generation" doc:"Rises whenever the job gets a new set of workers."`
@@ -29,32 +29,32 @@ type (
 		Loss       float64 `json:"loss,omitempty" doc:"The last reported loss."`
 		Saved      int     `json:"saved" doc:"The step of the last complete checkpoint."`
 	}
-	// Weights asks what the weights of a job's last checkpoint add up to, and how good they are.
+	// Weights requests the checksum and the loss of the weights in a job's last checkpoint.
 	Weights struct {
 		Job string `json:"job" doc:"The job."`
 	}
-	// Summed answers it.
+	// Summed is the reply to Weights.
 	Summed struct {
 		Step int     `json:"step" doc:"The step of the checkpoint."`
 		Sum  string  `json:"sum" doc:"The checksum of the weights."`
 		Loss float64 `json:"loss" doc:"The loss on text that was not used for training."`
 	}
-	// Next asks for the letter that probably follows a text.
+	// Next requests the most probable next letter of a text, according to a job's last checkpoint.
 	Next struct {
 		Job  string `json:"job" doc:"The job."`
 		Text string `json:"text" doc:"The text so far."`
 	}
-	// Letter answers it.
+	// Letter is the reply to Next.
 	Letter struct {
 		Step   int    `json:"step" doc:"The step of the checkpoint that was used."`
 		Letter string `json:"letter" doc:"The most probable next letter."`
 	}
-	// Fit asks how a model of some size is laid out on accelerators with so much memory.
+	// Fit requests a layout for a model of the given size, on accelerators with the given memory.
 	Fit struct {
 		Parameters int64 `json:"parameters" doc:"The number of parameters."`
 		MemoryGB   int64 `json:"memory_gb" doc:"The memory of one accelerator in GB."`
 	}
-	// Layout answers it: so many accelerators share a matrix, are the stages of a copy, and are copies.
+	// Layout is the reply to Fit. It gives the degrees of tensor, pipeline and data parallelism.
 	Layout struct {
 		Tensor   int `json:"tensor" doc:"The number of accelerators that share a matrix."`
 		Pipeline int `json:"pipeline" doc:"The number of pipeline stages."`
@@ -62,48 +62,48 @@ type (
 	}
 )
 
-// What an administrator asks.
+// Admin requests.
 type (
-	// Resize says how many workers a job may have, from its next checkpoint on.
+	// Resize limits the number of workers of a job, from its next checkpoint on.
 	Resize struct {
 		Workers int `json:"workers" doc:"The maximum number of workers."`
 	}
-	// Save asks for a checkpoint soon, and not only after ten steps.
+	// Save requests a checkpoint ahead of the regular schedule.
 	Save struct{}
 )
 
-// Entries of the log that no client asks for.
+// Log entries that the leader proposes by itself.
 type (
-	// Form begins a generation.
+	// Form starts a generation.
 	Form struct {
 		Generation int        `json:"generation"`
-		Job        int        `json:"job"`            // its number, from 1
-		Hosts      []nodes.ID `json:"hosts"`          // by rank
-		Lives      []uint64   `json:"lives"`          // of the hosts: one that has started again has nothing in memory
-		Lost       bool       `json:"lost,omitempty"` // the last one ended since a worker was gone
+		Job        int        `json:"job"`            // the job's number, from 1
+		Hosts      []nodes.ID `json:"hosts"`          // the worker that hosts each rank
+		Lives      []uint64   `json:"lives"`          // the incarnation of each host; a restarted worker has lost its state
+		Lost       bool       `json:"lost,omitempty"` // the previous generation ended because a worker failed
 	}
-	// Whole says that two stores have each chunk of a checkpoint.
+	// Whole records that a checkpoint is complete: each of its chunks is on two stores.
 	Whole struct {
 		Generation int      `json:"generation"`
 		Step       int      `json:"step"`
-		Sums       []uint64 `json:"sums"` // of the chunks, by rank
+		Sums       []uint64 `json:"sums"` // the checksums of the chunks, by rank
 	}
 )
 
-// What nodes tell each other.
+// Messages between nodes.
 type (
-	// Beat is what a worker tells the leader of the coordinators.
+	// Beat is a worker's heartbeat to the coordinators' leader. It reports the worker's progress and connectivity.
 	Beat struct {
 		Worker     nodes.ID   `json:"worker"`
 		Life       uint64     `json:"life"`
 		Generation int        `json:"generation"`
 		Step       int        `json:"step"`
 		Loss       float64    `json:"loss,omitempty"`
-		Deaf       []nodes.ID `json:"deaf,omitempty"` // workers that it does not hear
+		Deaf       []nodes.ID `json:"deaf,omitempty"` // the workers from which this one gets no messages
 		Saved      []Stored   `json:"saved,omitempty"`
-		Serial     uint64     `json:"serial,omitempty"` // orders the worker's beats
+		Serial     uint64     `json:"serial,omitempty"` // a sequence number, for dropping outdated heartbeats
 	}
-	// Assign answers it: who computes what, and from which checkpoint on.
+	// Assign is the reply to Beat. It names the current generation, the host of each rank, and the checkpoint to load.
 	Assign struct {
 		Generation int        `json:"generation"`
 		Job        string     `json:"job"`
@@ -112,51 +112,52 @@ type (
 		Sums       []uint64   `json:"sums,omitempty"`
 		Hosts      []nodes.ID `json:"hosts,omitempty"`
 		Lives      []uint64   `json:"lives,omitempty"`
-		Extra      int        `json:"extra,omitempty"` // a step after which there is a checkpoint too
+		Extra      int        `json:"extra,omitempty"` // the step of an additional checkpoint that Save has requested
 	}
-	// Ping tells another worker that this one is there, and up to which piece it has all.
+	// Ping is a heartbeat between workers. It acknowledges all pieces up to the number Got.
 	Ping struct {
 		Generation int    `json:"generation"`
 		Got        uint64 `json:"got"`
 	}
-	// A Piece is what one rank sends another in a step.
+	// A Piece is a message from one rank to another within a step. It carries activations, gradients or weights.
 	Piece struct {
 		Generation int       `json:"generation"`
-		Number     uint64    `json:"number"` // on the way from one worker to another
+		Number     uint64    `json:"number"` // the sequence number on the link between the two workers
 		Step       int       `json:"step"`
 		From       int       `json:"from"`
 		To         int       `json:"to"`
 		Kind       string    `json:"kind"`
-		Of         int       `json:"of"` // the text, or the slot that keeps these weights
+		Of         int       `json:"of"` // the index of the micro-batch, or the slot that owns the shard
 		Numbers    []float64 `json:"numbers,omitempty"`
 		Sums       []int64   `json:"sums,omitempty"`
-		At         []int     `json:"at,omitempty"` // where the sums belong, of those that are compressed
+		At         []int     `json:"at,omitempty"` // for compressed gradients, the index of each element of Sums
 	}
-	// Load asks a store for chunks of a checkpoint.
+	// Load requests chunks of a checkpoint from a store.
 	Load struct {
 		Job   string `json:"job"`
 		Step  int    `json:"step"`
 		Ranks []int  `json:"ranks"`
 	}
-	// A Chunk is what one rank adds to a checkpoint.
+	// A Chunk is one rank's share of a checkpoint.
 	Chunk struct {
 		Job  string `json:"job"`
 		Step int    `json:"step"`
 		Rank int    `json:"rank"`
 		Data []byte `json:"data"`
 	}
-	// Stored says that a chunk is on disk. It is an event too.
+	// Stored is a store's acknowledgement that a chunk is on its disk. The store also emits it as an event.
 	Stored struct {
 		Job  string `json:"job"`
 		Step int    `json:"step"`
 		Rank int    `json:"rank"`
 		Sum  uint64 `json:"sum"`
 	}
-	// Wholes tells stores of the last whole checkpoint of each job.
+	// Wholes notifies a store of the last complete checkpoint of each job.
 	Wholes struct {
 		Jobs []Checkpoint `json:"jobs"`
 	}
-	// A Checkpoint is that of all weights, moments and what was carried over, after a step.
+	// A Checkpoint identifies a job's saved state after a step, by the checksums of its chunks. The chunks hold the
+	// weights, the optimizer's moments and the residuals of compression.
 	Checkpoint struct {
 		Job  string   `json:"job"`
 		Step int      `json:"step"`
@@ -164,19 +165,19 @@ type (
 	}
 )
 
-// Events.
+// Events that the nodes emit for the lab.
 type (
-	// Queued tells of a new job.
+	// Queued reports that a new job was accepted.
 	Queued struct {
 		Job      string `json:"job"`
 		Priority int    `json:"priority,omitempty"`
 	}
-	// Resized tells how many workers a job may have from now on.
+	// Resized reports a new limit on the number of workers of a job.
 	Resized struct {
 		Workers int `json:"workers"`
-		Number  int `json:"number"` // rises by one
+		Number  int `json:"number"` // a sequence number, from 1
 	}
-	// Formed tells of a new generation.
+	// Formed reports the start of a generation.
 	Formed struct {
 		Generation int        `json:"generation"`
 		Job        string     `json:"job"`
@@ -185,34 +186,34 @@ type (
 		Hosts      []nodes.ID `json:"hosts"`
 		Lost       bool       `json:"lost,omitempty"`
 	}
-	// Found tells what a store has on disk when it starts.
+	// Found reports the chunks that a store has on disk when it starts.
 	Found struct {
 		Chunks []Stored `json:"chunks"`
 	}
-	// Kept tells that a checkpoint is whole.
+	// Kept reports that a checkpoint was recorded as complete.
 	Kept struct {
 		Generation int      `json:"generation"`
 		Job        string   `json:"job"`
 		Step       int      `json:"step"`
 		Sums       []uint64 `json:"sums"`
 	}
-	// Loaded tells what the weights of a rank add up to that begins in a generation.
+	// Loaded reports the checksum of the weights with which a rank starts a generation.
 	Loaded struct {
 		Generation int    `json:"generation"`
 		Step       int    `json:"step"`
 		Rank       int    `json:"rank"`
 		Sum        uint64 `json:"sum"`
 	}
-	// Stepped tells that a rank has done a step.
+	// Stepped reports that a rank has completed a step.
 	Stepped struct {
 		Generation int    `json:"generation"`
 		Step       int    `json:"step"`
 		Rank       int    `json:"rank"`
-		Sum        uint64 `json:"sum"`               // of its weights
-		Samples    []int  `json:"samples,omitempty"` // that it has read, of a rank that reads
-		Oldest     int    `json:"oldest"`            // generation of what it took in
-		Late       int    `json:"late,omitempty"`    // pieces of older generations that its worker has turned away
-		Held       int    `json:"held"`              // numbers that its worker had in memory at most: weights, gradients and moments
-		Sent       int    `json:"sent"`              // bytes of gradients that it sent
+		Sum        uint64 `json:"sum"`               // the checksum of the rank's weights
+		Samples    []int  `json:"samples,omitempty"` // the samples of the rank's slot; set only by part 0
+		Oldest     int    `json:"oldest"`            // the oldest generation of any piece that the step used
+		Late       int    `json:"late,omitempty"`    // outdated pieces that the worker dropped since its last Stepped
+		Held       int    `json:"held"`              // the peak number of values in the worker's memory
+		Sent       int    `json:"sent"`              // the bytes of gradients that the rank sent
 	}
 )

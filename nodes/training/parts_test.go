@@ -10,7 +10,8 @@ import (
 	"faultlab/nodes/training/model"
 )
 
-// No layout of all there are is better: it has fewer accelerators, or as many and fewer stages, or fewer that share a matrix.
+// The chosen layout must be the best of all layouts. They are ordered by the number of accelerators, then by the number
+// of stages, and then by tensor parallelism.
 func TestChosenLayoutIsOptimal(t *testing.T) {
 	for parameters := int64(1e6); parameters < 1e14; parameters = parameters*13/7 + 1 {
 		for _, memory := range []int64{16, 40, 80, 192} {
@@ -52,7 +53,7 @@ func racks() (t nodes.Topology) {
 	return t
 }
 
-// However many workers there are, each has one part, every rank has a host, and no host has two ranks more than another.
+// For any number of workers, every rank has a host, and each worker hosts ranks of exactly one part.
 func TestEveryWorkerHasOnePart(t *testing.T) {
 	all := Workers(racks())
 	for gone := range 1 << len(all) {
@@ -84,7 +85,7 @@ func TestEveryWorkerHasOnePart(t *testing.T) {
 
 func TestCliqueKeepsMutuallyConnectedWorkers(t *testing.T) {
 	all := []nodes.ID{"x1", "x2", "y1", "y2", "z1"}
-	cut := func(a, b nodes.ID) bool { return a[0] == 'x' && b[0] != 'x' } // one way is enough
+	cut := func(a, b nodes.ID) bool { return a[0] == 'x' && b[0] != 'x' } // a cut in one direction is enough
 	if got := clique(all, cut); fmt.Sprint(got) != "[y1 y2 z1]" {
 		t.Errorf("%v are left", got)
 	}

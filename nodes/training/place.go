@@ -7,7 +7,8 @@ import (
 	"faultlab/nodes/training/model"
 )
 
-// place says which worker hosts each rank. A worker has one part of the model, so that slots whose ranks meet on it share the weights.
+// place returns the worker that hosts each rank. Each worker gets ranks of only one part of the model, so that its ranks
+// share one copy of the weights.
 func place(workers []nodes.ID) []nodes.ID {
 	var parts [model.Parts][]nodes.ID
 	for i, id := range workers {
@@ -22,12 +23,13 @@ func place(workers []nodes.ID) []nodes.ID {
 	return hosts
 }
 
-// distinct are the workers that host ranks.
+// distinct returns the workers in hosts, sorted and without duplicates.
 func distinct(hosts []nodes.ID) []nodes.ID {
 	return slices.Compact(slices.Sorted(slices.Values(hosts)))
 }
 
-// clique leaves of workers those that hear each other: whoever is in most pairs that do not goes first.
+// clique returns a subset of workers that can all reach each other. It repeatedly removes the worker with the most
+// broken links. deaf(a, b) reports whether a gets no messages from b.
 func clique(workers []nodes.ID, deaf func(a, b nodes.ID) bool) []nodes.ID {
 	workers = slices.Clone(workers)
 	for {

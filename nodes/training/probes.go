@@ -1,6 +1,6 @@
 package training
 
-// probes are all that a node can reach, beside those of package replicated.
+// probes lists the probes that a node can reach, in addition to those of package replicated.
 var probes = []string{
 	"training: a generation ended since a worker was gone",
 	"training: a job was submitted again",

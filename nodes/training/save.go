@@ -11,8 +11,8 @@ import (
 	"faultlab/nodes/training/model"
 )
 
-// Moments are what the optimizer knows of the weights that a rank moves, and what compression has carried over of its part's
-// gradients. Between steps they lie on disk.
+// moments holds a rank's optimizer state: Adam's moments for the rank's shard, and the residual of gradient compression
+// for its part. Between steps, this state is only on disk.
 type moments struct {
 	first, second []float64
 	carried       []int64 // nil if gradients are not compressed
@@ -45,7 +45,7 @@ func encode(data []byte, numbers []float64) []byte {
 	return data
 }
 
-// decode takes so many numbers from data.
+// decode reads n numbers from data, and also returns the remaining bytes.
 func decode(data []byte, n int) (numbers []float64, rest []byte) {
 	numbers = make([]float64, n)
 	for i := range numbers {
@@ -68,40 +68,41 @@ func (r *rank) decode(data []byte) (m moments) {
 
 func (r *rank) disk(env nodes.Env) nodes.Log { return env.Disk().Log(fmt.Sprint("moments ", r.number)) }
 
-// store writes moments to disk, in place of those before. They need not outlive anything: whoever starts again begins at a checkpoint.
+// store replaces the rank's moments on disk. They need not survive a crash, because a restarted worker loads a
+// checkpoint.
 func (r *rank) store(env nodes.Env, m moments) {
 	r.disk(env).Snapshot(0, m.encode(make([]byte, 0, m.size())))
-	env.Disk().Sync() // so that what it replaces can go
+	env.Disk().Sync() // lets the disk free the replaced data
 }
 
-// load reads them back.
+// load reads the rank's moments from disk.
 func (r *rank) load(env nodes.Env) moments {
 	data, _, _, err := r.disk(env).Read()
 	if err != nil {
-		panic("training: read back the optimizer state from disk: " + err.Error()) // damage is done to who is down
+		panic("training: read back the optimizer state from disk: " + err.Error()) // faults damage only stopped nodes
 	}
 	return r.decode(data)
 }
 
-// sum is what a chunk's data adds up to.
+// sum returns the checksum of a chunk's data.
 func sum(data []byte) uint64 {
 	h := fnv.New64a()
 	h.Write(data)
 	return h.Sum64()
 }
 
-// A copied chunk is on its way to the stores.
+// A copied is a checkpoint chunk that is being uploaded to the stores.
 type copied struct {
 	Chunk
-	said Stored     // by a store that has it
-	next int        // the beat from which on it is sent again
-	has  []nodes.ID // stores that have it on disk
+	said Stored     // the acknowledgement that a store will send
+	next int        // the earliest beat at which the chunk is sent again
+	has  []nodes.ID // the stores that have acknowledged it
 }
 
-// copiesMost is how many checkpoints wait for stores at most. The oldest goes first.
+// copiesMost is the maximum number of checkpoints that a worker buffers for upload. Beyond it, the oldest is dropped.
 const copiesMost = 3
 
-// copy takes a copy of all that a rank has after a step. It leaves while the next steps run.
+// copy copies the rank's shard of the weights and its moments into a chunk. The chunk is uploaded while later steps run.
 func (r *rank) copy(env nodes.Env) {
 	w := r.w
 	kept, _ := r.part.Kept()
@@ -117,7 +118,7 @@ func (r *rank) copy(env nodes.Env) {
 	}
 }
 
-// stream sends chunks to the stores, again and again to those that do not confirm it.
+// stream sends each buffered chunk to the stores that have not acknowledged it. It repeats that every two beats.
 func (w *worker) stream(env nodes.Env) {
 	for _, c := range w.copies {
 		if w.beats < c.next {
@@ -132,7 +133,8 @@ func (w *worker) stream(env nodes.Env) {
 	}
 }
 
-// stored hears that a store has a chunk on disk. The leader is told at once when all that is here of a checkpoint is safe.
+// stored handles a store's acknowledgement of a chunk. Once all buffered chunks are on two stores, it notifies the
+// leader without waiting for the next heartbeat.
 func (w *worker) stored(env nodes.Env, from nodes.ID, b Stored) {
 	news := false
 	for _, c := range w.copies {
@@ -146,7 +148,7 @@ func (w *worker) stored(env nodes.Env, from nodes.ID, b Stored) {
 	}
 }
 
-// saved are the chunks that two stores have.
+// saved returns the buffered chunks that two stores have acknowledged.
 func (w *worker) saved() (all []Stored) {
 	for _, c := range w.copies {
 		if len(c.has) >= 2 {
@@ -156,14 +158,14 @@ func (w *worker) saved() (all []Stored) {
 	return all
 }
 
-// fetch asks a store for what is missing of a checkpoint: the next one each time.
+// fetch requests the missing chunks of the checkpoint from a store. Each call tries the next store.
 func (w *worker) fetch(env nodes.Env) {
 	env.Send(w.stores[0], Load{w.Job, w.From, w.lacks()})
 	w.stores = append(w.stores[1:], w.stores[0])
 }
 
-// lacks are the ranks whose chunks have some of this worker's weights, and have not come. It has one part, and the tied one keeps some
-// letters of that.
+// lacks returns the ranks whose chunks this worker still needs. It needs the chunks of its own part, and those of the
+// tied part, which owns some of the embeddings.
 func (w *worker) lacks() (ranks []int) {
 	own := w.ranks[0].part
 	for n := range Ranks {
@@ -174,7 +176,8 @@ func (w *worker) lacks() (ranks []int) {
 	return ranks
 }
 
-// loads takes a chunk, which an earlier generation may have asked for. With the last one this worker's ranks begin.
+// loads handles a chunk from a store. It verifies the checksum, because the chunk may answer a request of an earlier
+// generation. After the last chunk, it restores the weights and moments, and starts the worker's ranks.
 func (w *worker) loads(env nodes.Env, c Chunk) {
 	if !w.loading() || !slices.Contains(w.lacks(), c.Rank) || sum(c.Data) != w.Sums[c.Rank] {
 		return
@@ -199,7 +202,7 @@ func (w *worker) loads(env nodes.Env, c Chunk) {
 	w.loaded(env)
 }
 
-// loaded begins the first step of a generation.
+// loaded starts the first step of the generation on all of the worker's ranks.
 func (w *worker) loaded(env nodes.Env) {
 	for _, r := range w.ranks {
 		env.Emit(Loaded{w.Generation, w.From, r.number, model.Sum(w.whole[r.part])})
@@ -207,7 +210,7 @@ func (w *worker) loaded(env nodes.Env) {
 	}
 }
 
-// keptBy puts together what parts keep, as far as there are chunks.
+// keptBy assembles the weights that each part owns from the chunks. A part without chunks gets nil.
 func keptBy(chunks map[int]Chunk) (kept [model.Parts][]float64) {
 	for rank := range Ranks {
 		if c, has := chunks[rank]; has {

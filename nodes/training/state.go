@@ -8,34 +8,34 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-const longest = 10000 // steps of a job
+const longest = 10000 // the maximum number of steps in a job
 
-// NoJob is why nobody can be told of a job.
+// NoJob is the reason for rejecting a request that names an unknown job.
 const NoJob = "there is no such job"
 
-// A state is what the coordinators replicate.
+// A state is the state machine that the coordinators replicate.
 type state struct {
 	bug        string
 	Jobs       []job
-	Workers    int // that a job may have
-	Resizes    int // so far
+	Workers    int // the maximum number of workers for a job
+	Resizes    int // the number of Resize requests applied so far
 	Generation int
-	Job        int        // whose generation it is, from 1; 0: there has been none
-	Hosts      []nodes.ID // by rank
+	Job        int        // the job of the current generation, from 1; 0 before the first generation
+	Hosts      []nodes.ID // the worker that hosts each rank
 	Lives      []uint64
 }
 
 type job struct {
 	Submit
-	Saved int      // the step of its last whole checkpoint
-	Sums  []uint64 // of that one's chunks
+	Saved int      // the step of the last complete checkpoint
+	Sums  []uint64 // the checksums of that checkpoint's chunks
 }
 
 func (j *job) done() bool { return j.Saved == j.Steps }
 
 func name(number int) string { return "j" + strconv.Itoa(number) }
 
-// named returns a job, nil if there is none of that name.
+// named returns the job with the given name, or nil.
 func (s *state) named(job string) *job {
 	for i := range s.Jobs {
 		if name(i+1) == job {
@@ -45,7 +45,8 @@ func (s *state) named(job string) *job {
 	return nil
 }
 
-// turn is whose turn it is: of the jobs that are not done the first one of the highest priority. 0: there is none.
+// turn returns the number of the job that should run: the oldest unfinished job of the highest priority. It returns 0 if
+// all jobs are finished.
 func (s *state) turn() (number int) {
 	for i := range s.Jobs {
 		if j := &s.Jobs[i]; !j.done() && (number == 0 || j.Priority > s.Jobs[number-1].Priority && s.bug != inOrder) {
@@ -55,7 +56,7 @@ func (s *state) turn() (number int) {
 	return number
 }
 
-// Do takes a job, or what the leader has found out.
+// Do applies a log entry: a Submit or Resize from a client, or a Form or Whole from the leader.
 func (s *state) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Submit:
@@ -81,7 +82,7 @@ func (s *state) Do(env nodes.Env, request any) any {
 		env.Emit(Resized{b.Workers, s.Resizes})
 	case Form:
 		if b.Generation != s.Generation+1 {
-			return replicated.Done{} // another leader was first
+			return replicated.Done{} // another leader has already started this generation
 		}
 		s.Generation, s.Job, s.Hosts, s.Lives = b.Generation, b.Job, b.Hosts, b.Lives
 		j := &s.Jobs[b.Job-1]
@@ -97,7 +98,7 @@ func (s *state) Do(env nodes.Env, request any) any {
 	return replicated.Done{}
 }
 
-// wrong says why a job cannot be done.
+// wrong returns the reason why the request is invalid, or "" if it is valid.
 func (b Submit) wrong() string {
 	switch {
 	case b.ID == "":
@@ -110,5 +111,5 @@ func (b Submit) wrong() string {
 	return ""
 }
 
-// Read answers nothing: the leader alone knows how far a job is.
+// Read treats no request as read-only. Only the leader knows a job's progress, so leader.Asked answers Status.
 func (s *state) Read(any) (answer any, reads bool) { return nil, false }

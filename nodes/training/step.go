@@ -8,53 +8,54 @@ import (
 	"faultlab/nodes/training/model"
 )
 
-// PerProduct is how long a worker takes for a product of two numbers. It is what makes a step take about a fifth of a second on
-// 12 workers.
+// PerProduct is the simulated time of one multiplication. With this value, a step takes about 0.2 s on 12 workers.
 const PerProduct = 6 * time.Microsecond
 
-const longText = 32 * model.Hidden // numbers for the longest text, and more
+const longText = 32 * model.Hidden // more hidden values than the longest text has
 
-// passes is how many products a work takes, in those of the way forward.
+// passes holds the cost of each kind of computation, relative to the forward pass of the same stage.
 var passes = map[string]int{reads: 1, writes: 1, learns: 2, returns: 2}
 
-// What a worker does with a text, and pieces bring to others. The first stage reads, the last one writes a guess and learns from
-// what came, and the first one returns to what it had read.
+// The computations on a micro-batch, in order: the forward passes of the first stage (reads) and the last stage
+// (writes), then the backward passes of the last stage (learns) and the first stage (returns). A piece that carries a
+// result to the other stage has the kind of the computation that produced it.
 const (
 	reads   = "read"
 	writes  = "write"
 	learns  = "learn"
 	returns = "return"
 
-	scores = "scores" // of one half of the last stage, for the other
+	scores = "scores" // a piece with the partial scores of one half of the last stage, for the other half
 )
 
-// A rank is one part of one slot. What it computes, drops or carries over does not depend on its host.
+// A rank is one part of one slot. Its results, including the gradients that compression holds back, do not depend on the
+// worker that hosts it.
 type rank struct {
 	w        *worker
 	number   int
 	slot     int
 	part     model.Part
-	from, to int // of the weights that its part keeps, those that this slot moves
+	from, to int // this slot's shard of the weights that the part owns
 
-	step    int     // under way; 0: it has no weights yet
-	next    []Piece // for the step after that
+	step    int     // the current step, or 0 until the weights are loaded
+	next    []Piece // pieces that arrived early, for a later step
 	texts   [micros]text
-	letters int     // in all texts of the step
-	sums    []int64 // the gradient
-	through int     // texts that are
+	letters int     // the number of letters in all texts of the step, in all slots
+	sums    []int64 // the gradient, summed in fixed point over the micro-batches
+	through int     // the number of micro-batches whose backward pass is done
 	exchange
 	took
 }
 
-// A text is on its way through a stage.
+// A text is the state of one micro-batch in one rank.
 type text struct {
 	*model.Text
-	come   [2][]float64 // from the halves of the other stage
+	come   [2][]float64 // the inputs from the two halves of the other stage
 	guess  *model.Guess
-	scores []float64 // of the other half
+	scores []float64 // the partial scores from the other half of the last stage
 }
 
-// A work is what a worker can do next.
+// A work is one computation of a rank on a micro-batch.
 type work struct {
 	*rank
 	kind string
@@ -68,10 +69,10 @@ func newRank(w *worker, number int) *rank {
 	return r
 }
 
-// peer is the rank of a part of a slot.
+// peer returns the number of the rank for the given slot and part.
 func peer(slot int, p model.Part) int { return slot*model.Parts + int(p) }
 
-// start begins a step.
+// start starts a step. It queues the first stage's forward passes, and handles the pieces that arrived early.
 func (r *rank) start(env nodes.Env, step int) {
 	r.step, r.through, r.letters = step, 0, 0
 	r.exchange = exchange{}
@@ -94,7 +95,7 @@ func (r *rank) start(env nodes.Env, step int) {
 	}
 }
 
-// sample is the number of the k-th sample of the step under way.
+// sample returns the number of the k-th sample of the current step.
 func (r *rank) sample(k int) int {
 	step := r.step
 	if r.w.bug == epochAgain {
@@ -103,7 +104,8 @@ func (r *rank) sample(k int) int {
 	return model.Sample(r.w.Task.Seed, step, k)
 }
 
-// take takes a piece in. One of an earlier step is of no use any more.
+// take handles a piece for this rank. It keeps a piece of a later step until that step starts, and drops a piece of an
+// earlier step.
 func (r *rank) take(env nodes.Env, p Piece) {
 	if p.Step > r.step {
 		r.next = append(r.next, p)
@@ -122,7 +124,7 @@ func (r *rank) take(env nodes.Env, p Piece) {
 		}
 		if r.w.bug == byArrival && next == returns {
 			p.Of = slices.IndexFunc(r.texts[:], func(t text) bool { return t.come[half] == nil })
-			p.Numbers = append(p.Numbers, make([]float64, longText)...) // as those libraries do, whose tensors all have one size
+			p.Numbers = append(p.Numbers, make([]float64, longText)...) // pad, as if all tensors had one size
 		}
 		t := &r.texts[p.Of]
 		if t.come[half] = p.Numbers; t.come[1-half] != nil {
@@ -136,14 +138,14 @@ func (r *rank) take(env nodes.Env, p Piece) {
 	}
 }
 
-// compare has a rank learn from a guess of which it has both halves.
+// compare queues the last stage's backward pass for micro-batch i, once the scores of both halves are known.
 func (r *rank) compare(i int) {
 	if t := &r.texts[i]; t.guess != nil && t.scores != nil {
 		r.w.works = append(r.w.works, work{r, learns, i})
 	}
 }
 
-// send sends a piece to another rank, which may live here.
+// send sends a piece to another rank. If this worker hosts that rank, the piece goes to the local queue.
 func (r *rank) send(env nodes.Env, to int, p Piece) {
 	w := r.w
 	p.Generation, p.Step, p.From, p.To = w.Generation, r.step, r.number, to
@@ -154,7 +156,7 @@ func (r *rank) send(env nodes.Env, to int, p Piece) {
 	}
 }
 
-// begin begins what can be done.
+// begin starts the next queued computation, unless one is running. A timer simulates the computation's duration.
 func (w *worker) begin(env nodes.Env) {
 	if w.busy || len(w.works) == 0 {
 		return
@@ -165,12 +167,12 @@ func (w *worker) begin(env nodes.Env) {
 	env.After(time.Duration(products*passes[x.kind]*len(x.texts[x.text].Next))*PerProduct, "work")
 }
 
-// worked has the result of what was begun.
+// worked performs the computation whose timer has expired, and sends its result to the ranks that need it.
 func (w *worker) worked(env nodes.Env) {
 	x := w.works[0]
 	w.works, w.busy = w.works[1:], false
 	t, weights := &x.texts[x.text], w.whole[x.part]
-	both := func(kind string, numbers []float64) { // halves of the other stage
+	both := func(kind string, numbers []float64) { // sends to both halves of the other stage
 		for half := range 2 {
 			p := model.Part(half)
 			if !x.part.Last() {
@@ -211,7 +213,8 @@ func (w *worker) worked(env nodes.Env) {
 	}
 }
 
-// passed adds up what was learnt from a text. After the last one the gradient is ready to be exchanged.
+// passed adds the gradient of a micro-batch to the rank's sums. After the last micro-batch, it starts the gradient
+// exchange.
 func (r *rank) passed(env nodes.Env, gradient []float64) {
 	model.Fixed(r.sums, gradient)
 	clear(gradient)

@@ -13,42 +13,43 @@ import (
 	"faultlab/nodes/training/model"
 )
 
-// A store has chunks on disk, and answers from the last whole checkpoint of each job.
+// A store is a storage node. It keeps checkpoint chunks on disk, and answers clients from each job's last complete
+// checkpoint.
 type store struct {
 	log    nodes.Log
-	last   uint64 // record
+	last   uint64 // the index of the last record in log
 	chunks []held
-	jobs   []Checkpoint // as the leader told last
-	heard  bool         // it did since this store started
+	jobs   []Checkpoint // the complete checkpoints, as the leader last reported them
+	heard  bool         // the leader has reported them since this store started
 	served map[string]*served
 	others []nodes.ID
 
-	checked uint64 // the last record when the disk was compared with memory
+	checked uint64 // the value of last when the disk was last compared with memory
 }
 
-// held is a chunk with what it adds up to.
+// held is a chunk with its checksum.
 type held struct {
 	Chunk
 	sum uint64
 }
 
-// unseen is how many of the phrases that no step has a store tries a model on.
+// unseen is the number of held-out phrases on which a store computes a model's loss.
 const unseen = 20
 
-// served is a model that clients are answered from.
+// served is a checkpoint's model, assembled for answering clients.
 type served struct {
 	step  int
 	whole [model.Parts][]float64
-	loss  float64 // 0: nobody has asked
+	loss  float64 // computed at the first Weights request; 0 until then
 }
 
-// A record is what a store writes: one of both.
+// A record is one record on a store's disk. It holds either a chunk or the list of complete checkpoints.
 type record struct {
 	Chunk *Chunk       `cbor:"1,keyasint,omitempty"`
 	Jobs  []Checkpoint `cbor:"2,keyasint,omitempty"`
 }
 
-// Start reads what is on disk. What is damaged there the other stores have too.
+// Start recovers the chunks from disk. It tolerates damage, because lost chunks can be fetched from the other stores.
 func (s *store) Start(env nodes.Env) {
 	s.log, s.served = env.Disk().Log("chunks"), map[string]*served{}
 	for _, id := range PerRack(env.Topology(), 1) {
@@ -59,22 +60,22 @@ func (s *store) Start(env nodes.Env) {
 	if err := s.read(); err != nil {
 		env.Reached("training: a store lost chunks, and has them copied again")
 	}
-	s.compact() // so that what is damaged is gone
+	s.compact() // rewrite the log without any damaged records
 	s.checkDisk()
 	env.Emit(s.found())
 	s.serve()
 }
 
-// read takes in what is on disk. An error says that something is damaged.
+// read loads the readable records from disk. It returns an error if the log is damaged.
 func (s *store) read() error {
 	snapshot, first, records, err := s.log.Read()
 	s.last = first - 1 + uint64(len(records))
-	for _, data := range append(records, snapshot) { // in any order: there is one record of each
+	for _, data := range append(records, snapshot) { // the order does not matter: each chunk has one record
 		for len(data) > 0 {
 			var r record
 			rest, err := cbor.UnmarshalFirst(data, &r)
 			if err != nil {
-				panic("training: decode a checkpoint chunk from disk: " + err.Error()) // checksummed below us
+				panic("training: decode a checkpoint chunk from disk: " + err.Error()) // the disk layer verifies checksums
 			}
 			if data = rest; r.Chunk != nil {
 				s.put(*r.Chunk)
@@ -86,7 +87,7 @@ func (s *store) read() error {
 	return err
 }
 
-// put holds a chunk in the place of another copy of it.
+// put adds a chunk to memory, replacing any chunk of the same job, step and rank.
 func (s *store) put(c Chunk) {
 	s.chunks = slices.DeleteFunc(s.chunks, func(o held) bool { return o.Job == c.Job && o.Step == c.Step && o.Rank == c.Rank })
 	s.chunks = append(s.chunks, held{c, sum(c.Data)})
@@ -101,7 +102,7 @@ func (s *store) find(job string, step, rank int) *held {
 	return nil
 }
 
-// whole is the step of a job's last whole checkpoint, as far as this store was told; 0: it has none.
+// whole returns the step of the job's last complete checkpoint that this store knows of, or 0.
 func (s *store) whole(job string) (step int) {
 	for _, j := range s.jobs {
 		if j.Job == job {
@@ -111,7 +112,7 @@ func (s *store) whole(job string) (step int) {
 	return step
 }
 
-// Receive handles a message of another node.
+// Receive handles a message from another node.
 func (s *store) Receive(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
 	case Chunk:
@@ -127,10 +128,10 @@ func (s *store) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// Wake has no timers.
+// Wake does nothing, because a store sets no timers.
 func (s *store) Wake(nodes.Env, string) {}
 
-// keep writes a chunk to disk, unless there is a later checkpoint, and then says so.
+// keep writes a chunk to disk, syncs it and acknowledges it. It ignores the chunk if a later checkpoint is complete.
 func (s *store) keep(env nodes.Env, from nodes.ID, b Chunk) {
 	if s.whole(b.Job) > b.Step {
 		return
@@ -147,14 +148,15 @@ func (s *store) keep(env nodes.Env, from nodes.ID, b Chunk) {
 	env.Send(from, done)
 }
 
-// told hears which checkpoints are whole. Earlier ones can go, and what this store lacks it gets from the others.
+// told handles the leader's list of complete checkpoints. It deletes the chunks of earlier checkpoints, and requests
+// missing chunks from the other stores.
 func (s *store) told(env nodes.Env, jobs []Checkpoint) {
 	s.heard = true
 	news := false
 	for _, j := range jobs {
 		before := s.whole(j.Job)
 		if before > j.Step {
-			return // it comes late
+			return // the message is outdated
 		}
 		news = news || before < j.Step
 	}
@@ -175,7 +177,7 @@ func (s *store) told(env nodes.Env, jobs []Checkpoint) {
 	}
 }
 
-// lacks are the ranks whose chunks of a checkpoint are not here as they should be.
+// lacks returns the ranks whose chunks of a checkpoint are missing here, or have the wrong checksum.
 func (s *store) lacks(j Checkpoint) (ranks []int) {
 	for rank, want := range j.Sums {
 		if c := s.find(j.Job, j.Step, rank); c == nil || c.sum != want {
@@ -185,7 +187,7 @@ func (s *store) lacks(j Checkpoint) (ranks []int) {
 	return ranks
 }
 
-// compact writes anew what the disk is to hold.
+// compact replaces the log on disk with a snapshot of the current chunks and checkpoints.
 func (s *store) compact() {
 	data := marshal(record{Jobs: s.jobs})
 	for i := range s.chunks {
@@ -197,12 +199,13 @@ func (s *store) compact() {
 func marshal(r record) []byte {
 	data, err := cbor.Marshal(r)
 	if err != nil {
-		panic(err) // plain values
+		panic(err) // a record holds only plain values
 	}
 	return data
 }
 
-// serve makes models of whole checkpoints. Until it has all of a new one, a store answers from the one before.
+// serve assembles a model from each complete checkpoint whose chunks are all here. While chunks are missing, the store
+// keeps answering from the job's previous model.
 func (s *store) serve() {
 	for _, j := range s.jobs {
 		if now := s.served[j.Job]; now != nil && now.step == j.Step || len(s.lacks(j)) > 0 {
@@ -220,7 +223,7 @@ func (s *store) serve() {
 	}
 }
 
-// ask answers a client.
+// ask answers a client's Next or Weights request.
 func (s *store) ask(env nodes.Env, m nodes.Message) {
 	job := ""
 	switch b := m.Body.(type) {
@@ -238,7 +241,7 @@ func (s *store) ask(env nodes.Env, m nodes.Message) {
 		if s.heard && !slices.ContainsFunc(s.jobs, func(j Checkpoint) bool { return j.Job == job }) {
 			env.Send(m.From, replicated.NotNow{Why: "there is no checkpoint of this job"})
 		} else {
-			env.Reached("training: a store left a client to the others") // which hears nothing, and asks them
+			env.Reached("training: a store left a client to the others") // the client times out and tries another store
 		}
 		return
 	}
@@ -252,7 +255,7 @@ func (s *store) ask(env nodes.Env, m nodes.Message) {
 	env.Send(m.From, Summed{now.step, Digest(now.whole), now.loss})
 }
 
-// Digest is what all weights add up to, as clients are told.
+// Digest returns the checksum of all of a model's weights, in the form that clients get in Summed.
 func Digest(whole [model.Parts][]float64) string {
 	return fmt.Sprintf("%016x", model.Sum(slices.Concat(whole[:]...)))
 }

@@ -1,11 +1,14 @@
-// Package training trains models that are too large for one machine, on workers that join and leave. The result is bit for bit
-// the same as that of a single process.
+// Package training trains models that are too large for one machine, on workers that join and leave. The result is
+// bit-identical to that of a single process.
 //
-// One consensus group, the coordinators, stores the jobs, assigns work to workers, and records which checkpoints are complete
-// (state.go, lead.go, place.go). Workers run the training steps: worker.go joins a generation, step.go runs the forward and
-// backward passes through the stages, exchange.go sums gradients and transfers weights, link.go retransmits lost messages, and
-// save.go writes checkpoints for the stores (store.go). Package model holds the arithmetic, and fit.go plans the layout of
-// models of realistic size.
+// One Raft group, the coordinators, stores the jobs, assigns work to workers, and records which checkpoints are complete
+// (state.go, lead.go, place.go). Workers run the training steps: worker.go joins a generation, step.go runs the forward
+// and backward passes through the stages, exchange.go sums gradients and transfers weights, link.go retransmits lost
+// messages, and save.go writes checkpoints for the storage nodes, or stores (store.go). Package model holds the
+// arithmetic, and fit.go plans the layout of models of realistic size.
+//
+// A slot is one data-parallel replica of the model. A part is one half of one pipeline stage. A rank is one part of one
+// slot. A generation is a numbered assignment of ranks to workers.
 package training
 
 import (
@@ -20,22 +23,22 @@ import (
 )
 
 const (
-	// Coordinators is the name of the group that they are.
+	// Coordinators is the name of the coordinators' Raft group.
 	Coordinators = "G"
 
-	// Slots is how many copies of the model learn side by side, each from its own texts.
+	// Slots is the number of data-parallel replicas of the model. Each trains on its own samples.
 	Slots = 3
-	// Ranks are the parts of all copies.
+	// Ranks is the number of ranks in a job: one for each part of each slot.
 	Ranks = Slots * model.Parts
-	// Fewest is how many workers a job needs: each has one part, and the slots share them.
+	// Fewest is the minimum number of workers for a job. Each worker then hosts one part for all slots.
 	Fewest = model.Parts
-	// Most is how many it can use.
+	// Most is the maximum number of workers for a job: one per rank.
 	Most = Ranks
 
-	micros = model.PerStep / Slots // texts of a slot in a step, one after another
+	micros = model.PerStep / Slots // micro-batches per slot and step; each is one text
 	every  = 10                    // steps between two checkpoints
 
-	digests = 1 // entries between those of the state: there are few, and it is small
+	digests = 1 // log entries between state checksums; entries are rare, and the state is small
 )
 
 // The lab derives its bounds from these constants, so that its checks follow a change of the intervals.
@@ -46,16 +49,16 @@ const (
 	SaveAhead = ahead
 	// BeatEvery is the interval between a worker's reports to the leader.
 	BeatEvery = beatEvery
-	// SilentAfter is the time without a message after which a worker counts as gone.
+	// SilentAfter is the time without a message after which a worker counts as failed.
 	SilentAfter = max(silent*50*time.Millisecond, deafAfter*beatEvery)
 )
 
-// Groups are the coordinators alone.
+// Groups returns the only Raft group, that of the coordinators.
 func Groups(t nodes.Topology) []replicated.Group {
 	return []replicated.Group{{Name: Coordinators, Voters: PerRack(t, 0)}}
 }
 
-// PerRack returns the nodes that have a place in each rack: coordinators have 0, and stores 1.
+// PerRack returns the node at the given index in each rack. Index 0 gives the coordinators, and index 1 the stores.
 func PerRack(t nodes.Topology, place int) (all []nodes.ID) {
 	for _, rack := range t.Regions() {
 		all = append(all, t.In(rack)[place])
@@ -63,7 +66,7 @@ func PerRack(t nodes.Topology, place int) (all []nodes.ID) {
 	return all
 }
 
-// Workers are the other nodes, rack by rack.
+// Workers returns all nodes that are neither coordinators nor stores, ordered by rack.
 func Workers(t nodes.Topology) (all []nodes.ID) {
 	for _, rack := range t.Regions() {
 		all = append(all, t.In(rack)[2:]...)
@@ -71,7 +74,7 @@ func Workers(t nodes.Topology) (all []nodes.ID) {
 	return all
 }
 
-// System is the platform, with its known mistakes.
+// System returns the system of the training platform, with its known bugs.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
 		Name:   "training",
@@ -113,14 +116,14 @@ func System() nodes.System {
 	})
 }
 
-// Beside is what a node is next to the log: a worker, a store or, of a coordinator, nothing.
+// beside is the unreplicated part of a node. It wraps a worker, a store or, on a coordinator, an idle node.
 type beside struct {
 	bug string
 	n   *replicated.Node
 	nodes.Node
 }
 
-// Start takes the part that the node's place says.
+// Start starts the role that the node's position in its rack determines.
 func (b *beside) Start(env nodes.Env) {
 	t := env.Topology()
 	switch {
@@ -134,7 +137,7 @@ func (b *beside) Start(env nodes.Env) {
 	b.Node.Start(env)
 }
 
-// Receive answers what any node can, and hands on the rest.
+// Receive answers Fit on any node, and Next and Weights on a store. It passes other messages to the node's role.
 func (b *beside) Receive(env nodes.Env, m nodes.Message) {
 	_, member := env.Topology().Member(m.From)
 	switch body := m.Body.(type) {
@@ -147,13 +150,13 @@ func (b *beside) Receive(env nodes.Env, m nodes.Message) {
 		}
 		env.Send(m.From, wire.Error{Code: wire.NotSupported, Text: "stores alone have weights"})
 	default:
-		if member { // of what nodes tell each other a client can tell nothing
+		if member { // ignore internal messages that come from a client
 			b.Node.Receive(env, m)
 		}
 	}
 }
 
-// idle is a node that has nothing to do beside the log.
+// idle is the unreplicated part of a coordinator. It does nothing.
 type idle struct{}
 
 func (idle) Start(nodes.Env)                  {}

@@ -12,39 +12,40 @@ import (
 
 const (
 	beatEvery = 250 * time.Millisecond
-	deafAfter = 4 // beats without a word
+	deafAfter = 4 // heartbeat intervals without a message after which a node counts as unreachable
 )
 
-// A worker hosts ranks of the generation that it was last told of.
+// A worker hosts its ranks of the latest generation that it knows of.
 type worker struct {
 	bug     string
 	n       *replicated.Node
 	peers   []nodes.ID
 	links   map[nodes.ID]*link
-	beats   int // that it has sent
-	led     int // at which the leader was heard last
+	beats   int // the number of heartbeats sent, which serves as the worker's clock
+	led     int // the beat of the last reply from the leader, or of the last timeout
 	life    uint64
 	serials serial.Counter
-	stores  []nodes.ID // the one to ask next comes first
+	stores  []nodes.ID // the first one gets the next Load
 	round
 	seen
 }
 
-// A round is all that a worker has in memory of a generation.
+// A round is a worker's in-memory state for one generation.
 type round struct {
 	Assign
-	chunks   map[int]Chunk // that it has loaded, while it loads
+	chunks   map[int]Chunk // the chunks received so far, while a checkpoint is being loaded
 	whole    [model.Parts][]float64
 	ranks    []*rank
-	queue    []Piece   // for its own ranks
-	gradient []float64 // of the text under way
-	works    []work    // that can be done; the first one is under way if busy
+	queue    []Piece   // pieces to deliver to this worker's own ranks
+	gradient []float64 // the gradient of the current micro-batch
+	works    []work    // computations that are ready to run; if busy, the first one is running
 	busy     bool
 	loss     float64
 	copies   []*copied
 }
 
-// Start begins without work: what a former life had in memory is gone, and what it had on disk is of no use without that.
+// Start starts the worker as a new incarnation, without ranks. The weights were only in memory, and the moments on disk
+// are useless without them.
 func (w *worker) Start(env nodes.Env) {
 	w.links, w.life, w.stores = map[nodes.ID]*link{}, env.Rand().Uint64()>>16, PerRack(env.Topology(), 1)
 	for _, id := range Workers(env.Topology()) {
@@ -53,10 +54,10 @@ func (w *worker) Start(env nodes.Env) {
 			w.links[id] = &link{}
 		}
 	}
-	env.After(time.Duration(env.Rand().Int64N(int64(beatEvery))), "beat") // not all workers at once
+	env.After(time.Duration(env.Rand().Int64N(int64(beatEvery))), "beat") // stagger the workers' heartbeats
 }
 
-// Receive handles a message of another node.
+// Receive handles a message from another node.
 func (w *worker) Receive(env nodes.Env, m nodes.Message) {
 	if l := w.links[m.From]; l != nil {
 		l.heard = w.beats
@@ -74,7 +75,7 @@ func (w *worker) Receive(env nodes.Env, m nodes.Message) {
 		case b.Generation < w.Generation && w.bug != takesOld:
 			env.Reached("training: a piece of an older generation was turned away")
 			w.turnedAway()
-		case b.Generation > w.Generation: // it comes again, when this worker has been told
+		case b.Generation > w.Generation: // drop it; it is retransmitted until this worker has joined that generation
 		case b.Generation < w.Generation || w.links[m.From].take(b.Number):
 			w.queue = append(w.queue, b)
 		}
@@ -86,7 +87,7 @@ func (w *worker) Receive(env nodes.Env, m nodes.Message) {
 	w.settle(env)
 }
 
-// Wake handles a timer.
+// Wake handles the heartbeat timer, or the end of a simulated computation.
 func (w *worker) Wake(env nodes.Env, timer string) {
 	switch timer {
 	case "beat":
@@ -98,9 +99,10 @@ func (w *worker) Wake(env nodes.Env, timer string) {
 	w.settle(env)
 }
 
-// settle hands pieces to the ranks that live here, until there are none.
+// settle delivers all queued pieces to this worker's ranks. It then sends the checkpoint chunks that are due, and starts
+// the next computation.
 func (w *worker) settle(env nodes.Env) {
-	for i := 0; i < len(w.queue); i++ { // which grows meanwhile
+	for i := 0; i < len(w.queue); i++ { // a delivery may append to the queue
 		if r := w.rank(w.queue[i].To); r != nil {
 			r.take(env, w.queue[i])
 		}
@@ -119,7 +121,7 @@ func (w *worker) rank(number int) *rank {
 	return nil
 }
 
-// beat tells the other workers and the leader that this one is there, and asks again for what has not come.
+// beat sends heartbeats to the other workers and to the leader. It also requests any missing checkpoint chunks again.
 func (w *worker) beat(env nodes.Env) {
 	w.beats++
 	for _, id := range w.peers {
@@ -135,7 +137,7 @@ func (w *worker) beat(env nodes.Env) {
 	}
 }
 
-// report is what the leader is told.
+// report returns the worker's next heartbeat for the leader.
 func (w *worker) report(env nodes.Env) Beat {
 	b := Beat{Worker: env.ID(), Life: w.life, Generation: w.Generation, Loss: w.loss, Saved: w.saved()}
 	b.Serial = w.serials.Next(env.Rand())
@@ -150,10 +152,11 @@ func (w *worker) report(env nodes.Env) Beat {
 	return b
 }
 
-// loading says that ranks wait for weights.
+// loading reports whether the worker's ranks are still waiting for their weights.
 func (w *worker) loading() bool { return len(w.ranks) > 0 && w.ranks[0].step == 0 }
 
-// assigned takes what the leader says. With a new generation all that was under way ends.
+// assigned handles an assignment from the leader. For a new generation, it discards all work in progress, creates the
+// worker's ranks, and initializes or loads their weights.
 func (w *worker) assigned(env nodes.Env, b Assign) {
 	if b.Generation < w.Generation {
 		return
@@ -164,7 +167,7 @@ func (w *worker) assigned(env nodes.Env, b Assign) {
 		return
 	}
 	if w.bug == waitsOld && slices.ContainsFunc(w.ranks, func(r *rank) bool { return r.step <= w.Task.Steps }) && len(distinct(b.Hosts)) < len(distinct(w.Hosts)) {
-		return // the round is not over
+		return // the bug: keep waiting for the failed worker
 	}
 	w.round = round{Assign: b}
 	env.After(-1, "work")

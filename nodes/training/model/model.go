@@ -7,36 +7,37 @@ package model
 
 const (
 	Letters = 27 // a to z and the space
-	Seen    = 3  // letters that a guess looks back on
-	Hidden  = 16 // numbers between the two stages, of each letter that is guessed
+	Seen    = 3  // the number of preceding letters from which a letter is predicted
+	Hidden  = 16 // the number of hidden values between the two stages, per predicted letter
 
-	half    = 4                    // numbers that stand for a letter, in each half of the matrices
-	enter   = Seen * half * Hidden // numbers in a half of the first matrix
-	leave   = half * Hidden        // and of the second one
-	embed   = Letters * half       // and of the letters' own, which the first stage reads with and the last one writes with
-	first14 = 14 * half            // letters that the first stage keeps; the last one keeps the others
+	half    = 4                    // the width of a letter's embedding in each half of the model
+	enter   = Seen * half * Hidden // the weights in one half of the first stage's matrix
+	leave   = half * Hidden        // the weights in one half of the last stage's matrix
+	embed   = Letters * half       // the weights in one half of the embeddings, which both stages use
+	first14 = 14 * half            // the embedding weights that the first stage owns; the last stage owns the rest
 )
 
-// A Part is what one rank computes with: a half of each matrix of a stage. Its weights are a vector: in the first stage the
-// matrix and then the letters, in the last one the letters and then the matrix. So what it keeps is in one piece.
+// A Part is the share of the model that one rank computes with: one half of each matrix of one stage. Its weights form
+// one vector. In the first stage the matrix precedes the embeddings, and in the last stage it follows them. The weights
+// that a part owns are therefore contiguous.
 type Part int
 
-// Parts are the halves of the first stage, and then those of the last one.
+// Parts is the number of parts. Parts 0 and 1 are the halves of the first stage, and 2 and 3 those of the last stage.
 const Parts = 4
 
-// Of is the part of a rank.
+// Of returns the part of a rank.
 func Of(rank int) Part { return Part(rank % Parts) }
 
-// Last says that a part is of the last stage, and not of the first one.
+// Last reports whether p belongs to the last stage rather than the first.
 func (p Part) Last() bool { return p >= 2 }
 
-// Half is 0 or 1.
+// Half returns which half of its stage p is: 0 or 1.
 func (p Part) Half() int { return int(p) % 2 }
 
-// Tied is the part of the other stage that holds the same numbers for letters.
+// Tied returns the part of the other stage that uses the same embeddings.
 func (p Part) Tied() Part { return (p + 2) % Parts }
 
-// Size is how many weights a part has.
+// Size returns the number of weights in p.
 func (p Part) Size() int {
 	if p.Last() {
 		return embed + leave
@@ -44,7 +45,8 @@ func (p Part) Size() int {
 	return enter + embed
 }
 
-// Kept is where the weights lie that a part keeps: those that it updates. The rest are letters that the tied part keeps.
+// Kept returns the range of the weights that p owns, and thus updates. The other weights are embeddings that the tied
+// part owns.
 func (p Part) Kept() (from, to int) {
 	if p.Last() {
 		return first14, embed + leave
@@ -52,13 +54,14 @@ func (p Part) Kept() (from, to int) {
 	return 0, enter + first14
 }
 
-// Keeps is how many those are.
+// Keeps returns the number of weights that p owns.
 func (p Part) Keeps() int {
 	from, to := p.Kept()
 	return to - from
 }
 
-// Rest is where the weights lie that the tied part keeps, and where that one has them among those that it keeps.
+// Rest returns the range of p's weights that the tied part owns. there is their offset among the tied part's own
+// weights.
 func (p Part) Rest() (from, to, there int) {
 	if p.Last() {
 		return 0, first14, enter
@@ -66,10 +69,10 @@ func (p Part) Rest() (from, to, there int) {
 	return enter + first14, enter + embed, 0
 }
 
-// Total is how many weights the model has, each counted once.
+// Total is the number of weights in the model. The tied embeddings count once.
 const Total = 2 * (enter + leave + embed)
 
-// Initial are the weights that a training begins with, by the part that keeps them.
+// Initial returns the random initial weights for a seed, grouped by the part that owns them.
 func Initial(seed uint64) (kept [Parts][]float64) {
 	for p := range kept {
 		from, to := Part(p).Kept()
@@ -82,7 +85,7 @@ func Initial(seed uint64) (kept [Parts][]float64) {
 	return kept
 }
 
-// Whole are all weights of a part, put together from what is kept.
+// Whole returns the full weight vector of p, assembled from the weights that p and its tied part own.
 func (p Part) Whole(kept [Parts][]float64) []float64 {
 	w := make([]float64, p.Size())
 	from, _ := p.Kept()
@@ -92,7 +95,8 @@ func (p Part) Whole(kept [Parts][]float64) []float64 {
 	return w
 }
 
-// Read is the first stage on its way forward, in one half: the sums of both halves are what the hidden numbers are made of.
+// Read is the forward pass of one half of the first stage. The results of both halves add up to the hidden values before
+// the ReLU.
 func Read(w []float64, t *Text) []float64 {
 	matrix, letters := w[:enter], w[enter:]
 	sums := make([]float64, len(t.Next)*Hidden)
@@ -109,14 +113,14 @@ func Read(w []float64, t *Text) []float64 {
 	return sums
 }
 
-// A Guess is what the last stage has of some text between its ways forward and back.
+// A Guess holds the last stage's activations for one text, between its forward and backward passes.
 type Guess struct {
 	hidden []float64
-	out    []float64 // of this half
-	Scores []float64 // of each letter, as far as this half knows
+	out    []float64 // this half's output of the last stage's matrix
+	Scores []float64 // this half's share of the score of each letter, at each position
 }
 
-// Write is the last stage on its way forward, in one half, with what both halves of the first one have sent.
+// Write is the forward pass of one half of the last stage. a and b are the results of Read in both halves.
 func Write(w, a, b []float64) *Guess {
 	letters, matrix := w[:embed], w[embed:]
 	n := len(a) / Hidden
@@ -139,8 +143,9 @@ func Write(w, a, b []float64) *Guess {
 	return g
 }
 
-// Learn is the last stage on its way back: it adds to the gradient, and returns what the first stage is to make of its own,
-// with the loss in all. others are the scores of the other half; letters is how many there are in all of the step.
+// Learn is the backward pass of one half of the last stage. It adds to gradient, and returns this half's gradient of the
+// hidden values and the text's total loss. others holds the other half's scores, and next the correct letters. The
+// gradients are divided by letters, the number of letters in the whole step.
 func (g *Guess) Learn(w, gradient, others []float64, next []uint8, letters int) (back []float64, loss float64) {
 	embedded, matrix := w[:embed], w[embed:]
 	back = make([]float64, len(g.hidden))
@@ -174,7 +179,8 @@ func (g *Guess) Learn(w, gradient, others []float64, next []uint8, letters int) 
 	return back, loss
 }
 
-// Return is the first stage on its way back: it adds to the gradient, with what both halves of the last one have sent.
+// Return is the backward pass of one half of the first stage. It adds to gradient. a and b are the results of Learn in
+// both halves.
 func Return(w, gradient []float64, t *Text, a, b []float64) {
 	matrix, letters := w[:enter], w[enter:]
 	var back [Hidden]float64
@@ -196,7 +202,7 @@ func Return(w, gradient []float64, t *Text, a, b []float64) {
 	}
 }
 
-// Products is how many products a part makes for a letter, on the way forward and back.
+// Products returns the number of multiplications per letter in p's forward pass and backward pass.
 func (p Part) Products() (forward, back int) {
 	if p.Last() {
 		return leave + embed, 2 * (leave + embed)
@@ -204,7 +210,8 @@ func (p Part) Products() (forward, back int) {
 	return enter, 2 * enter
 }
 
-// dot sums products four by four, so that the processor need not wait for each sum.
+// dot returns the dot product of a and b, whose length must be a multiple of 4. It keeps four partial sums, so that the
+// processor need not wait for each addition.
 func dot(a, b []float64) float64 {
 	var s [4]float64
 	b = b[:len(a)]
@@ -217,7 +224,8 @@ func dot(a, b []float64) float64 {
 	return (s[0] + s[1]) + (s[2] + s[3])
 }
 
-// Loss is how far the model is off on some texts, for each letter: the natural logarithm of the chance that it gave to what came.
+// Loss returns the model's mean cross-entropy per letter on texts: the negative natural logarithm of the probability
+// that it gives to the correct letter.
 func Loss(whole [Parts][]float64, texts []Text) float64 {
 	sum, letters := 0.0, 0
 	var p [Letters]float64
@@ -232,7 +240,7 @@ func Loss(whole [Parts][]float64, texts []Text) float64 {
 	return sum / float64(letters)
 }
 
-// Next is the letter that the model takes for the most probable one after a text.
+// Next returns the letter that the model predicts after text.
 func Next(whole [Parts][]float64, text string) (letter string) {
 	t := NewText(text + " ")
 	t.Seen, t.Next = t.Seen[len(t.Seen)-1:], t.Next[len(t.Next)-1:]

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// pass is one way forward and back of a text, on all parts.
+// pass runs the forward and backward passes of one text on all parts. It returns the gradients, and the loss divided by
+// letters.
 func pass(whole [Parts][]float64, t *Text, letters int) (gradients [Parts][]float64, loss float64) {
 	for p := range gradients {
 		gradients[p] = make([]float64, Part(p).Size())

@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// The functions of package math differ by processor in their last bits, all but those that are exact.
+// This file has its own exp and ln, because the inexact functions of package math differ between processors in their
+// last bits.
 
-// roots are 2 to the power of 0/16, 1/16 and so on, by Taylor's series.
+// roots holds 2^(i/16) for i from 0 to 15, computed with the Taylor series.
 var roots = func() (all [16]float64) {
 	for i := range all {
 		x, sum := math.Ln2*float64(i)/16, 1.0
@@ -19,9 +20,9 @@ var roots = func() (all [16]float64) {
 	return all
 }()
 
-// exp is for what is not above 0.
+// exp returns e^x, for x <= 0.
 func exp(x float64) float64 {
-	const high, low = 6.93147180369123816490e-01 / 16, 1.90821492927058770002e-10 / 16 // ln 2 in two pieces
+	const high, low = 6.93147180369123816490e-01 / 16, 1.90821492927058770002e-10 / 16 // ln(2)/16, split in two for precision
 	if x < -700 {
 		return 0
 	}
@@ -37,7 +38,8 @@ func exp(x float64) float64 {
 	return float64(sum*roots[n&15]) * math.Float64frombits(uint64(n>>4+1023)<<52)
 }
 
-// ln is by the series of (x-1)/(x+1), for the fraction, and the exponent.
+// ln returns the natural logarithm of x. It splits x into a fraction f and a binary exponent, and computes ln f with the
+// power series in (f-1)/(f+1).
 func ln(x float64) float64 {
 	f, e := math.Frexp(x)
 	y := (f - 1) / (f + 1)
@@ -48,7 +50,8 @@ func ln(x float64) float64 {
 	return float64(2*y*sum) + float64(float64(e)*math.Ln2)
 }
 
-// chances makes scores of both halves into chances, and returns the loss of what came.
+// chances sets p to the softmax of the sum of both halves' scores, a and b. It returns the cross-entropy loss for the
+// correct letter, came.
 func chances(p *[Letters]float64, a, b []float64, came uint8) (loss float64) {
 	top := math.Inf(-1)
 	for c := range p {
@@ -66,14 +69,16 @@ func chances(p *[Letters]float64, a, b []float64, came uint8) (loss float64) {
 	return ln(sum) - own
 }
 
-// Fixed adds a gradient to sums in units of 2^-40, which do not depend on the order in which they are taken.
+// Fixed adds a gradient to sums as fixed-point integers, in units of 2^-40. Integer sums do not depend on the order of
+// the additions.
 func Fixed(sums []int64, gradient []float64) {
 	for i, x := range gradient {
 		sums[i] += int64(x * (1 << 40))
 	}
 }
 
-// Adam moves weights by the sum of all gradients, with the moments of it and of its square. Steps count from 1.
+// Adam applies one step of the Adam optimizer to weights, and updates the first and second moments. sums is the total
+// gradient in fixed point. Steps count from 1.
 func Adam(step int, weights, first, second []float64, sums []int64) {
 	const rate, a, b = 0.02, 0.9, 0.98
 	c, d := 1-power(a, step), 1-power(b, step)
@@ -96,7 +101,8 @@ func power(x float64, n int) float64 {
 	return y
 }
 
-// Compress leaves in sums the largest tenth, together with what was carried over from earlier steps, and carries the rest.
+// Compress applies top-k compression with error feedback. It adds the residual in carried to sums, and keeps the 10% of
+// the entries with the largest magnitude. It moves the other entries to carried, and sets them to 0 in sums.
 func Compress(sums, carried []int64) {
 	sizes := make([]int64, len(sums))
 	for i, c := range carried {
@@ -112,7 +118,7 @@ func Compress(sums, carried []int64) {
 	}
 }
 
-// Sum is what weights add up to, to tell whether two vectors are the same to the bit.
+// Sum returns a checksum of weights, for testing whether two vectors are bit-identical.
 func Sum(weights []float64) uint64 {
 	h := uint64(len(weights))
 	for _, w := range weights {

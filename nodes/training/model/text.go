@@ -7,7 +7,7 @@ import (
 
 const alphabet = "abcdefghijklmnopqrstuvwxyz "
 
-// A phrase is somebody and what they do. Of nine phrases eight are learnt from, and one is never shown.
+// A phrase consists of a subject and a verb. One in nine phrases is held out, and the others are the training samples.
 var (
 	who = strings.Fields("ant baker cat clerk cook crane dog driver farmer ferry goat hen judge king lion maid nurse otter painter " +
 		"queen robin sailor tailor uncle vet weaver zebra")
@@ -16,35 +16,35 @@ var (
 )
 
 const (
-	Samples  = 648               // of an epoch
-	PerStep  = 12                // of a step
-	PerEpoch = Samples / PerStep // steps
+	Samples  = 648               // the number of samples in an epoch
+	PerStep  = 12                // the number of samples in a step
+	PerEpoch = Samples / PerStep // the number of steps in an epoch
 )
 
-// A Text is letters to be guessed, each with those before it.
+// A Text is a sequence of letters to predict (Next), each with the letters that precede it (Seen).
 type Text struct {
 	Seen [][Seen]uint8
 	Next []uint8
 }
 
-// Sample is the number of the k-th sample of a step, which depends on the seed too. Steps count from 1. Each epoch has its own
-// order, and all samples once.
+// Sample returns the number of the k-th sample of a step. Steps count from 1. Each epoch uses every sample once, in an
+// order that depends on the seed and the epoch.
 func Sample(seed uint64, step, k int) int {
 	epoch, at := (step-1)/PerEpoch, (step-1)%PerEpoch*PerStep+k
 	h := mix(mix(seed) + uint64(epoch))
-	factor := 6*int(h%97) + 1 + 4*int(h>>32%2) // it has no factor in common with 648
+	factor := 6*int(h%97) + 1 + 4*int(h>>32%2) // coprime to Samples, so the order is a permutation
 	return (at*factor + int(h>>40%Samples)) % Samples
 }
 
-// Phrase is a sample's text.
+// Phrase returns the text of a sample.
 func Phrase(sample int) string {
 	i, j := sample/24, sample%24
-	return phrase(i, j+(j+i%9)/8) // leaves out where the sum of both is 8, 17, 26 ...
+	return phrase(i, j+(j+i%9)/8) // skips the held-out phrases, whose two indexes add up to 8 modulo 9
 }
 
 func phrase(i, j int) string { return who[i] + " " + does[j] + " " }
 
-// shown are the texts of all samples.
+// shown holds the Text of every sample.
 var shown = func() (all [Samples]Text) {
 	for i := range all {
 		all[i] = NewText(Phrase(i))
@@ -52,10 +52,10 @@ var shown = func() (all [Samples]Text) {
 	return all
 }()
 
-// Shown is a sample's text, taken apart. Nobody may change it.
+// Shown returns the Text of a sample. The caller must not modify it.
 func Shown(sample int) *Text { return &shown[sample] }
 
-// Unseen are phrases that no step has.
+// Unseen returns the held-out phrases, which no training step uses.
 func Unseen() (all []Text) {
 	for i := range who {
 		for j := 8 - i%9; j < len(does); j += 9 {
@@ -65,7 +65,7 @@ func Unseen() (all []Text) {
 	return all
 }
 
-// NewText takes a text apart. What is no small letter is a space.
+// NewText converts a string to a Text. Any character other than a to z counts as a space.
 func NewText(text string) (t Text) {
 	var seen [Seen]uint8
 	for i := range seen {
@@ -83,7 +83,8 @@ func NewText(text string) (t Text) {
 	return t
 }
 
-// Frequencies is the loss on unseen phrases of who knows how often each letter comes, and nothing else.
+// Frequencies returns the loss on the held-out phrases of a baseline that predicts letters only by their frequency in
+// the samples.
 func Frequencies() float64 {
 	var count [Letters]float64
 	all := 0.0
