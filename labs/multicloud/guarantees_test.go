@@ -69,7 +69,7 @@ func TestAGenerationMayStartAtAnyTimeButNeverGoesBack(t *testing.T) {
 		{ops{op(2, p.Delete{Resource: "r1"}, p.Deleting{}), op(3, get, is(1, 1))}, true},
 	} {
 		if r := judge("M3", history.History{Ops: append(ops{create}, c.ops...)}); (r.Verdict == history.Fail) != c.fails {
-			t.Errorf("history %d is %v: %s", i, r.Verdict, r.Reason)
+			t.Errorf("history %d: got unexpected M3 verdict %v: %s", i, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -109,7 +109,7 @@ func TestEachCheckFailsOnItsSmallestViolation(t *testing.T) {
 	} {
 		r := judge(c.id, c.h)
 		if t.Logf("%s: %s", c.id, r.Reason); r.Verdict != history.Fail {
-			t.Errorf("%s is %v", c.id, r.Verdict)
+			t.Errorf("%s: got verdict %v, want fail", c.id, r.Verdict)
 		}
 	}
 }

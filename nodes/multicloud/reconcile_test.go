@@ -13,7 +13,7 @@ func TestTokenExpiresWhileTheLogCountsNoSeconds(t *testing.T) {
 	s.Do(nil, Try{Key: Key{1, 1}, Clock: first.Unix()})
 	for after, want := range map[time.Duration]bool{time.Second: true, tokenFor: false} {
 		if got := s.made(Key{1, 1}).hasToken(s.Seconds, first.Add(after)); got != want {
-			t.Errorf("after %s: got %v, want %v", after, got, want)
+			t.Errorf("%s after the first call: hasToken = %v, want %v", after, got, want)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func TestLateRefusalSparesAReadyInstance(t *testing.T) {
 		s := &state{Resources: []Resource{{Number: 1, Kind: "machine", Size: 1, Where: "any", Generation: 1, Made: []Made{made}}}}
 		s.Do(silentEnv{}, Refuse{Key{1, 1}})
 		if replaced := s.made(Key{1, 1}).Leaving; replaced == ready {
-			t.Errorf("ready is %v, and replaced is %v", ready, replaced)
+			t.Errorf("after a late refusal with Ready = %v: got Leaving = %v, want the opposite", ready, replaced)
 		}
 	}
 }
