@@ -64,7 +64,7 @@ func TestEachGuaranteeDetectsItsViolation(t *testing.T) {
 	}
 	for id, judge := range judges {
 		if res := whole(judge)(factsOf(nodes.Topology{}, story())); res.Verdict > history.Pass && !res.Chance {
-			t.Errorf("%s of a run with nothing wrong: %v %s", id, res.Verdict, res.Reason)
+			t.Errorf("%s on a correct history: got verdict %v (%s), want pass", id, res.Verdict, res.Reason)
 		}
 	}
 	shows := func(h *history.History, change func(*r.Shown)) {
@@ -154,7 +154,7 @@ func TestEachGuaranteeDetectsItsViolation(t *testing.T) {
 		h := story()
 		c.change(h)
 		if res := whole(judges[c.id])(factsOf(nodes.Topology{}, h)); res.Verdict != history.Fail {
-			t.Errorf("%s finds nothing wrong with %s: %v %s", c.id, name, res.Verdict, res.Reason)
+			t.Errorf("%s on a history with %s: got verdict %v (%s), want fail", c.id, name, res.Verdict, res.Reason)
 		}
 	}
 }

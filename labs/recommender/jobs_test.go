@@ -28,7 +28,7 @@ func TestJobsMustStartWhenDue(t *testing.T) {
 		"passed on": {[]history.Event{leads, said(begun(1, 1, "b1"), r.JobEvery+soon/2), said(r.Recorded{Position: 2, What: "passed-on", Job: &r.Job{Number: 1, Trainer: "b2"}}, r.JobEvery+2*soon)}, history.Fail},
 	} {
 		if res := jobsInTime(factsOf(nodes.Topology{}, &history.History{End: 2 * r.JobEvery, Events: c.events, Ops: make([]history.Op, learnable)})); res.Verdict != c.want {
-			t.Errorf("%s: %v %s", what, res.Verdict, res.Reason)
+			t.Errorf("%s: got unexpected S10 verdict %v: %s", what, res.Verdict, res.Reason)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func TestAnExperimentThatIsSubmittedTwiceStartsOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := []any{replicated.Done{}, replicated.Done{}}; !slices.Equal(replies, want) {
-		t.Errorf("the replies are %+v", replies)
+		t.Errorf("replies: got %+v, want Done twice", replies)
 	}
 }
 
@@ -77,11 +77,11 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 func TestAnotherTrainerMakesTheSameModel(t *testing.T) {
 	run := trial.Do(t, labs.Options{Seed: 1, Plan: labstest.Plan(t, "trainer")})
 	if n := run.Reached["recommender: a job was given to another trainer"]; n < 3 {
-		t.Errorf("%d jobs were given to another trainer", n)
+		t.Errorf("got %d reassigned jobs, want at least 3", n)
 	}
 	for _, j := range run.Judged {
 		if j.Verdict == history.Fail || slices.Contains([]string{"S1", "S4", "R1"}, j.ID) && j.Verdict != history.Pass {
-			t.Errorf("%s %v: %s", j.ID, j.Verdict, j.Reason)
+			t.Errorf("%s: got verdict %v (%s), want pass", j.ID, j.Verdict, j.Reason)
 		}
 	}
 }

@@ -25,7 +25,7 @@ var halves = []r.Variant{{Name: "a", Buckets: 250}, {Name: "b", Buckets: 250}}
 
 func TestExperimentTiesEqualVariantsAndPicksBetterOne(t *testing.T) {
 	if one := (distuv.ChiSquared{K: 1}).Survival(r.Sure); one < 0.00009 || one > 0.00011 {
-		t.Errorf("one pair of equals in %.0f is so far apart, not in 10000", 1/one)
+		t.Errorf("false-positive rate of Sure: got 1 in %.0f, want 1 in 10000", 1/one)
 	}
 	g := rand.New(rand.NewPCG(1, 2))
 	const pairs = 10000
@@ -34,14 +34,14 @@ func TestExperimentTiesEqualVariantsAndPicksBetterOne(t *testing.T) {
 		said[r.Verdict(halves, []r.Side{side(g, 150, 0.3), side(g, 150, 0.3)})]++
 	}
 	if most := (distuv.Poisson{Lambda: 1}); said["draw"] < pairs-6 || most.Survival(6) > 0.001 {
-		t.Errorf("of %d pairs of equals: %v", pairs, said)
+		t.Errorf("verdicts for %d pairs of equal variants: got %v, want at most 6 other than draw", pairs, said)
 	}
 	clear(said)
 	for range 1000 {
 		said[r.Verdict(halves, []r.Side{side(g, 150, 0.3), side(g, 150, 0.6)})]++
 	}
 	if said["b"] < 1000 {
-		t.Errorf("of 1000 pairs of which b is twice as good: %v", said)
+		t.Errorf("verdicts for 1000 pairs in which b has twice the click rate: got %v, want only b", said)
 	}
 }
 
@@ -52,7 +52,7 @@ func TestSampleRatioMismatchMakesExperimentUnsound(t *testing.T) {
 		want string
 	}{{150, 150, "draw"}, {170, 130, "draw"}, {190, 110, "unsound"}, {110, 190, "unsound"}, {0, 0, "draw"}, {20, 20, "draw"}} {
 		if got := r.Verdict(halves, []r.Side{side(g, c.a, 0.3), side(g, c.b, 0.3)}); got != c.want {
-			t.Errorf("%d and %d users: %s, not %s", c.a, c.b, got, c.want)
+			t.Errorf("verdict for %d and %d users: got %s, want %s", c.a, c.b, got, c.want)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func TestInvalidRequestsAreRejected(t *testing.T) {
 			s = &region{users: map[string]*profile{}}
 		}
 		if answer, refused := s.Do(nil, request).(replicated.Refused); !refused {
-			t.Errorf("%s: %v", what, answer)
+			t.Errorf("%s: got %v, want a refusal", what, answer)
 		}
 	}
 }
@@ -59,7 +59,8 @@ func TestOnlineAndOfflineFeaturesAreTheSame(t *testing.T) {
 		s.Do(nil, Click{User: "A/u1", Item: []int{0, 1, 2, 3, 9}[i%5], Seen: 1, AtMs: at})
 		now := Seen{User: "A/u1", Shown: Shown{AsOf: len(s.Entries)}}
 		if on, off := s.online("A/u1"), s.offline(&now); !slices.Equal(on, off) || len(on) != min(i+1, Recent) {
-			t.Errorf("after %d clicks online has %v, and offline %v", i+1, on, off)
+			t.Errorf("after %d clicks: got online features %v and offline features %v, want the same recent clicks",
+				i+1, on, off)
 		}
 	}
 }

@@ -24,12 +24,12 @@ func TestRollbackLeavesRepromotedModelListedOnce(t *testing.T) {
 		s.Holds()
 	}
 	if got := s.Do(quiet{}, Rollback{}); got != (RolledBack{two.Hash()}) {
-		t.Errorf("a rollback is answered with %+v", got)
+		t.Errorf("reply to Rollback: got %+v, want RolledBack with the second model", got)
 	}
 	s.Holds()
 	s.Do(quiet{}, Promote{Model: one.Hash()})
 	if want := []string{one.Hash()}; !slices.Equal(s.Line, want) {
-		t.Errorf("%v can be gone back to, and should be %v", s.Line, want)
+		t.Errorf("rollback history: got %v, want %v", s.Line, want)
 	}
 }
 
@@ -38,7 +38,8 @@ func TestALateAssignmentDoesNotReplaceANewerJob(t *testing.T) {
 	s := &server{training: current}
 	for _, late := range []Job{{Number: 2, Epoch: 5}, {Number: 3, Epoch: 1}, {Number: 3, Epoch: 2}} {
 		if s.assign(quiet{}, Assign{Job: late}); s.training != current {
-			t.Errorf("job %d in epoch %d replaced it", late.Number, late.Epoch)
+			t.Errorf("the late assignment of job %d in epoch %d replaced the current job, want it ignored",
+				late.Number, late.Epoch)
 		}
 	}
 }
@@ -50,6 +51,6 @@ func TestOverflowsInOldLogAreHarmless(t *testing.T) {
 	s.Holds()
 	m := slices.Repeat(Model{-math.MaxFloat64}, weights)
 	if got := m.misses([]row{{[]int{1}, []int{2}, []int{0}, []bool{true}}}); got != 1 {
-		t.Errorf("a model whose score overflows misses by %v", got)
+		t.Errorf("error of a model whose score overflows: got %v, want 1", got)
 	}
 }
