@@ -143,7 +143,7 @@ func TestLostStepsAreJudgedWhenTheJobIsInterrupted(t *testing.T) {
 	} {
 		c.story.End = c.story.now
 		if r := c.check(factsOf(nodes.Topology{})(&c.story.History)); r.Verdict != c.want {
-			t.Errorf("%s: %v, want %v: %s", c.name, r.Verdict, c.want, r.Reason)
+			t.Errorf("%s: got verdict %v, want %v: %s", c.name, r.Verdict, c.want, r.Reason)
 		}
 	}
 }
@@ -307,7 +307,7 @@ func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
 			s = c.right(s)
 			s.End = s.now
 			if r := g.Checker.Check(&s.History); r.Verdict != history.Pass {
-				t.Errorf("%s: a history that is right is %v: %s", c.id, r.Verdict, r.Reason)
+				t.Errorf("%s on a correct history: got verdict %v (%s), want pass", c.id, r.Verdict, r.Reason)
 			}
 		}
 		if c.wrong != nil {
@@ -315,7 +315,7 @@ func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
 			again.End = again.now
 			r := g.Checker.Check(&again.History)
 			if t.Logf("%s: %s", c.id, r.Reason); r.Verdict != history.Fail {
-				t.Errorf("%s: a history that is wrong is %v: %s", c.id, r.Verdict, r.Reason)
+				t.Errorf("%s on a history with a violation: got verdict %v (%s), want fail", c.id, r.Verdict, r.Reason)
 			}
 		}
 	}
@@ -343,7 +343,7 @@ func TestACompressedRingIsJudgedByItsMeanTraffic(t *testing.T) {
 			})
 		}
 		if r := light(f); r.Verdict != c.want {
-			t.Errorf("%s: %v, want %v: %s", c.name, r.Verdict, c.want, r.Reason)
+			t.Errorf("%s: got verdict %v, want %v: %s", c.name, r.Verdict, c.want, r.Reason)
 		}
 	}
 }

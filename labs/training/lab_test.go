@@ -54,10 +54,10 @@ func TestStoresRecoverFromDamagedAndLostDisks(t *testing.T) {
 	} {
 		run := trial.Do(t, labs.Options{Seed: 1, Plan: plan, Time: 40 * time.Second})
 		if run.Verdict != history.Pass {
-			t.Errorf("the run for %q is %v: %s %v", probe, run.Verdict, run.Reason, run.Violations())
+			t.Errorf("run for probe %q: got verdict %v, want pass: %s %v", probe, run.Verdict, run.Reason, run.Violations())
 		}
 		if run.Reached[probe] == 0 {
-			t.Errorf("the run did not reach %q", probe)
+			t.Errorf("the run did not reach probe %q", probe)
 		}
 	}
 }
@@ -76,7 +76,7 @@ func TestFollowerReceivesSnapshotInParts(t *testing.T) {
 	for o.Seed = 1; o.Seed <= 10; o.Seed++ {
 		run := trial.Do(t, o)
 		if run.Verdict == history.Fail {
-			t.Fatalf("seed %d: %s", o.Seed, run.Reason)
+			t.Fatalf("the run with seed %d failed: %s", o.Seed, run.Reason)
 		}
 		if run.Reached[halfSnapshot] > 0 {
 			return

@@ -30,16 +30,16 @@ func TestChosenLayoutIsOptimal(t *testing.T) {
 			}
 			got := b.layout()
 			if _, refused := got.(replicated.Refused); refused != !found || found && got != any(best) {
-				t.Fatalf("%d parameters on %d GB: %+v, and the best is %+v", parameters, memory, got, best)
+				t.Fatalf("layout of %d parameters on %d GB: got %+v, want %+v", parameters, memory, got, best)
 			}
 		}
 	}
 	if got, want := (Fit{1e12, 80}).layout(), (Layout{8, 16, 8}); got != any(want) {
-		t.Errorf("a trillion parameters on 80 GB: %+v, want %+v", got, want)
+		t.Errorf("layout of a trillion parameters on 80 GB: got %+v, want %+v", got, want)
 	}
 	for _, b := range []Fit{{0, 80}, {1e9, 0}, {-1, 80}, {1 << 62, 1}} {
 		if _, refused := b.layout().(replicated.Refused); !refused {
-			t.Errorf("%+v is laid out as %+v", b, b.layout())
+			t.Errorf("layout of %+v: got %+v, want a refusal", b, b.layout())
 		}
 	}
 }
@@ -69,17 +69,18 @@ func TestEveryWorkerHasOnePart(t *testing.T) {
 		hosts, parts, ranks := place(workers), map[nodes.ID]model.Part{}, map[nodes.ID]int{}
 		for rank, id := range hosts {
 			if p, has := parts[id]; has && p != model.Of(rank) || !slices.Contains(workers, id) {
-				t.Fatalf("of %v, rank %d is on %s: %v", workers, rank, id, hosts)
+				t.Fatalf("place(%v) put rank %d on %s, want a listed worker that hosts no other part; hosts: %v",
+					workers, rank, id, hosts)
 			}
 			parts[id] = model.Of(rank)
 			ranks[id]++
 		}
 		if len(parts) != len(workers) {
-			t.Fatalf("of %v, only %d have work: %v", workers, len(parts), hosts)
+			t.Fatalf("place(%v) used %d workers, want all; hosts: %v", workers, len(parts), hosts)
 		}
 	}
 	if hosts := place(all); fmt.Sprint(hosts) != fmt.Sprint(all) {
-		t.Errorf("with all workers a copy of the model is in each rack, and not %v", hosts)
+		t.Errorf("hosts with all workers: got %v, want one replica of the model per rack", hosts)
 	}
 }
 
@@ -87,13 +88,13 @@ func TestCliqueKeepsMutuallyConnectedWorkers(t *testing.T) {
 	all := []nodes.ID{"x1", "x2", "y1", "y2", "z1"}
 	cut := func(a, b nodes.ID) bool { return a[0] == 'x' && b[0] != 'x' } // a cut in one direction is enough
 	if got := clique(all, cut); fmt.Sprint(got) != "[y1 y2 z1]" {
-		t.Errorf("%v are left", got)
+		t.Errorf("clique with x unable to hear the others: got %v, want [y1 y2 z1]", got)
 	}
 	if got := clique(all, func(a, b nodes.ID) bool { return cut(b, a) }); fmt.Sprint(got) != "[y1 y2 z1]" {
-		t.Errorf("%v are left", got)
+		t.Errorf("clique with the others unable to hear x: got %v, want [y1 y2 z1]", got)
 	}
 	if got := clique(all, func(a, b nodes.ID) bool { return a == "y1" }); fmt.Sprint(got) != "[x1 x2 y2 z1]" {
-		t.Errorf("%v are left", got)
+		t.Errorf("clique with y1 unable to hear any worker: got %v, want [x1 x2 y2 z1]", got)
 	}
 }
 
@@ -106,6 +107,6 @@ func TestLinkDropsDuplicatePieces(t *testing.T) {
 		}
 	}
 	if fmt.Sprint(taken) != "[3 1 2 5 4 6]" || l.got != 6 || len(l.ahead) > 0 {
-		t.Errorf("%v were taken, and all up to %d have come, with %v ahead", taken, l.got, l.ahead)
+		t.Errorf("link accepted %v, with got = %d and ahead = %v; want [3 1 2 5 4 6], 6 and []", taken, l.got, l.ahead)
 	}
 }

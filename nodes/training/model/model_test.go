@@ -48,7 +48,7 @@ func TestGradientsMatchFiniteDifferences(t *testing.T) {
 				got += gradients[Part(p).Tied()][rest+i-there]
 			}
 			if math.Abs(want-got) > 1e-6 {
-				t.Fatalf("weight %d of part %d has the gradient %g, and differences say %g", i, p, got, want)
+				t.Fatalf("gradient of weight %d of part %d: got %g, want %g by finite differences", i, p, got, want)
 			}
 		}
 	}
@@ -63,7 +63,7 @@ func TestEachEpochHasEachSampleOnce(t *testing.T) {
 			}
 		}
 		if len(seen) != Samples {
-			t.Fatalf("seed %d: %d samples of %d", seed, len(seen), Samples)
+			t.Fatalf("seed %d: got %d distinct samples in an epoch, want %d", seed, len(seen), Samples)
 		}
 	}
 	phrases := map[string]bool{}
@@ -73,22 +73,22 @@ func TestEachEpochHasEachSampleOnce(t *testing.T) {
 	for i := range who {
 		for j := range does {
 			if phrases[phrase(i, j)] == ((i+j)%9 == 8) {
-				t.Fatalf("%s is shown, or not, and should not be, or should", phrase(i, j))
+				t.Fatalf("phrase %s must be either a training sample or held out, but is both or neither", phrase(i, j))
 			}
 		}
 	}
 	if len(phrases) != Samples || len(Unseen()) != 81 {
-		t.Errorf("%d phrases are shown, and %d are not", len(phrases), len(Unseen()))
+		t.Errorf("got %d training phrases and %d held-out phrases, want 648 and 81", len(phrases), len(Unseen()))
 	}
 }
 
 func TestExpAndLnMatchMathPackage(t *testing.T) {
 	for x := -600.0; x <= 0; x += 0.37 {
 		if want := math.Exp(x); math.Abs(exp(x)-want) > 1e-14*want {
-			t.Fatalf("exp(%g) is %g, and should be %g", x, exp(x), want)
+			t.Fatalf("exp(%g) = %g, want %g", x, exp(x), want)
 		}
 		if want := math.Log(1 - x); math.Abs(ln(1-x)-want) > 1e-14*(1+want) {
-			t.Fatalf("ln(%g) is %g, and should be %g", 1-x, ln(1-x), want)
+			t.Fatalf("ln(%g) = %g, want %g", 1-x, ln(1-x), want)
 		}
 	}
 }
@@ -102,7 +102,8 @@ func TestCompressionSendsTopTenPercentAndCarriesResidual(t *testing.T) {
 	for i := range sums {
 		want := int64(i-10)*3 + 1
 		if sum := sums[i] + carried[i]; sum != want || (sums[i] != 0) != (i < 1 || i == 19) {
-			t.Errorf("of %d, %d is sent and %d carried", want, sums[i], carried[i])
+			t.Errorf("entry %d: got %d sent and %d carried, want it sent if among the top two, else carried",
+				want, sums[i], carried[i])
 		}
 	}
 }
@@ -143,7 +144,7 @@ func TestModelBeatsUnigramBaseline(t *testing.T) {
 		}
 		t.Logf("seed %d: loss %.3f on what it has not seen; letters alone %.3f; %s", seed, Loss(all(kept), Unseen()), Frequencies(), Next(all(kept), "otter swim"))
 		if loss := Loss(all(kept), Unseen()); loss > Frequencies() {
-			t.Errorf("seed %d: the loss is %.3f, and %.3f for who knows how often letters come", seed, loss, Frequencies())
+			t.Errorf("seed %d: got loss %.3f, want at most the letter-frequency baseline %.3f", seed, loss, Frequencies())
 		}
 	}
 }
