@@ -10,9 +10,10 @@ import (
 	a "faultlab/nodes/analytics"
 )
 
-// A secret is what may not be on any disk, or on some alone.
+// A secret lists the data that audits search for: user names, which no disk may hold, and event markers, which only the
+// disks of one region may hold.
 type secret struct {
-	home  map[string]string // the region of each mark
+	home  map[string]string // the region of each marker
 	users map[string]bool
 }
 
@@ -34,9 +35,11 @@ func (f *facts) looksFor() secret {
 	return l
 }
 
-// misplaced says what a node has that it may not have, "" if it is nothing, and adds the marks that it may have to found.
+// misplaced describes the first user name or event of another region that was found on a node's disk. It returns the
+// zero Phrase if there is neither. It adds the markers of the node's own region to found.
 func (l secret) misplaced(node string, on a.Found, found map[string]bool) history.Phrase {
-	if at := slices.IndexFunc(on.Users, func(name string) bool { return l.users[name] }); at >= 0 { // others are no names
+	// A string that only looks like a user name does not count.
+	if at := slices.IndexFunc(on.Users, func(name string) bool { return l.users[name] }); at >= 0 {
 		return history.Phrasef("the disk of node %s holds the user name %s", node, on.Users[at])
 	}
 	for at := 0; at+a.MarkSize <= len(on.Marks); at += a.MarkSize {
@@ -52,7 +55,7 @@ func (l secret) misplaced(node string, on a.Found, found map[string]bool) histor
 	return history.Phrase{}
 }
 
-// saved is the audit of the disks that a run left, which needs no word of the nodes.
+// saved returns the audit F1, which reads the disks that a run saved and so does not rely on the nodes' own reports.
 func saved() labs.Audit {
 	return labs.Audit{
 		ID: "F1", Name: "saved-disks",

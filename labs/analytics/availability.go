@@ -56,7 +56,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 }
 
 // inOrder excludes the time in which messages are reordered from an outage. Reordering delays a message by up to ten
-// times its latency, and a question needs six messages between regions in sequence.
+// times its latency, and a query needs six messages between regions in sequence.
 func inOrder(o standard.Outage) standard.Outage {
 	o.Unless = append(o.Unless, standard.FaultRule{
 		Assumption: history.Assumption{Name: "in-order", Text: "No fault reorders messages, or has just done so."},
@@ -82,7 +82,7 @@ var losesBudget = labs.Lacks("no fault of this run stops exactly the nodes that 
 		return judging.Crashes.Has(f.Kind) && (f.Role == budgetNodes.Role || named)
 	})
 
-// unanswered names the questions that got no answer, although their clients retried them until the end.
+// unanswered describes each query that got no final reply, although its client retried it until the end of the run.
 func (f *facts) unanswered() (left []string) {
 	for _, id := range f.order {
 		if b := f.asks[id]; len(b.told) == 0 {

@@ -10,8 +10,8 @@ import (
 	"faultlab/labs/report"
 )
 
-// BenchmarkRun is all that lab run private-analytics --nemesis partition does: the default run, judged, with its report and its run
-// folder.
+// BenchmarkRun measures all the work of "lab run private-analytics --nemesis partition": the default run, its checks,
+// its report and its run folder.
 func BenchmarkRun(b *testing.B) {
 	trial.Cost(b, labs.Options{Seed: 1, Nemesis: []string{"partition"}}, func(w io.Writer, run *labs.Run) error {
 		return report.Write(w, run, report.Options{Files: labs.Files()})

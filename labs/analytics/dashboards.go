@@ -40,7 +40,7 @@ func dashboardsConverge(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, required, 1, "query results were old enough to be required on a dashboard")
 }
 
-// mustShow reports whether a dashboard must have an answer that was given at a time.
+// mustShow reports whether a dashboard read must include an answer that a consumer received at the time answered.
 func (f *facts) mustShow(dashboard *history.Op, answered time.Duration) bool {
 	if dashboard.Call <= answered+spread {
 		return false

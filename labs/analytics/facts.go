@@ -13,21 +13,22 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Facts are what the promises need to know of a history: who counts in which window, and what consumers were told.
+// facts holds the data that the checks derive from a history: the people who count in each window, and the replies to
+// each query.
 type facts struct {
 	h       *history.History
-	t       nodes.Topology     // for the knobs
-	batches []batch            // that regions have taken in, in their order
-	pages   map[page]*tally    // what they come to
-	asks    map[string]*answer // by the ID of the question
-	order   []string           // of asks
-	again   int                // batches that came again, once they counted or might have
-	twice   int                // people who reported again in a window
+	t       nodes.Topology     // provides the values of the knobs
+	batches []batch            // accepted batches, sorted by region and then in the order of acceptance
+	pages   map[page]*tally    // the true counts that result from batches
+	asks    map[string]*answer // by query ID
+	order   []string           // the keys of asks, in the order of their first request
+	again   int                // number of uploads that repeated a batch ID
+	twice   int                // number of repeated reports by one person for a metric in a window
 	cheats  int
 	sent    []*sending                 // batches, in the order of their first request
-	unknown []batch                    // without events: batches of unknown outcome, with the first window that they may be in
-	closed  map[string][]time.Duration // when each region ended its windows, from the first one on; 0: nobody told
-	others  []int                      // operations that ask another question with an ID that is known
+	unknown []batch                    // without events: batches of unknown outcome, each with its earliest possible window
+	closed  map[string][]time.Duration // by region: when each window closed, from window 1; 0 if no event reported it
+	others  []int                      // indexes of the operations that reuse the ID of a different query
 }
 
 type batch struct {
@@ -35,37 +36,37 @@ type batch struct {
 	*sending
 }
 
-// A sending holds what clients know of one batch.
+// A sending summarizes all attempts to upload one batch.
 type sending struct {
-	first, acked *history.Op // its first request, and the first acknowledgement
+	first, acked *history.Op // the first attempt, and the first attempt that was acknowledged
 	rejected     bool
 }
 
 func (s *sending) window() int { return s.acked.Out.(a.Taken).Window }
 
-// A page is a metric of a region in a window.
+// A page identifies one metric of one region in one window.
 type page struct {
 	region, metric string
 	window         int
 }
 
-// A tally is who is on a page.
+// A tally holds the true counts of a page.
 type tally struct {
-	counts []int // that were reported
+	counts []int // number of people who reported each bucket
 	people int
 	cheats int
 	seen   map[string]batch // the batch that counts for each person
 
-	// Without events, the history may leave some reports open.
+	// Without events, the history may not determine which reports count.
 	unordered int // people with two concurrent reports, either of which may count
 	unknown   int // reports that may or may not have been counted
 }
 
-// An answer is all that was told of one question.
+// An answer summarizes all attempts of one query.
 type answer struct {
 	a.Ask
-	call time.Duration // of its first request
-	told []int         // operations that were answered for good
+	call time.Duration // the time of the first attempt
+	told []int         // indexes of the operations that got a final reply: an answer or a refusal
 	from map[string]bool
 }
 
@@ -195,7 +196,7 @@ func (f *facts) faultFree(from, to time.Duration) bool {
 	return judging.FaultFree{Of: judging.Harmful | judging.Reorders}.Between(f.h, from, to)
 }
 
-// describe names an operation for a reason: `c3's question "c3:17" at 12.345 s`.
+// describe names an operation in the reason of a verdict, such as `client c3's query "c3:17" at 12.345 s`.
 func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {
@@ -211,7 +212,7 @@ func describe(op *history.Op) string {
 	return fmt.Sprintf("client %s's %s at %s", op.Client, what, judging.Seconds(op.Call))
 }
 
-// outcome describes a reply for a reason.
+// outcome describes a reply in the reason of a verdict.
 func outcome(reply any) string {
 	switch out := reply.(type) {
 	case nil, replicated.NotNow:
@@ -249,7 +250,7 @@ func (f *facts) count(b batch, metric, user string, bucket int) {
 	t.seen[user] = b
 }
 
-// on returns the tallies of a question's pages, by region.
+// on returns the tally of a query's metric and window for each of the query's regions.
 func (f *facts) on(b *answer) (all []tally) {
 	for _, region := range b.Regions {
 		t := tally{counts: make([]int, a.Buckets)}
@@ -280,7 +281,8 @@ func reportsOn(request any, metric string) (n int) {
 	return n
 }
 
-// first returns what a question was first answered with for good, and by which operation; nil if it never was.
+// first returns the first final reply to a query and the index of its operation, or nil and -1 if there was no final
+// reply.
 func (f *facts) first(b *answer) (out any, op int) {
 	if len(b.told) == 0 {
 		return nil, -1

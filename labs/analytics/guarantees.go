@@ -22,7 +22,7 @@ import (
 
 const (
 	few  = 20 // a cohort of fewer people is always rejected
-	many = 70 // a cohort of this many people is never rejected
+	many = 70 // a cohort of at least this many people is never rejected as too small
 )
 
 func guarantees(t nodes.Topology) []labs.Guarantee {
@@ -76,12 +76,14 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			standard.MissingVoters(groups)), standard.GroupsCommit(groups)})
 }
 
+// budgetHolds checks P1. Each answer implies which units of its consumer's budget it spent, and no unit may be spent
+// twice.
 func budgetHolds(f *facts) history.Result {
 	type unit struct {
 		consumer string
-		n        int // of its budget, counted from the last one to be spent
+		n        int // index of the unit in the budget; unit 0 is spent last
 	}
-	paid := map[unit]int{}         // by which operation
+	paid := map[unit]int{}         // the operation that spent each unit
 	spenders := map[string][]int{} // by consumer: the operations that were charged
 	spent, used, from := map[string]int{}, map[string]bool{}, map[string]map[string]bool{}
 	for _, id := range f.order {
@@ -127,6 +129,7 @@ func budgetHolds(f *facts) history.Result {
 	return judging.Enough(judging.Enough(r, len(used), 10, "budgets were used up"), both, 1, "budgets were used up from several regions")
 }
 
+// oneAnswer checks P2.
 func oneAnswer(f *facts) history.Result {
 	repeated := 0
 	for _, id := range f.order {
@@ -156,7 +159,8 @@ func oneAnswer(f *facts) history.Result {
 	return judging.Enough(r, repeated, required, "queries were repeated")
 }
 
-// shown fails if operation i is a dashboard that shows anything but its consumer's answers, each once.
+// shown fails if operation i is a dashboard read that shows a duplicate answer, an answer that was not requested, or an
+// answer that differs from the one that the consumer received.
 func (f *facts) shown(i int) history.Result {
 	op := &f.h.Ops[i]
 	in, _ := op.In.(a.Dashboard)
@@ -186,14 +190,17 @@ func (f *facts) shown(i int) history.Result {
 	return history.Passed("the dashboard is correct")
 }
 
-// due says whether a question may be refused for that reason, of those that P1 and P4 do not judge. Clients ask for what there is.
+// due reports whether the history justifies that operation op refused the query b with the reason why. For too_few, it
+// checks only that the window may still have been retained; P4 checks the size of the cohort. No reason other than the
+// four below is justified, because these queries are valid.
 func (f *facts) due(why string, b *answer, op int) bool {
 	switch why {
 	case a.WhyBudget:
 		asked := b.Epsilon
 		for _, x := range f.asks {
 			out, _ := f.first(x)
-			if no, _ := out.(replicated.Refused); x.Consumer == b.Consumer && no.Why != a.WhyBudget { // which costs nothing
+			// A query that is refused for lack of budget costs nothing. Any other query may have been charged.
+			if no, _ := out.(replicated.Refused); x.Consumer == b.Consumer && no.Why != a.WhyBudget {
 				asked += x.Epsilon
 			}
 		}
@@ -219,6 +226,8 @@ func (f *facts) due(why string, b *answer, op int) bool {
 	return why == a.WhyTooFew && f.openAtLeast(b.Regions[0], b.call) < b.Window+a.Keeps
 }
 
+// peoplePlusNoise checks P3. It first checks that the replies to uploads agree with the batches that were counted. It
+// then subtracts the true counts from each answer, and tests the remainder against the distribution of the noise.
 func peoplePlusNoise(f *facts) (result history.Result) {
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
@@ -257,7 +266,7 @@ func peoplePlusNoise(f *facts) (result history.Result) {
 		answers++
 		counts, draws := told.Counts, len(b.Regions)
 		if strings.HasPrefix(b.Metric, "income/") {
-			draws *= 2 // both nodes of a pair add some
+			draws *= 2 // each node of a pair adds its own noise
 		}
 		if b.Metric == health {
 			counts = reported(counts)
@@ -272,7 +281,8 @@ func peoplePlusNoise(f *facts) (result history.Result) {
 		}
 		if open == 0 && b.Epsilon == 1 && len(b.Regions) == 1 && b.Metric != health {
 			noise := fmt.Sprint(b.Regions, counts)
-			if earlier, same := drawnBefore[noise]; same { // which happens once in some runs
+			// Two queries get equal noise by chance in some runs, so the first match is tolerated.
+			if earlier, same := drawnBefore[noise]; same {
 				if again++; again > 1 {
 					return history.Refuted([]int{earlier, op},
 						"%s got the same noise as an earlier query, so subtracting the two answers cancels the noise",
@@ -322,8 +332,8 @@ var currentKeys = history.Assumption{
 		"after the failover if just one other node is down.",
 }
 
-// rekeyed says whether shares may have been sealed to a key that was not its node's newest any more: whether one has got another key
-// since clients were told the one that they used.
+// rekeyed reports whether the upload op may have been sealed to an outdated key. That is so if a rekey or a loss of
+// data may have changed a key after the client fetched it, or if the history does not show the fetch.
 func (f *facts) rekeyed(op *history.Op) bool {
 	in, _ := op.In.(a.Shared)
 	told := time.Duration(-1)
@@ -360,10 +370,11 @@ func (f *facts) announcedBy(region string, owners []string, created time.Duratio
 	return created + spread
 }
 
-// chanceOfTruth is that of a client's own draw, with ε 2.
+// chanceOfTruth is the probability that randomized response with ε = 2 reports the true bucket.
 const chanceOfTruth = 7389.0 / 14389
 
-// reported is how many reported each bucket, given the estimate of how many are in it.
+// reported is the inverse of [a.Correct]: it returns the number of people who reported each bucket, given the estimated
+// counts.
 func reported(estimate []int) (counts []int) {
 	people := 0
 	for _, n := range estimate {
@@ -376,6 +387,7 @@ func reported(estimate []int) (counts []int) {
 	return counts
 }
 
+// smallCohorts checks P4.
 func smallCohorts(f *facts) history.Result {
 	small, large, cheated := 0, 0, 0
 	for _, id := range f.order {
@@ -415,7 +427,7 @@ func smallCohorts(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, cheated, 1, "queries were about a small cohort with 40 invalid reports")
 }
 
-// staysHome looks at what nodes found on their disks.
+// staysHome checks P5, using the results of the nodes' searches of their own disks.
 func staysHome(f *facts) history.Result {
 	l, found := f.looksFor(), map[string]bool{}
 	for i := range f.h.Ops {
@@ -430,6 +442,7 @@ func staysHome(f *facts) history.Result {
 	return judging.Enough(r, len(found), 500, "events were found on disks")
 }
 
+// noNodeAlone checks P6.
 func noNodeAlone(f *facts) history.Result {
 	opened := 0
 	for i := range f.h.Ops {
@@ -444,6 +457,7 @@ func noNodeAlone(f *facts) history.Result {
 	return judging.Enough(r, opened, 100, "secret shares were decrypted in the search of the disks")
 }
 
+// auditTrail checks P7.
 func auditTrail(f *facts) history.Result {
 	type size struct {
 		region string
@@ -451,7 +465,7 @@ func auditTrail(f *facts) history.Result {
 	}
 	roots, proofs := map[size]merkle.Hash{}, 0
 	shown := map[size]int{}   // the operation that returned each root
-	batches := map[page]int{} // of each window
+	batches := map[page]int{} // number of batches in each window of each region
 	for _, b := range f.batches {
 		batches[page{region: b.Region, window: b.Window}]++
 	}
@@ -459,6 +473,8 @@ func auditTrail(f *facts) history.Result {
 		in, asks := f.h.Ops[i].In.(a.Proof)
 		out, ok := f.h.Ops[i].Out.(a.Proven)
 		if !ok {
+			// Clients request proofs only for answered queries and closed windows, so the entry must exist. The
+			// exception is a window that the region may have deleted.
 			no, refused := f.h.Ops[i].Out.(replicated.Refused)
 			if later, _ := f.h.Ops[i].Out.(replicated.NotNow); asks && !isInvalid(in) && (refused || later.Why == a.WhyNoEntry && !f.faded(in, f.h.Ops[i].Return)) {
 				return history.Refuted([]int{i}, "%s failed with %q, although the audit trail must have that entry",
@@ -469,6 +485,7 @@ func auditTrail(f *facts) history.Result {
 		proofs++
 		now := size{in.Region, out.Size}
 		root := merkle.Hash(out.Root)
+		// An append-only log has one root for each size. A second root means that an entry was rewritten.
 		if before, seen := roots[now]; seen && before != root {
 			return history.Refuted([]int{shown[now], i},
 				"%s returned a root hash for the Merkle tree of size %d, but an earlier reply had a different root hash for that size",
@@ -478,10 +495,13 @@ func auditTrail(f *facts) history.Result {
 		if !merkle.Included(merkle.Leaf([]byte(out.Entry)), uint64(out.Index), uint64(out.Size), hashes(out.Path), root) {
 			return history.Refuted([]int{i}, "%s returned an inclusion proof that does not verify", describe(&f.h.Ops[i]))
 		}
+		// The consistency proof can be verified only if an earlier reply showed the root for the size Since.
 		if old, seen := roots[size{in.Region, in.Since}]; seen && !merkle.Consistent(uint64(in.Since), old, uint64(out.Size), root, hashes(out.Consistent)) {
 			return history.Refuted([]int{shown[size{in.Region, in.Since}], i}, "%s returned a tree of size %d that does not extend the earlier tree of size %d",
 				describe(&f.h.Ops[i]), out.Size, in.Since)
 		}
+		// A query's entry must match the consumer's answer. A window's entry must state its number of batches, unless a
+		// batch of unknown outcome makes that number uncertain.
 		if b := f.asks[in.ID]; b != nil && !f.says(b, out.Entry) {
 			return history.Refuted([]int{i}, "%s returned the entry %q, which differs from the consumer's answer", describe(&f.h.Ops[i]), out.Entry)
 		} else if b == nil {
@@ -497,14 +517,15 @@ func auditTrail(f *facts) history.Result {
 	return judging.Enough(r, proofs, 50, "proofs were returned")
 }
 
-// faded says that a proof is about a window that its region did not keep any more.
+// faded reports whether a proof request is about a window that its region may have deleted by the given time.
 func (f *facts) faded(in a.Proof, by time.Duration) bool {
 	window := 0
 	fmt.Sscanf(in.ID, "window %d", &window)
 	return window > 0 && f.mayBeGone(in.Region, window, by)
 }
 
-// says judges whether an entry is about a question, and has what its consumer was told, where one region alone was asked.
+// says reports whether an audit entry describes the query b. The entry must also hold the consumer's result if the
+// query covers one region, except for health, whose counts are corrected after they leave the region.
 func (f *facts) says(b *answer, entry string) bool {
 	said, about := strings.CutPrefix(entry, b.ID+": "+b.About()+": ")
 	out, _ := f.first(b)

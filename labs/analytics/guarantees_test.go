@@ -14,7 +14,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A world is a history in the making: region A, whose first window has 80 people on one page and 10 on another.
+// A world builds a history for a test. It starts with window 1 of region A, which has 80 people on one page and 10 on
+// another.
 type world struct {
 	*history.History
 	chance *rand.Rand
@@ -37,7 +38,8 @@ func (w world) add(region, node string, in, out any) {
 	w.Ops = append(w.Ops, history.Op{Index: len(w.Ops), Region: region, Node: node, In: in, Out: out, Outcome: outcome})
 }
 
-// events has people counted, each in the bucket of their number.
+// events adds an accepted batch with one event each for n people, numbered from first. A person's bucket is that number
+// modulo the number of buckets.
 func (w world) events(id string, first, n int, metric string) {
 	b := a.Events{ID: id}
 	for i := range n {
@@ -47,7 +49,8 @@ func (w world) events(id string, first, n int, metric string) {
 	w.Events = append(w.Events, history.Event{Event: a.Counts{Region: "A", ID: id, Window: 1, Number: len(w.Events) + 1}})
 }
 
-// noisy is the truth about a page with noise, by the lab's own idea of it.
+// noisy returns counts for people who are spread evenly over the buckets, with noise for ε = 1 from the checker's own
+// distribution.
 func (w world) noisy(people int) (counts []int) {
 	l := laws{}.of(1, 1)
 	for range a.Buckets {
@@ -67,7 +70,7 @@ func ask(id, consumer, metric string) a.Ask {
 	return a.Ask{ID: id, Consumer: consumer, Metric: metric, Window: 1, Regions: []string{"A"}, Epsilon: 1}
 }
 
-// asks has so many questions answered, ten for each consumer, from two regions.
+// asks adds n answered queries, ten for each consumer, sent alternately from two regions.
 func (w world) asks(n int) {
 	for i := range n {
 		w.add([]string{"A", "B"}[i%2], "a1", ask(fmt.Sprint("q", i), fmt.Sprint("k", i/10), visits), a.Answer{Counts: w.noisy(80), Left: a.Budget - 1 - i%10})
@@ -133,7 +136,7 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 			w.ends("B", 18*time.Second, 28*time.Second)
 		}},
 		{"P3", peoplePlusNoise, func(w world) {
-			w.events("again", 0, 25, visits) // who count already
+			w.events("again", 0, 25, visits) // these people have already been counted
 			in := a.Shared{ID: "cheats", Metric: rareIncome}
 			for i := range 20 {
 				in.Users = append(in.Users, name("A", i, true))
@@ -230,19 +233,19 @@ func TestCountsAreJudgedWithoutEvents(t *testing.T) {
 	}
 }
 
-// shows is a dashboard with an answer to one of asks.
+// shows returns a dashboard reply with one answer to a query of the consumer k0.
 func (w world) shows(id string, counts []int) a.Answers {
 	return a.Answers{Answers: []a.Kept{{ID: id, Consumer: "k0", Metric: visits, Window: 1, Regions: []string{"A"}, Counts: counts}}}
 }
 
-// ends has a region end its windows.
+// ends adds the events of a region that closes its windows at the given times.
 func (w world) ends(region string, at ...time.Duration) {
 	for i, t := range at {
 		w.Events = append(w.Events, history.Event{At: t, Event: a.Closed{Region: region, Window: i + 1}})
 	}
 }
 
-// proof shows a trail of one entry.
+// proof adds a proof for window 1 from an audit trail that has only the given entry.
 func (w world) proof(entry string) {
 	root := merkle.Leaf([]byte(entry))
 	w.add("A", "a1", a.Proof{Region: "A", ID: "window 1"}, a.Proven{Entry: entry, Size: 1, Root: root[:]})

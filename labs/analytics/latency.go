@@ -12,16 +12,16 @@ import (
 	a "faultlab/nodes/analytics"
 )
 
-// This file judges how long requests take in calm, and what they cost.
+// This file checks the latency of requests and the number of messages after recovery.
 
 const (
 	spare        = 224 // messages per second between nodes, beyond heartbeats and pulls
 	perOperation = 7   // messages for each client request
 
-	atHome = 5 * time.Millisecond   // for what a region's log takes, or a node has
-	farOff = 150 * time.Millisecond // the longest way to another region and back, and what it does there
+	atHome = 5 * time.Millisecond   // bound for a request that needs only the region's log or the node's own data
+	farOff = 150 * time.Millisecond // the longest round trip to another region, plus the processing there
 
-	sharedMedian = 2*farOff + 50*time.Millisecond // a short run may ask only the farthest regions, which take 0.34 s
+	sharedMedian = 2*farOff + 50*time.Millisecond // a short run may query only the farthest regions, which take 0.34 s
 )
 
 // latencyBounds returns A4, the budgets for latency and messages after recovery.
@@ -63,7 +63,7 @@ func latencies(perSecond int) checker.Checker {
 		}),
 		of("queries", 950, 15, func(op *history.Op) time.Duration {
 			if _, asks := op.In.(a.Ask); asks {
-				return 3 * farOff // to pay, to the region that is asked, and there to a log
+				return 3 * farOff // to charge the budget, to reach the queried regions, and to commit to the logs
 			}
 			return 0
 		}),

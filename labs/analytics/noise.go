@@ -8,20 +8,21 @@ import (
 	"faultlab/labs/internal/judging"
 )
 
-// This file says whether noise is what it should be. A run is refuted only by what noise of the stated scale does in fewer than one of
-// a million runs.
-const seldom = 5e-8 // for each of a dozen tests or so
+// seldom is the significance level of each statistical test of the noise. A run has about a dozen such tests, so
+// correct noise fails in fewer than one in a million runs.
+const seldom = 5e-8
 
-// A law is how noise is spread that is the sum of several draws of discrete Laplace noise.
+// A law is the probability distribution of a sum of independent samples of discrete Laplace noise.
 type law struct {
-	chance []float64 // of -reach, and so on
+	chance []float64 // the probability of each value from -reach to reach
 	reach  int
-	wide   int // the smallest distance from 0 that is reached seldom enough to be worth counting
+	wide   int // the smallest distance from 0 that the noise reaches with a probability of at most 25%
 }
 
 type laws map[string]*law
 
-// of returns the law of so many draws with what is left of ε.
+// of returns the distribution of a sum of draws samples, for a query that costs epsilon. Each sample uses epsilon -
+// 0.5, because 0.5 is spent on the size of the cohort. Results are cached in l.
 func (l laws) of(epsilon, draws int) *law {
 	name := fmt.Sprint(epsilon, " ", draws)
 	if l[name] == nil {
@@ -51,7 +52,7 @@ func (l laws) of(epsilon, draws int) *law {
 
 func newLaw(reach int) *law { return &law{chance: make([]float64, 2*reach+1), reach: reach} }
 
-// beyond is the chance of noise that is n or more away from 0.
+// beyond returns the probability that the absolute value of the noise is at least n.
 func (l *law) beyond(n int) (p float64) {
 	for i := max(n, 0); i <= l.reach; i++ {
 		p += l.chance[l.reach+i]
@@ -62,15 +63,15 @@ func (l *law) beyond(n int) (p float64) {
 	return p
 }
 
-// A sample is noise that was seen, and its law.
+// A sample is the observed noise in one count, with its expected distribution.
 type sample struct {
 	noise int
-	open  int // reports that the history leaves open; each may shift noise by 1
+	open  int // number of reports that may or may not count; each may shift the observed noise by 1
 	op    *history.Op
 	law   *law
 }
 
-// A count is how often something was seen that has a known chance each time.
+// A count accumulates how often an outcome occurred in independent trials with known probabilities.
 type count struct {
 	what                 string
 	seen, mean, variance float64
@@ -84,13 +85,15 @@ func (c *count) add(is bool, chance float64) {
 	c.variance += chance * (1 - chance)
 }
 
-// seldom says whether it was seen so often, or so rarely, by a bound that holds for any sum of independent chances (Bernstein).
+// seldom reports whether the observed count is too far from its mean to be plausible. It uses Bernstein's inequality,
+// which holds for any sum of independent trials.
 func (c *count) seldom() bool {
 	off := math.Abs(c.seen - c.mean)
 	return 2*math.Exp(-off*off/2/(c.variance+off/3)) < seldom
 }
 
-// fits judges the noise of all samples of a metric.
+// fits tests the noise in the samples of a metric. It fails if one sample is implausibly large, or if the noise is 0,
+// far from 0 or positive too often or too rarely.
 func fits(metric string, all []sample) history.Result {
 	zero, wide, above := count{what: "0"}, count{what: "far from 0"}, count{what: "above 0"}
 	for _, s := range all {

@@ -7,7 +7,7 @@ import (
 	a "faultlab/nodes/analytics"
 )
 
-// operations are what an administrator may ask, beside what every group of consensus can be asked for.
+// operations lists the admin operations: those of every Raft group, plus close and rekey.
 var operations = append(labs.Administered(a.Groups),
 	labs.Operation{
 		Kind: "ops", Name: "close", About: "close a region's aggregation window early",

@@ -6,10 +6,11 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// people live in each region: 3000 in all. Cheats are not among them.
+// people is the number of users in each region, or 3000 in all. It does not include the malicious users.
 const people = 1000
 
-// name returns the name of a person, or of a cheat. Those of cheats begin with an x.
+// name returns the name of user n of a region. If cheat is true, the user is malicious, and the part after the slash
+// starts with x.
 func name(region string, n int, cheat bool) string {
 	first := byte('k')
 	if cheat {
@@ -26,5 +27,5 @@ func name(region string, n int, cheat bool) string {
 
 func cheats(user string) bool { return strings.Contains(user, "/x") }
 
-// truth is the bucket that a person is in: what the lab knows, and nobody else may learn.
+// truth returns a user's true bucket for a metric. The lab knows this value, and the system must keep it private.
 func truth(user, metric string) int { return int(pack.Hash(user+" "+metric) >> 32 % 8) }

@@ -13,14 +13,15 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// This file is what nobody can answer: how clients ask for it now and then, and what they must be told.
+// This file generates the invalid requests that clients occasionally send, and checks that they are rejected.
 
 const (
-	invalidPercent = 3     // of a hundred requests
-	invalidPrefix  = "no " // begins the names of such requests
+	invalidPercent = 3     // percentage of requests that are invalid
+	invalidPrefix  = "no " // prefix of the IDs of invalid requests
 )
 
-// invalidRequest makes a request of which one thing is wrong: another one each time.
+// invalidRequest returns a request with one defect. Successive calls cycle through the defects. It returns nil if the
+// defect needs an answered query and the client has none.
 func (w *workload) invalidRequest(c *labs.Client, x *app) any {
 	w.wrong++
 	id, home := invalidPrefix+w.id(c), name(c.Region, c.Rand.IntN(people), false)
@@ -72,7 +73,8 @@ func (w *workload) invalidRequest(c *labs.Client, x *app) any {
 	return all[w.wrong%len(all)]()
 }
 
-// another is another question with the ID of one that was answered, nil if there is none.
+// another returns a different query with the ID of a query that got a final reply, or nil if the client has no such
+// query.
 func (x *app) another(c *labs.Client) any {
 	if len(x.asked) == 0 {
 		return nil
@@ -84,7 +86,8 @@ func (x *app) another(c *labs.Client) any {
 	return b
 }
 
-// isInvalid says that nobody can answer a request, whenever it is asked.
+// isInvalid reports whether a request is one of the malformed requests that the workload generates. It recognizes them
+// by their IDs.
 func isInvalid(in any) bool {
 	switch b := in.(type) {
 	case a.Ask:
@@ -95,7 +98,7 @@ func isInvalid(in any) bool {
 	return strings.HasPrefix(batchID(in), invalidPrefix)
 }
 
-// refusedWithCause judges P9.
+// refusedWithCause checks P9.
 func refusedWithCause(f *facts) history.Result {
 	refused := 0
 	for i := range f.h.Ops {

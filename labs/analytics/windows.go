@@ -11,12 +11,12 @@ import (
 	a "faultlab/nodes/analytics"
 )
 
-// This file judges P10: when windows end.
+// This file checks P10, which bounds the times at which windows close.
 
 const (
 	lasts   = a.WindowLength
-	atLeast = lasts / 2                     // if another region is ahead
-	heard   = 7 * a.Tick                    // until a node of this region has pulled from a node of that region
+	atLeast = lasts / 2                     // the minimum length of a window if another region is ahead
+	heard   = 7 * a.Tick                    // time until a node of one region has pulled from a node of another region
 	late    = a.Tick + 200*time.Millisecond // a node notices at its next tick, and then writes to the log
 )
 
@@ -27,14 +27,15 @@ func windowsEnd(f *facts) history.Result {
 		for n := 1; n < len(all); n++ {
 			from, to := all[n-1], all[n]
 			if from == 0 || to == 0 {
-				continue // of which nobody told
+				continue // no event reported one of the two times
 			}
-			ahead, is := time.Duration(0), false // since when another region has ended this window
+			ahead, is := time.Duration(0), false // when another region first closed this window, if that was earlier
 			for other, ends := range f.closed {
 				if other != region && len(ends) > n && ends[n] > 0 && ends[n] < to && (!is || ends[n] < ahead) {
 					ahead, is = ends[n], true
 				}
 			}
+			// A window may be short if an administrator closed it, or if a clock fault changed the rate of the ticks.
 			asked := slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
 				return w.Form == "close" && w.Start < to && w.End+time.Second > from
 			})
@@ -46,6 +47,7 @@ func windowsEnd(f *facts) history.Result {
 			if is && f.faultFree(ahead-heard, to) {
 				end = min(end, max(from+atLeast, ahead+heard))
 			}
+			// A clock fault, or a fault in the region during this window or the previous one, may delay the close.
 			if slow || f.hadFault(region, from-lasts, to) {
 				continue
 			}
@@ -60,7 +62,8 @@ func windowsEnd(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, judged, 3, "aggregation windows passed without a fault in their region")
 }
 
-// hadFault says that something was wrong with nodes of a region in some time, or between them.
+// hadFault reports whether a fault affected a region's nodes, or the links between them, at any time between from and
+// to.
 func (f *facts) hadFault(region string, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
 		return w.Start < to && w.End > from && hitsRegion(w, region)

@@ -13,41 +13,43 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// What people report: pages that many see, and rare ones, whose names begin alike. Shared reports cost the most time by far,
-// so regions take turns with them.
+// The metrics that users report, and the parameters of the workload. visits and income each have a popular page and a
+// rare page, whose names share a prefix. Secret-shared reports take by far the most CPU time, so the regions take turns
+// sending them.
 const (
 	visits, rareVisits = "visits/p1", "visits/p12"
 	health             = "health/p1"
 	income, rareIncome = "income/p1", "income/p12"
 
-	deadline = 2 * time.Second // of a question
+	deadline = 2 * time.Second // the deadline of a query
 
-	together = 5 // people whose events come in one batch
-	sharing  = 9 // and whose reports do
-	cheating = 9 // cheats among those of the rare page
-	travels  = 2 // of a hundred batches go to another region, which may not take them
-	hasty    = 5 // of a hundred questions are about a window that may be open
+	together = 5 // people in one batch of events
+	sharing  = 9 // people in one batch of secret-shared reports for the popular page
+	cheating = 9 // invalid reports in one batch for the rare page
+	travels  = 2 // percentage of event batches that are sent to another region, which must refuse them
+	hasty    = 5 // percentage of queries, except about income, that name a window that may still be open
 )
 
-// A workload has each client be the app of some people, and a consumer too. Six clients of several regions share each consumer.
+// A workload makes each client upload the events of some users and also send queries. Six clients from several regions
+// share each consumer.
 type workload struct {
 	t       nodes.Topology
 	clients map[nodes.ID]*app
-	windows map[string]int // that are open, as far as anybody was told
+	windows map[string]int // by region: the highest window that an acknowledgement has named
 	keys    map[string]map[nodes.ID][]byte
-	names   [3]int           // how many consumers each six clients have had
-	roots   map[string][]int // sizes of trails that were shown
-	wrong   int              // senseless requests so far
+	names   [3]int           // for each group of six clients: the number of its current consumer
+	roots   map[string][]int // by region: the sizes of the audit trail that proofs have shown
+	wrong   int              // number of invalid requests so far
 }
 
-// An app is what a client knows.
+// An app is the state of one client.
 type app struct {
-	people int       // who reports next
-	again  []any     // batches of which nobody knows whether they count
-	asked  []a.Ask   // that were answered
-	open   []a.Ask   // that were not
-	final  int       // looks so far
-	last   *a.Events // that counted
+	people int       // index of the next user who reports
+	again  []any     // batches with an unknown outcome, which the client resends
+	asked  []a.Ask   // queries that got a final reply, other than a refusal for lack of budget
+	open   []a.Ask   // queries that have no final reply yet
+	final  int       // dashboards read in the final phase; 1000 once the client has searched a disk
+	last   *a.Events // the last batch of events that was acknowledged
 }
 
 func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
@@ -63,10 +65,11 @@ func (w *workload) app(c *labs.Client) *app {
 	return x
 }
 
-// Roles returns the number of clients that search every node and read every budget.
+// Roles returns the number of clients that are needed to search every node's disk and read every consumer's dashboard.
 func (w *workload) Roles() int { return max(len(w.t.Members), 2*len(w.names)) }
 
-// Next has a client report, ask or look.
+// Next returns a client's next request: an upload, a query, a dashboard read, a proof request or an invalid request. In
+// the final phase, it returns the requests of look.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	x := w.app(c)
 	if phase == history.Final {
@@ -100,8 +103,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return q, true
 }
 
-// near asks the nodes of a client's region, one after another. A question has more time than the rest: it goes to the budgets and to
-// all regions that it is about, one after the other, and each writes it to a log.
+// near returns a request that tries the nodes of the client's region in turn. A query gets longer timeouts than other
+// requests, because it must be committed first by the budget group and then by each queried region.
 func (w *workload) near(c *labs.Client, body any) labs.Request {
 	r := labs.Near(w.t, c, body)
 	if _, asks := body.(a.Ask); asks {
@@ -112,7 +115,8 @@ func (w *workload) near(c *labs.Client, body any) labs.Request {
 
 func (w *workload) id(c *labs.Client) string { return fmt.Sprint(c.ID, ":", c.Number) }
 
-// report sends what people did.
+// report returns an upload: a new batch of events or secret-shared reports, or a repeat of an earlier batch. It returns
+// a request for keys instead if the client needs them for secret-shared reports.
 func (w *workload) report(c *labs.Client, x *app) any {
 	if len(x.again) > 0 && c.Rand.IntN(2) == 0 {
 		return x.again[0]
@@ -126,14 +130,14 @@ func (w *workload) report(c *labs.Client, x *app) any {
 		case n == 5:
 			b := w.share(c, rareIncome, nil, cheating)
 			at := c.Rand.IntN(len(b.Boxes))
-			b.Boxes[at] = b.Boxes[at][:c.Rand.IntN(50)] // which nobody can open
+			b.Boxes[at] = b.Boxes[at][:c.Rand.IntN(50)] // a truncated box cannot be decrypted
 			return b
 		case n < 9:
 			return w.share(c, rareIncome, w.next(c, x, 1), cheating)
 		}
 	}
 	if x.last != nil && c.Rand.IntN(12) == 0 {
-		return *x.last // again, though it counts
+		return *x.last // repeats a batch that was already acknowledged
 	}
 	b := a.Events{ID: w.id(c)}
 	for _, user := range w.next(c, x, together) {
@@ -147,10 +151,11 @@ func (w *workload) report(c *labs.Client, x *app) any {
 	return b
 }
 
-// turn says whether a region shares reports in a window.
+// turn reports whether it is a region's turn to send secret-shared reports in a window.
 func turn(region string, window int) bool { return window > 0 && window%3 == int(region[0])%3 }
 
-// next are the people who report now. Some do so again soon.
+// next returns the names of the next n users who report. One call in 8 first steps back by n, so that some users report
+// twice.
 func (w *workload) next(c *labs.Client, x *app, n int) (users []string) {
 	mine := people / 6
 	if c.Rand.IntN(8) == 0 {
@@ -163,7 +168,7 @@ func (w *workload) next(c *labs.Client, x *app, n int) (users []string) {
 	return users
 }
 
-// share makes reports that no node can read. Cheats send some that are not valid.
+// share returns a batch with a valid secret-shared report for each of users, followed by cheats invalid reports.
 func (w *workload) share(c *labs.Client, metric string, users []string, cheats int) a.Shared {
 	var buckets []int
 	for _, user := range users {
@@ -182,7 +187,7 @@ func (w *workload) consumer(c *labs.Client, n int) string {
 	return fmt.Sprintf("k%d.%d", w.purse(c), n)
 }
 
-// ask has a consumer ask something new, or the same again.
+// ask returns a new query or repeats an earlier one. It returns nil if no suitable window exists yet.
 func (w *workload) ask(c *labs.Client, x *app, phase history.Phase) any {
 	if len(x.open) > 0 && c.Rand.IntN(2) == 0 {
 		return x.open[c.Rand.IntN(len(x.open))]
@@ -219,7 +224,7 @@ func (w *workload) ask(c *labs.Client, x *app, phase history.Phase) any {
 			b.Window -= 1 + c.Rand.IntN(2)
 		}
 		if c.Rand.IntN(25) == 0 && w.windows[b.Regions[0]] > 1 {
-			b.Window = 1 // which may be gone
+			b.Window = 1 // the region may have deleted this window
 		}
 	}
 	if b.Window < 1 {
@@ -228,7 +233,8 @@ func (w *workload) ask(c *labs.Client, x *app, phase history.Phase) any {
 	return b
 }
 
-// proof asks for a proof of an answer, or of a window.
+// proof returns a request for the audit proof of an answered query or of the last closed window. It returns nil if the
+// client picks the window and no window has closed yet.
 func (w *workload) proof(c *labs.Client, x *app) any {
 	b := a.Proof{Region: c.Region, ID: fmt.Sprint("window ", w.windows[c.Region]-1)}
 	if n := len(x.asked); n > 0 && c.Rand.IntN(4) > 0 {
@@ -243,7 +249,9 @@ func (w *workload) proof(c *labs.Client, x *app) any {
 	return b
 }
 
-// look has a client ask for all that it is owed, look at all dashboards of its consumers, and search a disk; nil: it is done.
+// look returns a client's next request in the final phase, or nil if the client is done. Each client retries its
+// unanswered queries. Some clients then read the dashboards of all their group's consumers, and one client for each
+// node requests a search of that node's disk.
 func (w *workload) look(c *labs.Client, x *app) any {
 	if len(x.open) > 0 {
 		return x.open[0]
@@ -258,13 +266,15 @@ func (w *workload) look(c *labs.Client, x *app) any {
 	return nil
 }
 
-// Done notes what a client was told.
+// Done updates the state of the client and of the workload with the result of an operation.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	x := w.app(c)
+	// Deliberately invalid requests, including queries that reuse an ID, are never retried and change no state.
 	if b, asks := op.In.(a.Ask); isInvalid(op.In) || asks && slices.ContainsFunc(x.asked, func(q a.Ask) bool { return q.ID == b.ID && q.About() != b.About() }) {
 		return
 	}
 	refused, no := op.Out.(replicated.Refused)
+	// In the final phase, only a successful read advances the client, so look repeats a read that failed.
 	if op.Phase == history.Final && op.Outcome == history.OK {
 		switch op.In.(type) {
 		case a.Dashboard:
@@ -275,6 +285,8 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	}
 	switch in := op.In.(type) {
 	case a.Events, a.Shared:
+		// A batch without a final reply is resent later. A refusal as old_key means that a node has a new key, so the
+		// region's keys must be fetched again.
 		x.again = slices.DeleteFunc(x.again, func(b any) bool { return batchID(b) == batchID(in) })
 		if out, ok := op.Out.(a.Taken); ok {
 			w.windows[c.Region] = max(w.windows[c.Region], out.Window)
@@ -295,6 +307,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 		pair := w.purse(c)
 		switch {
 		case refused.Why == a.WhyBudget:
+			// The group moves on to a new consumer, unless another client of the group has already done so.
 			if in.Consumer == w.consumer(c, w.names[pair]) {
 				w.names[pair]++
 			}
@@ -312,16 +325,16 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
-// abroad says that events went to another region than that of their people.
+// abroad reports whether op is an upload that went to a node outside the client's region.
 func abroad(op *history.Op) bool { return batchID(op.In) != "" && labs.RegionOf(op.Node) != op.Region }
 
-// early says that a question is about a window that is still open, and was told so.
+// early reports whether op is a query that got no answer because its window was still open.
 func early(op *history.Op) bool {
 	no, _ := op.Out.(replicated.NotNow)
 	return no.Why == a.WhyOpen
 }
 
-// batchID is that of events or reports, "" if it is neither.
+// batchID returns the ID of an upload, or "" for any other request.
 func batchID(in any) string {
 	switch b := in.(type) {
 	case a.Events:

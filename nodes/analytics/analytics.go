@@ -15,10 +15,10 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// budgetGroup is the name of the group that has what consumers have spent.
+// budgetGroup is the name of the Raft group that tracks the consumers' privacy budgets.
 const budgetGroup = "budget"
 
-// Groups are one in each region, and one over all of them.
+// Groups returns one Raft group for each region, and the budget group, which consists of the first node of each region.
 func Groups(t nodes.Topology) (all []replicated.Group) {
 	over := replicated.Group{Name: budgetGroup}
 	for _, name := range t.Regions() {
@@ -29,7 +29,7 @@ func Groups(t nodes.Topology) (all []replicated.Group) {
 	return append(all, over)
 }
 
-// System is the whole of it, with its known mistakes.
+// System returns the private analytics system, including its known bugs.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
 		Name:   "private-analytics",

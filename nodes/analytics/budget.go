@@ -7,31 +7,31 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Budget is the ε that a consumer may be told, once and for all.
+// Budget is the total ε that a consumer may spend on queries. It is never renewed.
 const Budget = 10
 
-// Why a question is refused, for good.
+// Reasons for which a request is permanently refused.
 const (
 	WhyBudget  = "budget"
-	WhyTooFew  = "too_few"        // people in a region; it costs as much as an answer, since it tells as much
-	WhyOther   = "other_question" // has this ID
-	WhyOldKey  = "old_key"        // shares were sealed to a key that is not its node's newest
-	WhyLost    = "lost"           // two nodes have lost the keys to that window
-	WhyGone    = "gone"           // the region does not keep that window any more
-	WhyInvalid = "invalid"        // nobody could answer that
+	WhyTooFew  = "too_few"        // a region has too few people; this costs as much as an answer, as it also reveals data
+	WhyOther   = "other_question" // a different request has the same ID
+	WhyOldKey  = "old_key"        // shares were sealed to a key that is not the node's newest key
+	WhyLost    = "lost"           // two nodes have lost their keys for the window's reports
+	WhyGone    = "gone"           // the region has deleted the window
+	WhyInvalid = "invalid"        // the request is malformed
 )
 
-// Why there is no answer yet.
+// Reasons for which a request cannot be answered yet.
 const (
 	WhyOpen    = "that window is open"
 	WhyNoEntry = "the trail has nothing of that"
 )
 
-// A budget is the state of the group that has what consumers have spent.
+// A budget is the state of the budget group. It records the ε that each consumer has spent.
 type budget struct {
 	bug   string
-	Spent map[string]int  // by consumer
-	Known map[string]bill // by question
+	Spent map[string]int  // ε spent, by consumer
+	Known map[string]bill // the result of charging each query, by query ID
 }
 
 type bill struct {
@@ -40,7 +40,8 @@ type bill struct {
 	Why  string
 }
 
-// Do has a question paid for, once.
+// Do charges a query to its consumer's budget, and returns [Paid] or a refusal. A retry gets the same reply and is not
+// charged again.
 func (s *budget) Do(_ nodes.Env, request any) any {
 	b, ok := request.(Pay)
 	if !ok { // an old log may hold a request that named this group as its region
@@ -69,7 +70,7 @@ func (s *budget) Do(_ nodes.Env, request any) any {
 	return Paid{x.Left}
 }
 
-// About is all of a question but its ID.
+// About describes all fields of a query except its ID. Two queries with the same description request the same data.
 func (b Ask) About() string {
 	return fmt.Sprintf("%s asks for %s, window %d of %v, with ε %d", b.Consumer, b.Metric, b.Window, b.Regions, b.Epsilon)
 }
@@ -90,10 +91,11 @@ func (s *budget) price(epsilon int) int {
 	return epsilon
 }
 
-// Read answers nothing: all that is asked of the budget changes it.
+// Read reports that no request to the budget group is read-only.
 func (s *budget) Read(any) (answer any, reads bool) { return nil, false }
 
-// Lead has the leader look before it writes, by mistake. Otherwise there is nothing to do for one.
+// Lead returns nil, because the budget group needs no leader-only logic. With the bug check-then-debit, it returns a
+// leader that reads the remaining budget before it proposes the charge.
 func (s *budget) Lead(_ nodes.Env, l *replicated.Lead) replicated.Leader {
 	if s.bug == checkThenDebit {
 		return cashier{s, l}
@@ -106,7 +108,7 @@ type cashier struct {
 	l *replicated.Lead
 }
 
-// Asked proposes what is to be paid.
+// Asked proposes a charge together with the budget that remains now. That value may be stale when the entry is applied.
 func (c cashier) Asked(env nodes.Env, a replicated.Asker, request any) {
 	b := request.(Pay)
 	b.Left = c.s.left(b.Ask)

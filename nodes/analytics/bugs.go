@@ -5,7 +5,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The known mistakes. The last three are our own.
+// Names of the known bugs. The last three were invented for this lab.
 const (
 	checkThenDebit = "check-then-debit"
 	budgetRenews   = "budget-renews"

@@ -8,31 +8,35 @@ import (
 )
 
 const (
-	otherPair = 8 // ticks after which another pair is asked, and then twice as many each time: slow nodes are given no more to do
-	pairsMost = 3 // that may be silent: then nobody waits for an answer any more
+	// otherPair is the number of ticks after which the leader gives up on a query's first pair of nodes. The timeout
+	// doubles for each further pair, so that slow nodes are not given even more work.
+	otherPair = 8
+	// pairsMost is the number of pairs that may time out before the leader stops waiting for a sum.
+	pairsMost = 3
 )
 
-// Lead begins to lead a region.
+// Lead returns the leader-only logic of a region's group.
 func (s *region) Lead(_ nodes.Env, l *replicated.Lead) replicated.Leader { return &counter{s: s, l: l} }
 
-// A counter is the leader of a region, which has pairs of nodes add up what is shared.
+// A counter is the leader-only logic of a region. It directs pairs of nodes to aggregate secret-shared reports.
 type counter struct {
 	s    *region
 	l    *replicated.Lead
 	open []*question
 }
 
-// A question is one about a shared metric.
+// A question is a query about a secret-shared metric that is waiting for a pair's sum.
 type question struct {
 	Count
-	ticks  int // since a pair was chosen
-	silent int // pairs that were
-	asked  int // how many pairs there were when one was last asked
+	ticks  int // ticks since the query arrived or the last pair timed out
+	silent int // number of pairs that have timed out
+	asked  int // the value of metric.Pairs when Verify was last sent
 	added  []Added
 	stage  []int `inspect:"-"` // silent and ticks at the last call of checkTimers
 }
 
-// Asked has what is shared added up before it writes an answer.
+// Asked proposes a request. A query about a secret-shared metric in a closed window first waits until a pair of nodes
+// has aggregated the reports.
 func (c *counter) Asked(env nodes.Env, a replicated.Asker, request any) {
 	switch b := request.(type) {
 	case Count:
@@ -57,11 +61,12 @@ func (c *counter) Asked(env nodes.Env, a replicated.Asker, request any) {
 	c.l.Propose(env, a, request)
 }
 
-// ask asks the pair of a question's metric, or chooses one.
+// ask sends [Verify] to the pair of nodes that is assigned to q's metric. If the metric has no pair yet, or if other is
+// true, it proposes a new pair instead.
 func (c *counter) ask(env nodes.Env, q *question, other bool) {
 	m := c.s.metric(q.Window, q.Metric)
 	if m == nil || c.s.Parts[q.ID] != nil || len(c.s.able(m)) < 2 {
-		c.write(env, q) // there is nothing to add up
+		c.write(env, q) // the window is deleted, the query is answered, or the keys are lost
 		return
 	}
 	if m.Pair == nil || other {
@@ -75,8 +80,9 @@ func (c *counter) ask(env nodes.Env, q *question, other bool) {
 	}
 }
 
-// choose names two nodes that have the keys. Those that have the newest entry are there; if two were silent though they seemed to
-// be, the third one is asked.
+// choose returns two nodes that hold the keys for all of m's reports. It prefers nodes that have the last applied log
+// entry, because they are probably reachable. If other is true and the choice would repeat the pair that timed out, the
+// third node replaces one of the two.
 func (c *counter) choose(m *metric, other bool) []nodes.ID {
 	able, there := c.s.able(m), c.l.Holders(c.s.index)
 	var here, away []nodes.ID
@@ -95,7 +101,7 @@ func (c *counter) choose(m *metric, other bool) []nodes.ID {
 	return chosen
 }
 
-// write has the log say what there is to say, to all who wait for it.
+// write ends the aggregation for q, and proposes q's [Count] for each request that waits for the result.
 func (c *counter) write(env nodes.Env, q *question) {
 	c.open = slices.DeleteFunc(c.open, func(o *question) bool { return o == q })
 	c.l.Release(q.ID, func(w *replicated.Waiter) bool {
@@ -104,7 +110,7 @@ func (c *counter) write(env nodes.Env, q *question) {
 	})
 }
 
-// Applied asks a pair as soon as it is in the log.
+// Applied sends [Verify] to a newly chosen pair as soon as the log entry that names the pair is applied.
 func (c *counter) Applied(env nodes.Env) {
 	for _, q := range slices.Clone(c.open) {
 		if m := c.s.metric(q.Window, q.Metric); m != nil && m.Pairs > q.asked {
@@ -114,7 +120,8 @@ func (c *counter) Applied(env nodes.Env) {
 	c.check()
 }
 
-// Told takes one node's share of a sum, and adds it to that of the other one of its pair.
+// Told handles one node's share of a sum. Once both nodes of a pair have sent their shares, it combines the shares and
+// proposes the result.
 func (c *counter) Told(env nodes.Env, message any) {
 	b := message.(Added)
 	i := slices.IndexFunc(c.open, func(q *question) bool { return q.ID == b.Question })
@@ -133,7 +140,8 @@ func (c *counter) Told(env nodes.Env, message any) {
 	c.write(env, q)
 }
 
-// Tick asks again, ever more rarely, and then another pair.
+// Tick resends [Verify] with exponential backoff, and chooses another pair after a timeout. After pairsMost timeouts,
+// it proposes the query without a sum, so that the waiting requests get a reply.
 func (c *counter) Tick(env nodes.Env) {
 	for _, q := range slices.Clone(c.open) {
 		q.ticks++
@@ -154,8 +162,8 @@ func (c *counter) Tick(env nodes.Env) {
 	c.check()
 }
 
-// Busy says that a leader needs no ticks but while somebody waits.
+// Busy returns false, because this leader needs ticks only while a request is waiting.
 func (c *counter) Busy() bool { return false }
 
-// Resign forgets who waits.
+// Resign does nothing. The open queries are discarded together with the counter.
 func (c *counter) Resign(nodes.Env) {}

@@ -11,21 +11,23 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// What always holds of a node. A breach is a mistake of ours and never of the world, so it panics, and says what should hold and
-// what was seen. With a known mistake nothing is checked: that is for the lab to find by what clients see.
+// This file checks a node's invariants. A violation indicates a bug in this package, never an injected fault, so the
+// node panics with the expected and the actual state. The checks of the replicated states and of the leader are skipped
+// when a known bug is enabled, because the lab must find that bug through the clients' history.
 
-const checkEvery = 8 // entries
+const checkEvery = 8 // interval between checks of a state: log entries for a region, queries for the budget
 
 func breach(format string, args ...any) { panic("analytics: " + fmt.Sprintf(format, args...)) }
 
-// must panics at an error that only a mistake here can cause.
+// must panics if err is not nil. It is for errors that only a bug in this package can cause.
 func must(err error) {
 	if err != nil {
 		breach("%v", err)
 	}
 }
 
-// first is the first name of what is wrong, so that two runs say the same.
+// first returns the smallest key for which wrong returns true. Choosing the smallest key makes panic messages
+// deterministic.
 func first[K cmp.Ordered, V any](of map[K]V, wrong func(K, V) bool) (name K, found bool) {
 	for k, v := range of {
 		if (!found || k < name) && wrong(k, v) {
@@ -35,7 +37,8 @@ func first[K cmp.Ordered, V any](of map[K]V, wrong func(K, V) bool) (name K, fou
 	return name, found
 }
 
-// Holds panics if a budget is not what the questions say that were paid for. It looks now and then.
+// Holds panics if a consumer's spending exceeds the budget or does not match the recorded queries, or if a query was
+// refused although the budget sufficed. It checks only when the number of queries is a multiple of checkEvery.
 func (s *budget) Holds() {
 	if len(s.Known)%checkEvery != 0 {
 		return
@@ -59,7 +62,8 @@ func (s *budget) Holds() {
 	}
 }
 
-// Holds panics if a region's state is none that its log can lead to. It looks now and then.
+// Holds panics if the region's windows, batches and audit trail are inconsistent. It checks only when the log index is
+// a multiple of checkEvery.
 func (s *region) Holds() {
 	if s.index%checkEvery != 0 {
 		return
@@ -67,7 +71,7 @@ func (s *region) Holds() {
 	open, batches, all := s.open(), map[int]int{}, 0
 	for _, at := range s.Batches {
 		batches[at]++
-		if open.Number-idWindows <= at && at < s.Windows[0].Number { // only the id is left
+		if open.Number-idWindows <= at && at < s.Windows[0].Number { // the window is deleted, but the batch's ID remains
 			all++
 		}
 	}
@@ -93,7 +97,8 @@ func (s *region) Holds() {
 	s.checkTrail()
 }
 
-// whole says whether a metric has what its reports and events come to.
+// whole reports whether m is consistent. In an open window, its counts or reports must add up to the number of people
+// seen. In a closed window, it must no longer list those people.
 func (m *metric) whole(open bool) bool {
 	people, reports := 0, 0
 	for _, n := range m.Counts {
@@ -106,7 +111,8 @@ func (m *metric) whole(open bool) bool {
 		(m.Pair == nil || !open && m.Pair.Number == m.Pairs-1 && m.Pair.Nodes[0] != m.Pair.Nodes[1])
 }
 
-// checkTrail panics if the trail lacks an entry, or has another one in its place.
+// checkTrail panics if the audit trail has the wrong size, or if the entry of a retained window or a recent query
+// differs from the region's state.
 func (s *region) checkTrail() {
 	closed := s.open().Number - 1
 	if s.Trail.Size != closed+len(s.Parts) || int64(len(s.Trail.Hashes)) != tlog.StoredHashCount(int64(s.Trail.Size)) {
@@ -128,7 +134,7 @@ func (s *region) checkTrail() {
 	}
 }
 
-// Sum is what a budget adds up to. That of a map's entries does not depend on their order.
+// Sum returns a checksum of the budgets. It adds up the hashes of map entries, so the iteration order does not matter.
 func (s *budget) Sum() (sum uint64) {
 	for name, n := range s.Spent {
 		sum += pack.Hash(name) * uint64(n)
@@ -139,7 +145,7 @@ func (s *budget) Sum() (sum uint64) {
 	return sum
 }
 
-// Sum is what a region's state adds up to, with all that can change in it.
+// Sum returns a checksum of the region's state.
 func (s *region) Sum() uint64 {
 	open := s.open()
 	sum := pack.Hash(fmt.Sprint(s.Number, len(s.Batches), len(s.Parts), s.Trail.Size, s.Secret, open.Number, open.Batches))
@@ -161,15 +167,17 @@ func (s *region) Sum() uint64 {
 	return sum
 }
 
-// checkSecret panics if what nobody may guess was not drawn.
+// checkSecret panics if a secret has the wrong size, or has so many leading and trailing zero bytes that it is unlikely
+// to be random.
 func checkSecret(what string, size int, secret []byte) {
 	if len(secret) != size || len(bytes.Trim(secret, "\x00")) < size*3/4 {
 		breach("%s has the wrong length or is not random: %x", what, secret)
 	}
 }
 
-// check panics if what a node has on disk is not what it has in memory. It looks before a call of the node writes anything: who is
-// killed while it writes goes on to the end of that call in the simulator, beside a disk that does not.
+// check panics if the node's keys, or the number of its answers, differ between memory and disk. It must run before the
+// current handler writes anything. In the simulator, a node that is killed during a write runs to the end of the
+// handler, but its disk accepts no more writes.
 func (x *node) check() {
 	x.keyring.check()
 	if len(x.shelf) != len(x.has) {
@@ -196,7 +204,8 @@ func (k *keyring) check() {
 	}
 }
 
-// checkJob panics if a job leaves somebody out who reported, or counts somebody twice, or if a node remembers one that is over.
+// checkJob panics unless j has exactly one verification for each person who reported. It also panics if the node still
+// has a job for a deleted window.
 func (x *node) checkJob(s *region, m *metric, j *job) {
 	people := 0
 	for _, r := range m.Reports {
@@ -212,7 +221,7 @@ func (x *node) checkJob(s *region, m *metric, j *job) {
 	}
 }
 
-// check panics if a leader has something added up for nobody, or twice, or has forgotten somebody who waits.
+// check panics if the leader is aggregating a query twice, or is aggregating a query for which no request waits.
 func (c *counter) check() {
 	if c.s.bug != "" {
 		return
@@ -238,7 +247,7 @@ func (c *counter) checkTimers() {
 	}
 }
 
-// checkSum panics if the two of a pair do not agree whose reports are valid.
+// checkSum panics unless a and b come from different nodes and agree on the numbers of reports and of valid reports.
 func checkSum(a, b Added) {
 	if a.People != b.People || a.Reports != b.Reports || a.People > a.Reports || a.Node == b.Node {
 		breach("two aggregators disagree on the valid reports: %s counts %d of %d, and %s counts %d of %d",

@@ -6,16 +6,16 @@ import (
 	"faultlab/nodes"
 )
 
-// secretKey stands before each private key on a disk, so that an audit finds it wherever it lies.
+// secretKey is the prefix of each private key on disk. It lets an audit find a key in any log.
 const secretKey = "secret key: "
 
-// A keyring is a node's private keys, the newest last. They are on its own disk alone.
+// A keyring holds a node's private keys, oldest first. They are stored only on that node's disk.
 type keyring struct {
 	log  nodes.Log
 	keys []key
 }
 
-// open reads the keys, and makes one if there is none.
+// open loads the keys from disk, and generates a key if it finds none.
 func (k *keyring) open(env nodes.Env) {
 	k.log = env.Disk().Log("keys")
 	snapshot, first, records, err := k.log.Read()
@@ -32,7 +32,7 @@ func (k *keyring) open(env nodes.Env) {
 	}
 }
 
-// secrets finds all private keys in some bytes.
+// secrets returns all private keys that occur in the given byte slices.
 func secrets(all [][]byte) (found []key) {
 	for _, data := range all {
 		for {
@@ -47,7 +47,8 @@ func secrets(all [][]byte) (found []key) {
 	return found
 }
 
-// add makes a new key. Nobody hears of it before it is on disk.
+// add generates a new key. It syncs the key to disk before returning, so the node never announces a key that a crash
+// could lose.
 func (k *keyring) add(env nodes.Env) {
 	seed := make([]byte, 32)
 	fill(env.Rand(), seed)

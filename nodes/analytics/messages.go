@@ -5,40 +5,42 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// What clients ask, of any node of their region, and are answered.
+// Client requests and their replies. A client can send a request to any node of its region.
 type (
-	// Events brings what people did. However often it comes with the same ID, it counts once.
+	// Events uploads a batch of user events. A batch counts once, however often it is sent with the same ID.
 	Events struct {
 		ID     string  `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Events []Event `json:"events" doc:"The events."`
 	}
-	// An Event is that a person did something. A person counts once for each metric in a window: with the first event.
+	// An Event records one action of a person. For each metric in a window, only the person's first event counts.
 	Event struct {
 		User   string `json:"user" doc:"The person, as REGION/NAME. That region keeps the event."`
 		Metric string `json:"metric" doc:"The metric. For a health metric, the client has randomized the bucket."`
 		Bucket int    `json:"bucket" doc:"The bucket, from 0 to 7."`
 		Mark   string `json:"mark" doc:"A random marker, for which an audit searches the disks."`
 	}
-	// Taken answers Events and Shared: they count in that window of their region.
+	// Taken is the reply to [Events] and [Shared]. It names the window of the region in which the batch counts.
 	Taken struct {
 		Window int `json:"window" doc:"The window of the region in which the data counts."`
 	}
-	// Keys asks for the keys of a region's nodes, to which shares are sealed.
+	// Keys requests the public keys of a region's nodes. Clients seal shares to those keys.
 	Keys struct {
 		Region string `json:"region" doc:"The region."`
 	}
-	// KeysOk answers it.
+	// KeysOk is the reply to [Keys].
 	KeysOk struct {
 		Keys map[nodes.ID][]byte `json:"keys" doc:"The public key of each node."`
 	}
-	// Shared brings reports that no node can read: see [Split]. Users are those who report, in order.
+	// Shared uploads a batch of secret-shared reports, which no single node can read: see [Split]. Users lists the
+	// people who report, in the order of their reports.
 	Shared struct {
 		ID     string   `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Users  []string `json:"users" doc:"The people who report, in the order of the reports."`
 		Metric string   `json:"metric" doc:"The metric."`
 		Sealed
 	}
-	// Ask asks for the number of people in each bucket of a closed window. The same ID has the same answer for ever.
+	// Ask is a query for the number of people in each bucket of a metric, in a closed window. A query with the same ID
+	// always gets the same answer.
 	Ask struct {
 		ID       string   `json:"id" doc:"Identifies the query. A retry gets the same answer, and is charged once."`
 		Consumer string   `json:"consumer" doc:"The consumer whose budget is charged."`
@@ -47,28 +49,28 @@ type (
 		Regions  []string `json:"regions" doc:"The regions to add up."`
 		Epsilon  int      `json:"epsilon" doc:"The cost: 1, 2 or 4. A higher cost buys less noise."`
 	}
-	// Answer answers it.
+	// Answer is the reply to [Ask].
 	Answer struct {
 		Counts []int `json:"counts" doc:"The number of people in each bucket."`
 		Left   int   `json:"left" doc:"The consumer's remaining budget."`
 	}
-	// Dashboard asks for what a consumer was answered before, of any node. It costs nothing.
+	// Dashboard requests a consumer's earlier answers. Any node can serve it, and it costs no privacy budget.
 	Dashboard struct {
 		Consumer string `json:"consumer" doc:"The consumer."`
 		Metric   string `json:"metric,omitempty" doc:"The metric. Empty means all metrics."`
 	}
-	// Answers answers it.
+	// Answers is the reply to [Dashboard].
 	Answers struct {
 		Answers []Kept `json:"answers" doc:"The answers."`
 	}
-	// Proof asks a region to prove that its trail has an entry about a question, or about a window that is closed ("window 7"), and
-	// that it begins with the tree of the size Since.
+	// Proof requests two proofs from a region. One shows that its audit trail includes the entry for a query or for a
+	// closed window ("window 7"). The other shows that the trail extends the earlier tree of size Since.
 	Proof struct {
 		Region string `json:"region" doc:"The region."`
 		ID     string `json:"id" doc:"The id of a query, or a closed window, as in \"window 7\"."`
 		Since  int    `json:"since,omitempty" doc:"The size of a tree that the client has seen before."`
 	}
-	// Proven answers it, as RFC 9162 has it.
+	// Proven is the reply to [Proof]. Its proofs follow RFC 9162.
 	Proven struct {
 		Entry      string   `json:"entry" doc:"The entry."`
 		Index      int      `json:"index" doc:"The position of the entry in the trail."`
@@ -79,9 +81,10 @@ type (
 	}
 )
 
-// What administrators and auditors ask.
+// Requests of administrators and auditors.
 type (
-	// Close closes the window of a region that is open, if it is that one, or Early and not empty.
+	// Close closes a region's open window if that window has the number Window, or if Early is set and the window is
+	// not empty.
 	Close struct {
 		Region string `json:"region" doc:"The region."`
 		Window int    `json:"window,omitempty" doc:"The window to close, if it is open."`
@@ -89,11 +92,11 @@ type (
 
 		Lookup bool `json:"lookup,omitempty" doc:"Closes nothing. If the request would close a window, the reply is not_yet with that window's number in changed. A request for that number is safe to retry."`
 	}
-	// Rekey gives a node a new key. It keeps the old one, for what was sealed to that.
+	// Rekey makes a node generate a new key. The node keeps its old keys, to open the shares that were sealed to them.
 	Rekey struct{}
-	// Search asks a node what lies on its disk.
+	// Search makes a node search its own disk for events, user names and private keys.
 	Search struct{}
-	// Found answers it.
+	// Found is the reply to [Search].
 	Found struct {
 		Marks  string   `json:"marks" doc:"The markers of all events on the disk, concatenated."`
 		Users  []string `json:"users,omitempty" doc:"The people who are named on the disk."`
@@ -111,108 +114,110 @@ func (c Close) Again(reply any) any {
 	return c
 }
 
-// Requests that nodes put in logs.
+// Requests that nodes propose to Raft groups, and their replies.
 type (
-	// Batch is Events without names, or the names of those who send Shared.
+	// Batch is an [Events] or [Shared] upload in which pseudonyms have replaced the user names.
 	Batch struct {
 		ID     string    `json:"id"`
 		Events []Counted `json:"events"`
 		Sealed *Sealed   `json:"sealed,omitempty"`
 
-		Names  []string `json:"names,omitempty"`  // by mistake
-		Looked bool     `json:"looked,omitempty"` // by mistake: the leader has looked for who was counted before
+		Names  []string `json:"names,omitempty"`  // bug names-in-log only: the user names
+		Looked bool     `json:"looked,omitempty"` // bug added-twice only: the leader has already removed duplicates
 	}
-	// A Counted event is one of somebody whose name the region has made a number of.
+	// A Counted is an event in which a pseudonym, Who, has replaced the user's name.
 	Counted struct {
 		Who    uint64 `json:"who"`
 		Metric string `json:"metric"`
 		Bucket int    `json:"bucket"`
 		Mark   string `json:"mark,omitempty"`
 	}
-	// Secret is what a region makes numbers of names with, and noise and verification keys. The first one stays.
+	// Secret sets the region's secret, from which pseudonyms, noise and verification keys are derived. Only the first
+	// Secret in the log takes effect.
 	Secret struct {
 		Secret []byte `json:"secret"`
 	}
-	// Announce says which keys a node has, the one to be used last.
+	// Announce publishes a node's public keys, oldest first. Clients must use the last key.
 	Announce struct {
 		Node nodes.ID `json:"node"`
 		Keys [][]byte `json:"keys"`
 
-		Seeds [][]byte `json:"seeds,omitempty"` // by mistake
+		Seeds [][]byte `json:"seeds,omitempty"` // bug keys-in-log only: the private keys
 	}
-	// Pay takes what a question costs off its consumer's budget.
+	// Pay deducts the cost of a query from its consumer's budget.
 	Pay struct {
 		Ask
-		Left int `json:"left,omitempty"` // by mistake: what the leader saw before
+		Left int `json:"left,omitempty"` // bug check-then-debit only: the remaining budget that the leader read
 	}
-	// Paid answers it.
+	// Paid is the reply to [Pay]. Left is the consumer's remaining budget.
 	Paid struct {
 		Left int `json:"left"`
 	}
-	// Count writes a region's part of an answer.
+	// Count makes a region compute and record its part of the answer to a query.
 	Count struct {
 		Region string `json:"region"`
 		Ask
-		Shared *Sum `json:"shared,omitempty"` // what a pair of nodes has added up, where the metric is shared
+		Shared *Sum `json:"shared,omitempty"` // the sum from a pair of nodes, if the metric is secret-shared
 	}
-	// A Part answers it, and is what leaves the region.
+	// A Part is the reply to [Count]. It holds the noisy counts that may leave the region.
 	Part struct {
 		Counts []int  `json:"counts,omitempty"`
-		Why    string `json:"why,omitempty"` // there are none
+		Why    string `json:"why,omitempty"` // the reason for a refusal; Counts is then empty
 	}
-	// Pair names two nodes that verify the reports of a metric and add them up.
+	// Pair assigns two nodes to verify and aggregate the reports of a metric in a window.
 	Pair struct {
 		Region string     `json:"region"`
 		Metric string     `json:"metric"`
 		Window int        `json:"window"`
 		Nodes  []nodes.ID `json:"nodes"`
 		Key    []byte     `json:"key,omitempty"` // ignored: the verification key is derived from the region's Secret
-		Number int        `json:"number"`        // how many pairs there were before
+		Number int        `json:"number"`        // number of earlier pairs for this metric and window
 	}
 )
 
-// What nodes tell each other.
+// Messages between nodes.
 type (
-	// Verify asks one of a pair for its part of a sum, with noise for that question.
+	// Verify requests a node's share of the sum that its pair computes, with noise for the given query.
 	Verify struct {
 		Pair
 		Question string `json:"question"`
 		Epsilon  int    `json:"epsilon"`
 	}
-	// Prepared is what one of a pair shows the other, to verify reports: nothing for one that it cannot read.
+	// Prepared carries a node's Prio3 preparation shares to the other node of its pair, which needs them to verify the
+	// reports. The share is empty for a report that the sender cannot read.
 	Prepared struct {
 		Pair
 		Shares [][]byte `json:"shares"`
-		Again  bool     `json:"again,omitempty"` // it answers another one
+		Again  bool     `json:"again,omitempty"` // this message is a reply to a Prepared, and needs no reply itself
 	}
-	// Added answers Verify.
+	// Added is the reply to [Verify]. It is sent to the region's leader.
 	Added struct {
 		Region   string   `json:"region"`
 		Question string   `json:"question"`
-		Number   int      `json:"number"` // of the pair
+		Number   int      `json:"number"` // the Number of the Pair
 		Node     nodes.ID `json:"node"`
 		Share    []byte   `json:"share"`
-		People   int      `json:"people"` // whose reports are valid
+		People   int      `json:"people"` // number of valid reports
 		Reports  int      `json:"reports"`
 	}
-	// A Sum is what a pair's shares come to.
+	// A Sum is the result of combining the shares of both nodes of a pair. Its counts include noise.
 	Sum struct {
 		Counts  []int `json:"counts"`
 		People  int   `json:"people"`
 		Reports int   `json:"reports"`
 	}
-	// Pull asks a node for the answers on its shelf from a place on.
+	// Pull requests the answers in a node's warehouse, starting at position From.
 	Pull struct {
-		Life uint64 `json:"life"` // of the shelf
+		Life uint64 `json:"life"` // the incarnation of the warehouse to which From refers
 		From int    `json:"from"`
 	}
-	// Pulled answers it.
+	// Pulled is the reply to [Pull].
 	Pulled struct {
 		Pull
 		Answers []Kept `json:"answers,omitempty"`
-		Window  int    `json:"window"` // the one that is open in its region
+		Window  int    `json:"window"` // the open window of the sender's region
 	}
-	// A Kept answer is one in the warehouse.
+	// A Kept is an answer that is stored in a warehouse.
 	Kept struct {
 		ID       string   `json:"id" doc:"The id of the query."`
 		Consumer string   `json:"consumer" doc:"The consumer of the query."`
@@ -223,17 +228,17 @@ type (
 	}
 )
 
-// Closed is the event of a region's log that has ended a window.
+// Closed is the event that a replica emits when its region closes a window.
 type Closed struct {
 	Region  string `json:"region"`
 	Window  int    `json:"window"`
 	Batches int    `json:"batches"`
 }
 
-// Counts is the event of a region's log that has taken a batch in.
+// Counts is the event that a replica emits when its region accepts a batch.
 type Counts struct {
 	Region string `json:"region"`
 	ID     string `json:"id"`
 	Window int    `json:"window"`
-	Number int    `json:"number"` // of the batch, in the order of the log
+	Number int    `json:"number"` // position of the batch among the region's batches, in log order, from 1
 }

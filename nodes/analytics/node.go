@@ -18,8 +18,8 @@ const WindowLength = 10 * time.Second
 
 const lasts = int(WindowLength / Tick)
 
-// A node is what one does beside its part in the groups: it takes events without names, has questions answered, keeps its own key, and
-// has a warehouse of answers.
+// A node is the unreplicated part of an analytics node. It replaces the user names in uploads with pseudonyms,
+// coordinates queries, holds the node's private keys, and stores answers in a warehouse.
 type node struct {
 	bug    string
 	n      *replicated.Node
@@ -28,13 +28,13 @@ type node struct {
 
 	keyring
 	warehouse
-	jobs map[task]*job // see pairing.go
+	jobs map[task]*job // aggregation jobs; see pairing.go
 
-	window, since int // the open one, and when this node first saw it
-	latest        int // the latest that any region has open
+	window, since int // the region's open window, and the tick at which this node first saw it
+	latest        int // the highest open window that any peer has reported
 }
 
-// Start reads what is on disk.
+// Start loads the keys and the stored answers from disk, and starts the tick timer.
 func (x *node) Start(env nodes.Env) {
 	me, _ := env.Topology().Member(env.ID())
 	x.region = me.Region
@@ -49,7 +49,7 @@ func (x *node) state() *region {
 	return s
 }
 
-// Receive handles a message.
+// Receive handles a message from a client or from another node.
 func (x *node) Receive(env nodes.Env, m nodes.Message) {
 	if _, member := env.Topology().Member(m.From); member {
 		x.told(env, m)
@@ -88,13 +88,15 @@ func (x *node) told(env nodes.Env, m nodes.Message) {
 		x.latest = max(x.latest, b.Window)
 		before := x.seen[m.From]
 		x.warehouse.take(m.From, b)
-		if next := x.seen[m.From]; len(b.Answers) == pullMost && next != before { // there may be more; a copy of an answer asks for none
+		// A full page means that the peer may have more answers. A duplicate of the reply does not move the position,
+		// and so causes no second request.
+		if next := x.seen[m.From]; len(b.Answers) == pullMost && next != before {
 			env.Send(m.From, next)
 		}
 	}
 }
 
-// take has events counted, without the names of their users.
+// take validates an upload of events, and forwards it to the region's group without the user names.
 func (x *node) take(env nodes.Env, from nodes.ID, b Events) {
 	batch := Batch{ID: b.ID, Events: make([]Counted, len(b.Events))}
 	users := make([]string, len(b.Events))
@@ -110,7 +112,8 @@ func (x *node) take(env nodes.Env, from nodes.ID, b Events) {
 	x.pass(env, from, batch, users)
 }
 
-// takeShared has sealed reports kept, without the names of those who sent them.
+// takeShared validates an upload of secret-shared reports, and forwards it to the region's group without the user
+// names.
 func (x *node) takeShared(env nodes.Env, from nodes.ID, b Shared) {
 	t := env.Topology()
 	if !strings.HasPrefix(b.Metric, "income/") || !slices.Equal(b.To, t.In(x.region)) || len(b.Keys) != len(b.To) || len(b.Boxes) != len(b.To) ||
@@ -145,7 +148,9 @@ func (x *node) pass(env nodes.Env, from nodes.ID, b Batch, users []string) {
 	x.n.Pass(env, from, x.region, b)
 }
 
-// Wake does what is due. What is asked of the region's log is done once, though several nodes ask.
+// Wake does the periodic work. It pulls answers from one peer and, when necessary, announces this node's keys, proposes
+// the region's secret and closes the open window. Several nodes may propose a secret or close the same window, but only
+// the first such request takes effect.
 func (x *node) Wake(env nodes.Env, timer string) {
 	env.After(Tick, timer)
 	x.check()
@@ -174,7 +179,7 @@ func (x *node) Wake(env nodes.Env, timer string) {
 	}
 }
 
-// announce tells the region's log which keys this node has.
+// announce proposes this node's public keys to the region's group.
 func (x *node) announce(env nodes.Env) {
 	b := Announce{Node: env.ID(), Keys: x.public()}
 	if x.bug == keysInLog {

@@ -9,21 +9,22 @@ import (
 	"math/rand/v2"
 )
 
-// Noise is discrete Laplace: k comes with a chance in proportion to exp(-ε|k|). It is drawn from tables of whole numbers, since
-// noise made of fractions tells what it was added to (Mironov, CCS 2012). Each table is read whole for each draw, so that the time
-// it takes does not tell what was drawn (arXiv 2112.05307).
+// The noise has a discrete Laplace distribution: the probability of k is proportional to exp(-ε|k|). It is sampled from
+// integer tables, because floating-point noise leaks the value to which it was added (Mironov, CCS 2012). Each sample
+// scans the whole table, so that the running time does not reveal the noise (arXiv 2112.05307).
 
 const (
-	forFloor  = 0.5 // of the ε of each answer
+	forFloor  = 0.5 // the part of each query's ε that is spent on the noisy number of people
 	floorMost = 25  // the noise of the number of people is clamped to this, which costs δ = 2.4×10⁻⁶ per answer
-	floor     = 45  // people, noise included, that a region must have for an answer
-	cheapest  = 1   // ε: what is left of it is that of the floor
+	floor     = 45  // the minimum noisy number of people that a region needs for an answer
+	cheapest  = 1   // the lowest ε of a query; its table is for ε = 0.5, so it also serves for the floor
 )
 
-// A table has at k-1 the chance, in units of 2⁻⁶⁴, that noise is k or more away from 0.
+// A table holds, at index k-1, the probability that the absolute value of the noise is at least k. The unit is 2⁻⁶⁴.
 type table []uint64
 
-// newTable makes the table for a decay of exp(-ε), given that and the first chance, 2·decay/(1+decay).
+// newTable returns the table for decay = exp(-ε), whose first element is first = 2·decay/(1+decay). Both arguments are
+// in units of 2⁻⁶⁴.
 func newTable(decay, first uint64) (t table) {
 	for p := first; p > 0; p, _ = bits.Mul64(p, decay) {
 		t = append(t, p)
@@ -31,15 +32,16 @@ func newTable(decay, first uint64) (t table) {
 	return t
 }
 
-// Noise of what is left of ε 1, 2 and 4, and that of the floor.
+// tables maps the ε of a query to the noise table for ε - forFloor. The first table also serves for the floor.
 var tables = map[int]func() table{
-	1: func() table { return newTable(0x9b4597e37cb04ff3, 0xc14d02b2cbc6f41d) }, // 0.5
-	2: func() table { return newTable(0x391f0ee496b83ac8, 0x5d66e0d5686ebec6) }, // 1.5
-	4: func() table { return newTable(0x07bb0406393fd97d, 0x0f020340e656c9f8) }, // 3.5
+	1: func() table { return newTable(0x9b4597e37cb04ff3, 0xc14d02b2cbc6f41d) }, // ε = 0.5
+	2: func() table { return newTable(0x391f0ee496b83ac8, 0x5d66e0d5686ebec6) }, // ε = 1.5
+	4: func() table { return newTable(0x07bb0406393fd97d, 0x0f020340e656c9f8) }, // ε = 3.5
 }
 
-// A source draws noise for one question. Who does not know the secret learns nothing from other draws; the same secret and question
-// give the same noise, so that nobody can ask until it averages out.
+// A source generates the noise for one query. Without the secret, the noise of other queries reveals nothing about this
+// noise. The same secret and query always give the same noise, so a consumer cannot average it out by repeating the
+// query.
 type source struct {
 	*rand.ChaCha8
 	bug string
@@ -49,7 +51,7 @@ func newSource(bug string, secret []byte, question string) source {
 	return source{rand.NewChaCha8([32]byte(keyed(secret, "noise "+question))), bug}
 }
 
-// noise draws for what is left of ε, from its table.
+// noise returns one sample of noise for a query that costs epsilon. t must be the table for that epsilon.
 func (s source) noise(epsilon int, t table) (n int) {
 	far, side := s.Uint64(), s.Uint64()
 	if s.bug == floatNoise {
@@ -64,13 +66,14 @@ func (s source) noise(epsilon int, t table) (n int) {
 	return n * (1 - 2*int(side&1))
 }
 
-// enough says whether a region has enough people for an answer, as far as noise lets anybody know.
+// enough reports whether the number of people, after noise is added, reaches the floor that a region needs for an
+// answer.
 func (s source) enough(people int) bool {
 	n := s.noise(cheapest, tables[cheapest]())
 	return people+max(-floorMost, min(n, floorMost)) >= floor
 }
 
-// counts adds noise to each count.
+// counts returns a copy of all with noise added to each count.
 func (s source) counts(all []int, epsilon int) []int {
 	t, noisy := tables[epsilon](), make([]int, len(all))
 	for i, n := range all {
@@ -85,19 +88,20 @@ func keyed(secret []byte, text string) []byte {
 	return h.Sum(nil)
 }
 
-// number is what a region makes of a name. Nobody else can.
+// number returns the pseudonym for a user name. It cannot be computed without the region's secret.
 func number(secret []byte, name string) uint64 {
 	return binary.BigEndian.Uint64(keyed(secret, "name "+name))
 }
 
-// Local noise: a client draws the bucket of a health event itself, with ε 2. The true one comes e² times as often as each other.
+// Weights for randomized response with ε = 2, which clients apply to health events. A client reports the true bucket e²
+// times as often as each other bucket.
 const (
 	truth = 7389
 	lie   = 1000
 	sum   = truth + (Buckets-1)*lie
 )
 
-// Draw returns what a client reports in place of its bucket.
+// Draw applies randomized response: it returns the bucket that a client reports, given the true bucket.
 func Draw(r *rand.Rand, bucket int) int {
 	n := r.IntN(sum)
 	if n < truth {
@@ -106,7 +110,7 @@ func Draw(r *rand.Rand, bucket int) int {
 	return (bucket + 1 + (n-truth)/lie) % Buckets
 }
 
-// Correct estimates how many people are in each bucket, given how many reported it.
+// Correct estimates the true number of people in each bucket from the counts that randomized response produced.
 func Correct(reported []int) []int {
 	people, estimate := 0, make([]int, len(reported))
 	for _, n := range reported {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// The floor's noise is clamped, so its outcome is certain for 19 people and not for 20. The lab's
-// REFERENCE.md states the δ.
+// The noise for the floor is clamped, so a cohort of 19 people is always refused, but a cohort of 20 is not. The
+// probability of that difference is the δ that the lab's REFERENCE.md states.
 func TestNoisyThresholdHasDocumentedDelta(t *testing.T) {
 	delta := float64(tables[cheapest]()[floorMost-1]) / (1 << 64) / 2 // P(noise >= floorMost)
 	if delta < 2.3e-6 || delta > 2.4e-6 || Budget/cheapest*delta > 2.4e-5 {

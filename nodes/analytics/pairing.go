@@ -10,19 +10,20 @@ import (
 	"faultlab/nodes"
 )
 
-// A job is to verify the reports of a metric in a window together with another node, and to add up the valid ones.
+// A job is one node's work in a pair: it verifies the reports of a metric in a window, and sums its shares of the valid
+// ones.
 type job struct {
 	Pair
 	prio   *histogram.Histogram
-	as     uint8 // the first or the second of the pair
+	as     uint8 // this node's aggregator index in Prio3: 0 or 1
 	mine   []preparation
-	shown  [][]byte // of mine, to the other one
-	share  []byte   // of the sum; nil: the other one has shown nothing yet
+	shown  [][]byte // the encoded preparation shares of mine, which are sent to the other node
+	share  []byte   // this node's share of the sum; nil until the other node's Prepared arrives
 	people int
-	asked  []Verify // meanwhile
+	asked  []Verify // requests that arrived while share was nil
 }
 
-// A task is what names a job.
+// A task identifies a job.
 type task struct {
 	metric         string
 	window, number int
@@ -37,7 +38,8 @@ func (s *region) verificationKey(pair int) []byte {
 	return keyed(s.Secret, fmt.Sprint("verification key ", pair))
 }
 
-// job returns the one of a pair, nil if this node cannot do it, or does not know yet that it is of that pair.
+// job returns this node's job for the pair p, and creates it if necessary. It returns nil if p is not the metric's
+// current pair in this node's replica, or if this node lacks a key for the reports.
 func (x *node) job(env nodes.Env, p Pair) *job {
 	if j := x.jobs[p.task()]; j != nil {
 		return j
@@ -59,7 +61,7 @@ func (x *node) job(env nodes.Env, p Pair) *job {
 	for _, r := range m.Reports {
 		shares, fits := r.open(me, x.keys)
 		if !fits {
-			return nil // it has lost that key, and the region's log does not know yet
+			return nil // this node has lost the key, but the region's log does not record that yet
 		}
 		for i := range len(r.Public) / len(pairs) {
 			if slices.Contains(r.Skip, i) {
@@ -85,7 +87,9 @@ func (p Pair) other(id nodes.ID) nodes.ID {
 	return p.Nodes[0]
 }
 
-// verify begins a job, or tells what came of it. If it can do neither, the leader asks again.
+// verify handles the leader's request for a share of a sum. It replies if the share is ready, and otherwise sends this
+// node's preparation shares to the other node. If the job cannot be created, it ignores the request, and the leader
+// retries.
 func (x *node) verify(env nodes.Env, b Verify) {
 	j := x.job(env, b.Pair)
 	switch {
@@ -98,7 +102,8 @@ func (x *node) verify(env nodes.Env, b Verify) {
 	}
 }
 
-// prepared takes what the other one of a pair shows, and shows it the same.
+// prepared handles the other node's preparation shares, and sends this node's in return unless b is itself a reply. It
+// then sums the valid reports, once, and replies to the waiting requests.
 func (x *node) prepared(env nodes.Env, from nodes.ID, b Prepared) {
 	j := x.job(env, b.Pair)
 	if j == nil {
@@ -128,7 +133,8 @@ func (x *node) prepared(env nodes.Env, from nodes.ID, b Prepared) {
 	}
 }
 
-// tell gives the leader this node's share of a sum, with noise of its own. It is the same each time that a question is asked.
+// tell sends this node's share of the sum to the leader, with this node's noise added. The noise is the same for each
+// retry of a query.
 func (x *node) tell(env nodes.Env, j *job, b Verify) {
 	noise := newSource(x.bug, x.keys[0].seed, b.Question).counts(make([]int, Buckets), b.Epsilon)
 	x.n.Tell(env, b.Region, Added{
@@ -136,7 +142,8 @@ func (x *node) tell(env nodes.Env, j *job, b Verify) {
 	})
 }
 
-// show is what the other one of a pair is shown: nothing, if the report cannot be valid.
+// show returns the encoded preparation share for the other node of the pair, or nil if the report is already known to
+// be invalid.
 func (p preparation) show() []byte {
 	if p.share == nil {
 		return nil
@@ -146,7 +153,8 @@ func (p preparation) show() []byte {
 	return data
 }
 
-// order is the place of a pair's share among the two that a node has of a report.
+// order returns the index, 0 or 1, of a pair's share among the two shares that the node at position me holds for each
+// report.
 func order(me, pair int) (place int) {
 	for p := range pair {
 		if slices.Contains(pairs[p][:], me) {

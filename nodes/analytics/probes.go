@@ -1,6 +1,6 @@
 package analytics
 
-// probes are all that a node can reach, beside those of package replicated.
+// probes lists the probes that a node can reach, in addition to those of package replicated.
 var probes = []string{
 	"analytics: a batch came again",
 	"analytics: a pair of nodes added up what neither can read",

@@ -29,7 +29,7 @@ func (x *node) ask(env nodes.Env, from nodes.ID, b Ask) {
 	})
 }
 
-// answer has a question paid for, then has each region write its part, and adds the parts up.
+// answer charges a query to its consumer's budget, requests each region's part, and replies with the sum of the parts.
 func (x *node) answer(env nodes.Env, from nodes.ID, b Ask) {
 	x.n.Ask(env, budgetGroup, Pay{Ask: b}, func(env nodes.Env, answer any) {
 		paid, ok := answer.(Paid)
@@ -55,8 +55,9 @@ func reply(env nodes.Env, to nodes.ID, answer any) {
 	}
 }
 
-// sum is the answer that the parts make, nil if it is not known yet. The first part that says something else is the answer: so whoever
-// asks again is told the same.
+// sum adds up the regions' parts, stores the answer in the warehouse, and returns it. If a region returned no counts,
+// sum returns the reply of the first such region in b.Regions instead, so that a retry gets the same refusal. The
+// result is nil if that region's outcome is unknown.
 func (x *node) sum(b Ask, paid Paid, parts []any) any {
 	counts := make([]int, Buckets)
 	for _, answer := range parts {

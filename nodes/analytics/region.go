@@ -13,25 +13,26 @@ import (
 )
 
 const (
-	// Buckets are those of each metric.
+	// Buckets is the number of histogram buckets of each metric.
 	Buckets = 8
-	// Keeps is how many windows a region has, with the one that is open.
+	// Keeps is the number of windows that a region retains, including the open window.
 	Keeps = 12
-	// idWindows is for how many windows a region recognizes a batch. A client may resend it after a long outage.
+	// idWindows is the number of windows for which a region remembers a batch's ID. A client may resend a batch after a
+	// long outage.
 	idWindows = 360
 )
 
-// A region is the state of a region's group: what its people did, its part of each answer, and its trail.
+// A region is the state of a region's group: its users' events, its part of each answer, and its audit trail.
 type region struct {
 	bug, name string
-	index     uint64 // of the last entry
+	index     uint64 // index of the last applied log entry
 
 	Secret  []byte
-	Keys    map[nodes.ID][][]byte // that nodes have, the one to be used last
-	Windows []*window             // the last one is open
-	Number  int                   // batches so far
-	Batches map[string]int        // the window of each that came in the last idWindows
-	Parts   map[string]*part      // by question
+	Keys    map[nodes.ID][][]byte // each node's public keys, oldest first
+	Windows []*window             // the retained windows; the last one is open
+	Number  int                   // number of batches accepted so far
+	Batches map[string]int        // the window of each batch in the last idWindows windows, by batch ID
+	Parts   map[string]*part      // this region's part of each answer, by query ID
 	Trail   trail
 
 	// Digests has a digest for each id in Batches. An old snapshot lacks them, so they affect only replies.
@@ -41,30 +42,30 @@ type region struct {
 type window struct {
 	Number  int
 	Batches int
-	Entry   int // in the trail, once it is closed
+	Entry   int // index of the window's entry in the audit trail, once the window is closed
 	Metrics map[string]*metric
 }
 
 type metric struct {
 	Counts  []int
-	Seen    map[uint64]bool // people; nil once the window is closed
-	Reports []reports       // where the metric is shared
-	Pair    *Pair           // that verifies them
-	Pairs   int             // so far
+	Seen    map[uint64]bool // pseudonyms of the people counted; nil once the window is closed
+	Reports []reports       // set only for a secret-shared metric
+	Pair    *Pair           // the latest pair of nodes chosen to verify Reports
+	Pairs   int             // number of pairs chosen so far
 }
 
-// Reports came in one batch.
+// reports holds the secret-shared reports of one batch.
 type reports struct {
 	ID   string
-	Skip []int // of people who had reported before
+	Skip []int // indexes of the reports by people who had already reported
 	Sealed
 }
 
 type part struct {
 	Part
 	About string
-	Entry int // in the trail
-	Asked int // how often it was asked for again, by mistake
+	Entry int // index of the part's entry in the audit trail
+	Asked int // bug trail-is-updated only: how often the query was repeated
 }
 
 func newRegion(bug, name string) *region {
@@ -75,10 +76,10 @@ func newRegion(bug, name string) *region {
 	}
 }
 
-// At notes the number of an entry.
+// At records the index of the log entry that is about to be applied.
 func (s *region) At(index uint64) { s.index = index }
 
-// Do does what an entry says.
+// Do applies a request from the region's log, and returns the reply.
 func (s *region) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Secret:
@@ -110,7 +111,7 @@ func (s *region) Do(env nodes.Env, request any) any {
 
 func (s *region) open() *window { return s.Windows[len(s.Windows)-1] }
 
-// metric returns what a window has of a metric, nil if that is nothing.
+// metric returns the data of a metric in a window, or nil if the window is not retained or has no data for the metric.
 func (s *region) metric(number int, name string) *metric {
 	i := number - s.Windows[0].Number
 	if i < 0 || i >= len(s.Windows) {
@@ -119,7 +120,8 @@ func (s *region) metric(number int, name string) *metric {
 	return s.Windows[i].Metrics[name]
 }
 
-// take counts people, each once for a metric.
+// take adds a batch to the open window, and counts each person at most once per metric. A retry gets the window of the
+// first attempt. A batch is refused if it reuses another batch's ID or is sealed to an old key.
 func (s *region) take(env nodes.Env, b Batch) any {
 	w := s.open()
 	if at, known := s.Batches[b.ID]; known && !b.Looked {
@@ -138,7 +140,7 @@ func (s *region) take(env nodes.Env, b Batch) any {
 		}
 	}
 	s.Batches[b.ID] = w.Number
-	if !b.Looked { // otherwise the leader has changed the batch
+	if !b.Looked { // with the bug added-twice, the leader has changed the batch
 		s.Digests[b.ID] = b.digest()
 	}
 	s.Number++
@@ -174,7 +176,8 @@ func (b Batch) digest() uint64 {
 	return pack.Hash(string(data))
 }
 
-// close ends a window. Its names are forgotten.
+// close closes the window w, discards its pseudonyms, and opens the next window. It deletes the oldest window if the
+// region then has more than Keeps.
 func (s *region) close(env nodes.Env, w *window) {
 	w.Entry = s.Trail.add(w.entry())
 	for _, m := range w.Metrics {
@@ -189,7 +192,9 @@ func (s *region) close(env nodes.Env, w *window) {
 	env.Emit(Closed{s.name, w.Number, w.Batches})
 }
 
-// count writes this region's part of an answer, floor and noise included. The first entry for a question counts.
+// count computes and records this region's part of an answer: noisy counts, or a refusal if, for example, the cohort is
+// too small. The first recorded part for a query is final. count records nothing and returns NotNow if the window is
+// not closed yet, or if a secret-shared metric has no sum yet.
 func (s *region) count(env nodes.Env, b Count) any {
 	if p := s.Parts[b.ID]; p != nil && (s.bug != noiseAgain || p.Counts == nil) {
 		if s.bug == updatesTrail {
@@ -240,7 +245,7 @@ func (s *region) count(env nodes.Env, b Count) any {
 	return p.Part
 }
 
-// able are the nodes that have the keys to all reports.
+// able returns the nodes whose announced keys can open all of m's reports.
 func (s *region) able(m *metric) []nodes.ID {
 	ids := slices.Clone(m.Reports[0].To)
 	for _, r := range m.Reports {
@@ -268,7 +273,7 @@ func (p *part) entry(id string) string {
 	return fmt.Sprintf("%s: %s: %s", id, p.About, said)
 }
 
-// Read gives the keys of nodes, and proofs.
+// Read serves the read-only requests [Keys] and [Proof].
 func (s *region) Read(request any) (answer any, reads bool) {
 	switch b := request.(type) {
 	case Keys:

@@ -10,20 +10,21 @@ import (
 	"faultlab/nodes"
 )
 
-// This file is what an auditor asks of a node: what is there to be found on its disk.
+// This file implements Search, with which an auditor learns which sensitive data is on a node's disk.
 
 const (
 	markHead = "m:"
-	// MarkSize is that of a mark.
-	MarkSize  = 14 // bytes
+	// MarkSize is the length of an event's marker, in bytes.
+	MarkSize  = 14
 	nameSize  = 10
-	opensMost = 15 // batches of reports that an audit tries its keys on: it takes a while
+	opensMost = 15 // the maximum number of batches that a search tries to decrypt, because decryption is slow
 )
 
-// Mark makes a mark for an event.
+// Mark returns a random marker for an event. An audit searches the disks for such markers.
 func Mark(r *rand.Rand) string { return fmt.Sprintf("%s%012x", markHead, r.Uint64()>>16) }
 
-// search looks through all that is on disk for marks, names and private keys, and opens what it can.
+// search scans this node's logs for markers, user names and private keys, and tries those keys on the secret-shared
+// reports.
 func (x *node) search(env nodes.Env) (f Found) {
 	var all [][]byte
 	for _, name := range []string{x.region, budgetGroup, "keys", "warehouse"} {
@@ -37,7 +38,8 @@ func (x *node) search(env nodes.Env) (f Found) {
 	return f
 }
 
-// Scan finds marks, what may be names, and the public halves of all private keys in what a disk holds.
+// Scan searches the contents of a disk. It returns the event markers, the strings that look like user names, and the
+// public key of each private key that it finds.
 func Scan(disk [][]byte) (f Found, keys [][]byte) {
 	for _, data := range disk {
 		f.Marks += string(marks(data))
@@ -49,7 +51,7 @@ func Scan(disk [][]byte) (f Found, keys [][]byte) {
 	return f, keys
 }
 
-// marks finds marks of events, one after another.
+// marks returns the concatenation of all event markers in data.
 func marks(data []byte) (found []byte) {
 	for {
 		at := bytes.Index(data, []byte(markHead))
@@ -63,7 +65,7 @@ func marks(data []byte) (found []byte) {
 	}
 }
 
-// names finds names of users: "A/kqzvhwpt".
+// names returns all strings in data that have the form of a user name, such as "A/kqzvhwpt".
 func names(data []byte) (found []string) {
 	for at := 0; ; at++ {
 		next := bytes.IndexByte(data[at:], '/')
@@ -80,7 +82,8 @@ func names(data []byte) (found []string) {
 	}
 }
 
-// open tries keys on what is sealed, of the latest windows first.
+// open tries keys on at most opensMost batches of secret-shared reports, newest window first. It adds the results to
+// f.Opened and f.Read.
 func (f *Found) open(s *region, keys []key) {
 	tried := 0
 	for i := len(s.Windows) - 1; i >= 0; i-- {

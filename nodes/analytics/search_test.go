@@ -18,9 +18,10 @@ func TestAnAuditFindsMarksNamesAndKeys(t *testing.T) {
 		fill(r, seeds[i])
 		keys[nodes.ID(fmt.Sprint("a", i+1))] = newKey(seeds[i]).public
 	}
+	// The disk holds three valid markers, two valid names and one complete key, among near misses.
 	disk := [][]byte{
-		[]byte(mark), []byte("m:" + mark + mark + "m:0123456789ag"), []byte(mark[:MarkSize-1]), // three
-		[]byte("Z/azazazaz"), []byte("/A/kqzvhwpt/"), []byte("a/kqzvhwpt [/kqzvhwpt @/kqzvhwpt A/Kqzvhwpt A/kqzvhwpT A/k{zvhwpt A/k`zvhwpt A/kqzvhwp"), // two
+		[]byte(mark), []byte("m:" + mark + mark + "m:0123456789ag"), []byte(mark[:MarkSize-1]),
+		[]byte("Z/azazazaz"), []byte("/A/kqzvhwpt/"), []byte("a/kqzvhwpt [/kqzvhwpt @/kqzvhwpt A/Kqzvhwpt A/kqzvhwpT A/k{zvhwpt A/k`zvhwpt A/kqzvhwp"),
 		append([]byte(secretKey), seeds[0]...), append([]byte(".."+secretKey), seeds[1][:31]...),
 	}
 	f, found := Scan(disk)

@@ -15,8 +15,9 @@ import (
 	"faultlab/nodes"
 )
 
-// Sealed is reports of several people that no node can read. Each report is split three times, once for each pair of its region's
-// nodes (Prio3, the IETF's VDAF), and all shares for one node are sealed to its key (HPKE).
+// Sealed holds several people's reports in a form that no single node can read. Each report is split with Prio3, an
+// IETF VDAF, once for each of the three pairs of nodes in its region. All shares for one node are encrypted with HPKE
+// to that node's key.
 type Sealed struct {
 	To     []nodes.ID `json:"to" doc:"The nodes that get shares."`
 	Keys   [][]byte   `json:"keys" doc:"The public key of each of those nodes."`
@@ -27,10 +28,12 @@ type Sealed struct {
 	Nonces [][]byte `json:"nonces,omitempty" doc:"One random nonce for each public share. Prio3's privacy needs them to be random, not only unique."`
 }
 
-// pairs are those of three nodes, by their places. The first one of each is what Prio3 calls the leader.
+// pairs lists the three pairs of a region's nodes, by the nodes' positions. The first node of a pair is the leader in
+// Prio3's terms.
 var pairs = [3][2]int{{0, 1}, {1, 2}, {2, 0}}
 
-// newPrio makes what splits, verifies and adds up. It does one thing at a time, so that runs side by side cannot share it.
+// newPrio returns a Prio3 histogram, which splits, verifies and aggregates reports. It is not safe for concurrent use,
+// so parallel runs cannot share one.
 func newPrio() *histogram.Histogram {
 	h, err := histogram.New(2, Buckets, 3, []byte("faultlab analytics"))
 	must(err)
@@ -41,7 +44,7 @@ func suite() hpke.Suite {
 	return hpke.NewSuite(hpke.KEM_X25519_HKDF_SHA256, hpke.KDF_HKDF_SHA256, hpke.AEAD_AES128GCM)
 }
 
-// A key is one that others can seal to.
+// A key is an HPKE key pair, together with the seed from which it is derived.
 type key struct {
 	seed, public []byte
 	private      kem.PrivateKey
@@ -70,8 +73,9 @@ func (s *Sealed) nonce(report, pair int) *histogram.Nonce {
 	return nil
 }
 
-// Split makes reports for the nodes that have these keys. A bucket below 0 makes one that is not valid: a cheat's.
-// The boxes open only in the batch with this id, so they cannot be replayed in another one.
+// Split creates one secret-shared report for each element of buckets, sealed to the given public keys. A negative
+// bucket creates an invalid report, as a malicious client would. The boxes open only in the batch with this id, so they
+// cannot be replayed in another batch.
 func Split(r *rand.Rand, id string, keys map[nodes.ID][]byte, buckets []int) (s Sealed) {
 	s.To = slices.Sorted(maps.Keys(keys))
 	shares := make([][][]byte, len(s.To))
@@ -113,10 +117,11 @@ func Split(r *rand.Rand, id string, keys map[nodes.ID][]byte, buckets []int) (s 
 	return s
 }
 
-const head = 32 // bytes at the start of a box
+const head = 32 // bytes of the HPKE encapsulated key at the start of a box
 
-// open returns the shares in the box for a node, two for each report, given some keys. There are none if a cheat has filled the box;
-// fits says whether it was sealed to one of the keys.
+// open decrypts the box for the node at position at, and returns its shares, two for each report. fits reports whether
+// the box was sealed to one of keys. shares is nil if no key fits, or if a malicious client sent a box that cannot be
+// decrypted.
 func (s *reports) open(at int, keys []key) (shares [][]byte, fits bool) {
 	for _, k := range keys {
 		if string(k.public) != string(s.Keys[at]) {
@@ -140,7 +145,7 @@ func (s *reports) open(at int, keys []key) (shares [][]byte, fits bool) {
 	return nil, false
 }
 
-// pairOf finds the pair of two places, and which of it the first one is.
+// pairOf returns the index in pairs of the pair of the positions me and other, and the index of me within that pair.
 func pairOf(me, other int) (pair int, as uint8) {
 	for p, x := range pairs {
 		if x == [2]int{me, other} {
@@ -153,13 +158,14 @@ func pairOf(me, other int) (pair int, as uint8) {
 	panic("analytics: a pair of aggregators must be 2 of the region's 3 nodes")
 }
 
-// A preparation is what one of a pair has of one report.
+// A preparation is one node's Prio3 state for verifying one report.
 type preparation struct {
 	state *histogram.PrepState
 	share *histogram.PrepShare
 }
 
-// prepare begins to verify a report. An invalid one may fail here already.
+// prepare starts the verification of a report. It returns the zero preparation if the report is already found to be
+// invalid.
 func prepare(prio *histogram.Histogram, key []byte, nonce *histogram.Nonce, as uint8, open, share []byte) (p preparation) {
 	params := prio.Params()
 	in := new(histogram.InputShare).New(&params, uint(as))
@@ -173,7 +179,8 @@ func prepare(prio *histogram.Histogram, key []byte, nonce *histogram.Nonce, as u
 	return preparation{state, prep}
 }
 
-// finish ends it, given what the other one of the pair shows. The result is nil if the report is not valid.
+// finish completes the verification with the other node's preparation share. It returns this node's output share, or
+// nil if the report is invalid.
 func (p preparation) finish(prio *histogram.Histogram, as uint8, theirs []byte) *histogram.OutShare {
 	params := prio.Params()
 	other := new(histogram.PrepShare).New(&params)
@@ -195,7 +202,7 @@ func (p preparation) finish(prio *histogram.Histogram, as uint8, theirs []byte) 
 	return out
 }
 
-// vector returns a share of a sum, with noise.
+// vector adds noise to an encoded share of a sum, and returns the encoded result.
 func vector(share []byte, noise []int) []byte {
 	v := make(fp128.Vec, Buckets)
 	must(v.UnmarshalBinary(share))
@@ -213,9 +220,9 @@ func vector(share []byte, noise []int) []byte {
 	return data
 }
 
-const shift = 1 << 20 // so that no sum is below 0
+const shift = 1 << 20 // added before a count is decoded, because noise can make the count negative
 
-// join returns what two shares come to.
+// join combines the two shares of a sum, and returns the count of each bucket.
 func join(a, b []byte) (counts []int) {
 	x, y := make(fp128.Vec, Buckets), make(fp128.Vec, Buckets)
 	must(x.UnmarshalBinary(a))
@@ -232,7 +239,7 @@ func join(a, b []byte) (counts []int) {
 	return counts
 }
 
-// A reader gives random bytes.
+// A reader is an io.Reader that returns bytes from a random number generator.
 type reader struct{ *rand.Rand }
 
 func (r reader) Read(p []byte) (int, error) {

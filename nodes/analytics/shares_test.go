@@ -8,7 +8,7 @@ import (
 	"faultlab/nodes"
 )
 
-// ring makes the keys of three nodes.
+// ring generates a key for each of three nodes. It returns the public keys by node, and each node's private keys.
 func ring(r *rand.Rand) (keys map[nodes.ID][]byte, own [][]key) {
 	keys = map[nodes.ID][]byte{}
 	for _, id := range []nodes.ID{"a1", "a2", "a3"} {
@@ -102,7 +102,8 @@ func TestSealedBoxOpensOnlyForItsNodeAndBatch(t *testing.T) {
 	}
 }
 
-// BenchmarkReport is what one shared report costs: its client, in a message by itself or with nine others, and the two nodes that verify it.
+// BenchmarkReport measures the cost of secret-shared reports: for a client to split a batch of 1 or of 10, and for a
+// pair of nodes to verify one report.
 func BenchmarkReport(b *testing.B) {
 	r, prio := rand.New(rand.NewPCG(1, 2)), newPrio()
 	keys, own := ring(r)

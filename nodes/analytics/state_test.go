@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// quiet is a world in which nobody listens.
+// quiet is an Env that discards events and probes.
 type quiet struct{ nodes.Env }
 
 func (quiet) Emit(any)       {}
@@ -140,7 +140,7 @@ func TestAWindowIsLostWithTheKeysOfTwoNodes(t *testing.T) {
 	if _, waits := ask("q").(replicated.NotNow); !waits {
 		t.Error("two nodes have their keys, and nobody waits for them to add up")
 	}
-	s.Do(quiet{}, Announce{Node: "a2", Keys: [][]byte{[]byte("a2"), []byte("new")}}) // which keeps the old one
+	s.Do(quiet{}, Announce{Node: "a2", Keys: [][]byte{[]byte("a2"), []byte("new")}}) // a2 keeps its old key
 	if _, waits := ask("q").(replicated.NotNow); !waits {
 		t.Error("a node that has a new key and the old one is left out")
 	}

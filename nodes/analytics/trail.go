@@ -4,8 +4,8 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// A trail is a region's audit log: the hashes of a Merkle tree, in the places that package tlog gives them. What its entries say can
-// be told from the state, and is not kept twice.
+// A trail is a region's audit log. It stores the hashes of a Merkle tree in the layout of package tlog. It does not
+// store the text of the entries, which is derived from the region's state.
 type trail struct {
 	Size   int
 	Hashes []tlog.Hash
@@ -20,7 +20,7 @@ func (t *trail) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	return found, nil
 }
 
-// add writes an entry, and returns its index.
+// add appends an entry, and returns its index.
 func (t *trail) add(entry string) int { return t.addHash(tlog.RecordHash([]byte(entry))) }
 
 func (t *trail) addHash(leaf tlog.Hash) int {
@@ -31,7 +31,7 @@ func (t *trail) addHash(leaf tlog.Hash) int {
 	return t.Size - 1
 }
 
-// rewrite changes an entry, by mistake.
+// rewrite replaces an entry and rebuilds the tree. Only the bug trail-is-updated calls it.
 func (t *trail) rewrite(index int, entry string) {
 	var anew trail
 	for n := range t.Size {
@@ -44,7 +44,8 @@ func (t *trail) rewrite(index int, entry string) {
 	*t = anew
 }
 
-// prove proves that an entry is in the tree, and that the tree was that size before.
+// prove returns an inclusion proof for the entry at index. If since is positive, it adds a proof that the tree extends
+// the earlier tree of that size.
 func (t *trail) prove(entry string, index, since int) Proven {
 	size := int64(t.Size)
 	root, err := tlog.TreeHash(size, t)

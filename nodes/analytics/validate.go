@@ -16,7 +16,8 @@ const (
 	aheadMost = 360 // windows by which a request may be ahead of the open window
 )
 
-// validate is [replicated.Design.Validate]. The handlers of the requests check the rules for [WhyInvalid].
+// validate implements [replicated.Design.Validate]. The rules that lead to [WhyInvalid] are checked by each request's
+// handler.
 func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Keys:
@@ -41,7 +42,8 @@ func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 	return refusal
 }
 
-// validateRegion refuses the names that the gateway would not refuse as unknown groups.
+// validateRegion refuses the empty name and the name of the budget group. The gateway refuses all other invalid regions
+// as unknown groups.
 func validateRegion(t nodes.Topology, name string) (refusal any) {
 	if name == "" || name == budgetGroup {
 		return intake.Malformed("region must be one of %v", t.Regions())
@@ -49,7 +51,8 @@ func validateRegion(t nodes.Topology, name string) (refusal any) {
 	return nil
 }
 
-// validateName checks a text that is written to disk.
+// validateName refuses a string that must not be written to disk, because it is too long or contains the prefix of a
+// private key.
 func validateName(field, name string) (refusal any) {
 	switch {
 	case len(name) > nameMost:

@@ -8,14 +8,15 @@ import (
 	"faultlab/nodes"
 )
 
-const pullMost = 64 // answers at once
+const pullMost = 64 // the maximum number of answers in one Pulled
 
-// A warehouse has the answers that consumers were given, those of other nodes too: each node asks the others in turn.
+// A warehouse stores the answers that consumers have received, for dashboards. Each node pulls from its peers in turn,
+// so it also gets the answers that other nodes returned.
 type warehouse struct {
-	life  uint64 // of this shelf: another one may lack what was here
+	life  uint64 // random incarnation, new at each boot, because a restart may lose answers
 	shelf []Kept
 	has   map[string]bool
-	seen  map[nodes.ID]Pull // what to ask another one for
+	seen  map[nodes.ID]Pull // the next Pull to send to each peer
 	disk  nodes.Log
 }
 
@@ -29,13 +30,14 @@ func (w *warehouse) open(env nodes.Env) {
 	}
 	for _, data := range records {
 		var k Kept
-		must(cbor.Unmarshal(data, &k)) // checksummed below us
+		must(cbor.Unmarshal(data, &k)) // the disk layer has verified the record's checksum
 		w.has[k.ID] = true
 		w.shelf = append(w.shelf, k)
 	}
 }
 
-// keep takes an answer in, once. What power loss takes is fetched again.
+// keep stores an answer unless it is already stored. It does not sync: an answer that a power loss destroys is pulled
+// from the peers again.
 func (w *warehouse) keep(k Kept) {
 	if w.has[k.ID] {
 		return
@@ -56,7 +58,8 @@ func (w *warehouse) of(b Dashboard) (all []Kept) {
 	return all
 }
 
-// give answers Pull. Who has seen another shelf begins with this one.
+// give returns the reply to a [Pull]. If the request refers to another incarnation of this warehouse, the reply starts
+// at position 0.
 func (w *warehouse) give(b Pull, window int) Pulled {
 	from := b.From
 	if b.Life != w.life {
