@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	heldFor   = 5 * time.Second // an edge still has a part that it served this recently
+	heldFor   = 5 * time.Second // an edge is assumed to keep a part for this long after serving it
 	spreadFor = 3 * time.Second // a change has reached all caches after this time
 )
 
@@ -37,7 +37,8 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 		if inside := servesCopies(f, true); inside.Verdict == history.Fail {
 			return inside
 		}
-		return elsewhere.Check(f.h) // clients inside mostly wait for cache misses, so they are too few to decide a pass
+		// Clients inside the region mostly wait for cache misses, so they send too few reads to decide a pass.
+		return elsewhere.Check(f.h)
 	})
 	return []labs.Guarantee{
 		standard.OneNodeDown(t, gets).Guarantee(),
@@ -52,8 +53,8 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	}
 }
 
-// alone reports whether an outage was the only fault from shortly before its start until a time. Clock skew and a smaller
-// disk count as faults here, because leases and cached copies depend on them.
+// alone reports whether the outage o was the only fault from shortly before its start to the time until. Clock skew and
+// a resized disk count as faults here, because leases and cached copies depend on the clock and the disk.
 func (f *facts) alone(o outage, until time.Duration) bool {
 	other := func(w history.Window) bool {
 		same := w.Kind == o.Kind && w.Form == o.Form && w.Surely().Start == o.Start
@@ -64,7 +65,8 @@ func (f *facts) alone(o outage, until time.Duration) bool {
 	}.Between(f.h, o.Start, until)
 }
 
-// publishWithin returns the time for an election, after which the new leader waits until all leases have expired.
+// publishWithin returns the time limit for a publish during a partition: an election, plus the new leader's wait for
+// all leases to expire.
 func publishWithin(t nodes.Topology) time.Duration { return judging.Failover(t) + freshFor }
 
 func publishesAroundCut(f *facts) history.Result {
@@ -93,7 +95,8 @@ func publishesAroundCut(f *facts) history.Result {
 	return judging.EnoughInFault(r, n, 1, "publishes started early enough in a partition to be checked")
 }
 
-// servesCopies judges whether edges answer from their caches while their region is cut off, or else while the core is down.
+// servesCopies checks that edges answer from their caches while they cannot reach the core. If cut is true, it examines
+// the partitions of a region (A2); otherwise it examines the outages of all core nodes (A3).
 func servesCopies(f *facts, cut bool) history.Result {
 	var missed []int
 	total := 0

@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes/raftlog"
 )
 
-// This file judges how caches fetch and store parts. Only getsAreAnswered does without the events of nodes.
+// This file checks how caches fetch and store parts. All checks except getsAreAnswered need the nodes' events.
 
 const herdWithin = 100 * time.Millisecond
 
@@ -29,7 +29,7 @@ func getsAreAnswered(f *facts) history.Result {
 }
 
 func oneFetch(f *facts) history.Result {
-	evicts := map[string]bool{} // caches that have lost parts, and may have to fetch them again
+	evicts := map[string]bool{} // caches that have evicted parts, and so may have to fetch them again
 	for i := range f.h.Events {
 		if b, ok := f.h.Events[i].Event.(cdn.Holds); ok && b.Left > 0 {
 			evicts[f.h.Events[i].Node] = true
@@ -139,7 +139,8 @@ func boundedStore(f *facts) history.Result {
 
 func isEdge(id string) bool { return id[1:] < "3" }
 
-// diskOf returns the largest size that an edge's disk had in the second before a time.
+// diskOf returns the highest capacity, in bytes, that an edge's disk tier may have had in the second before the time
+// at.
 func (f *facts) diskOf(id string, at time.Duration) int {
 	size := cdn.EdgeDisk
 	for _, w := range f.h.Windows {
@@ -147,7 +148,8 @@ func (f *facts) diskOf(id string, at time.Duration) int {
 			continue
 		}
 		size = smaller
-		for _, o := range f.h.Windows { // it has all of it again after a start, and when an earlier resize ends
+		// A restart restores the full capacity, and so does the end of an earlier resize.
+		for _, o := range f.h.Windows {
 			started := slices.Contains(o.Down, id)
 			ended := o.Form == resize && o.Nodes[0] == id && o.End < w.End
 			if (started || ended) && o.End > w.Start && o.Start < at {

@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-const page = "n2" // its tags are page and news
+const page = "n2" // this object has the tags page and news
 
 // done returns an operation that starts at a whole second and takes 0.5 s. Its outcome is unknown if out is nil.
 func done(second int, in, out any) history.Op {

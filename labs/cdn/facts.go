@@ -11,18 +11,19 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// facts holds what clients know about the versions of objects. It is built from their operations, without node events.
+// facts holds the clients' knowledge of the versions of objects. It is built from their operations, without node
+// events.
 type facts struct {
 	h *history.History
 	t nodes.Topology
 
-	publishes map[string][]*history.Op       // by object, in the order of call; without those that failed
-	purges    map[string][]*history.Op       // the same, of the purges that cover the object
+	publishes map[string][]*history.Op       // by object, in call order; failed publishes are omitted
+	purges    map[string][]*history.Op       // likewise for the purges that cover each object
 	seen      map[string]map[int]*history.Op // by object and version: the first reply that named the version
 	made      map[version]*history.Op        // the acknowledged publish of a version
 }
 
-// A version names one version of one object.
+// A version identifies one version of one object.
 type version struct {
 	name   string
 	number int
@@ -84,7 +85,7 @@ func (f *facts) covers(purge cdn.Purge, name string) bool {
 	return slices.Contains(cdn.Founded(name).Tags, purge.Tag) && !slices.ContainsFunc(f.publishes[name], untagged)
 }
 
-// replaced returns the first reply that named a later version of the object; nil if there was none.
+// replaced returns the operation whose reply first named a later version of the object than v, or nil if there is none.
 func (f *facts) replaced(v version) (first *history.Op) {
 	for number, op := range f.seen[v.name] {
 		if number <= v.number {
@@ -104,8 +105,8 @@ func (f *facts) unacknowledged(name string) []*history.Op {
 	})
 }
 
-// headers returns the headers that a version can have, given that a reply has named it. There are several if its publish
-// was not acknowledged, and none if no publish can have made it.
+// headers returns the possible headers of a version that a reply has named. There may be several if the version's
+// publish was not acknowledged. There are none if no publish can have created the version.
 func (f *facts) headers(v version) (all []cdn.Header) {
 	if h := cdn.Founded(v.name); h.Version > 0 && h.Version == v.number {
 		return []cdn.Header{h}
@@ -137,14 +138,14 @@ func (f *facts) faultFree(from, to time.Duration) bool {
 	return from >= grace && judging.FaultFree{Of: judging.Any, Grace: grace}.Between(f.h, from, to)
 }
 
-// got returns a get and the object that answered it.
+// got returns the request and the reply of op. ok is true if op is a get that returned an object.
 func got(op *history.Op) (in cdn.Get, out cdn.Object, ok bool) {
 	in, gets := op.In.(cdn.Get)
 	out, ok = op.Out.(cdn.Object)
 	return in, out, ok && gets
 }
 
-// isGet reports whether an operation is a get whose client waits until its deadline.
+// isGet reports whether an operation is a get without a timeout of its own in the field Wait.
 func isGet(op *history.Op) bool {
 	in, gets := op.In.(cdn.Get)
 	return gets && in.Wait == 0

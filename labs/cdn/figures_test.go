@@ -45,7 +45,8 @@ func TestFigures(t *testing.T) {
 	t.Logf("%d kB came from the core, and users got %d kB", fromCore/1000, served/1000)
 }
 
-// plain counts the gets that edges could answer by themselves if each were one LRU cache as large as its memory and disk.
+// plain returns the number of gets that would be hits if each edge were one LRU cache as large as its memory and disk
+// together.
 func plain(h *history.History) (hits int) {
 	type part struct {
 		name, lang string

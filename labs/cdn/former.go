@@ -14,8 +14,8 @@ import (
 // backlogFor is how long after a pause, a delay, an election or the loss of its quorum such an origin served duplicates.
 const backlogFor = 2 * cdn.FollowEvery
 
-// formerBacklog reports whether e belongs to such a run and falls in a backlog. elected is the time of the last election
-// before e.
+// formerBacklog reports whether e belongs to a run before edition 2, and occurred while the origin may have had a
+// backlog of fetches. elected is the time of the last election before e.
 func (f *facts) formerBacklog(e *history.Event, elected time.Duration) bool {
 	if f.h.Edition >= 2 {
 		return false

@@ -48,9 +48,10 @@ func linearizable(f *facts) history.Result {
 	return judging.Enough(r, published, 15, "publishes replaced an object that several edges had served")
 }
 
-// inferVersions returns versions for unacknowledged publishes, by operation index. Each version that a get returned and no
-// publish acknowledged needs one such publish. Those publishes have no end, so if any assignment is linearizable, the one
-// that gives the lowest version to the earliest publish is too. The publishes that are left over may never have happened.
+// inferVersions assigns versions to unacknowledged publishes, and returns them by operation index. Each version that a
+// get returned and no publish acknowledged needs one such publish. An unacknowledged publish may take effect at any
+// time after its call. So if any assignment is linearizable, then so is the one that gives the lowest version to the
+// earliest publish. The remaining publishes may never have taken effect.
 func (f *facts) inferVersions() map[int]int {
 	inferred := map[int]int{}
 	for name, seen := range f.seen {
@@ -94,7 +95,7 @@ func purgesAreFinal(f *facts) history.Result {
 	}
 	r := history.Passed("no read returned a purged copy (%s)", judging.Count(purges, "purge"))
 	least := 5
-	if f.h.Edition == 0 { // it had no purgers
+	if f.h.Edition == 0 { // edition 0 had no clients dedicated to purges
 		least = 1
 	}
 	r = judging.Enough(r, purges, least, "purges were acknowledged")
@@ -136,7 +137,7 @@ func staleIsBounded(f *facts) history.Result {
 // An outage is a window in which edges definitely cannot reach the core.
 type outage struct {
 	history.Window
-	region string // that is cut off; "" if all core nodes are down
+	region string // the region that is cut off; "" if all core nodes are down
 }
 
 func (o outage) affects(op *history.Op) bool { return o.region == "" || o.region == op.Region }

@@ -1,5 +1,5 @@
 // Package cdn is the lab of the content network in nodes/cdn: its topology, its workload, and its guarantees and
-// implementation checks N1 to N16, A1 to A3, R1 and R2. README.md describes the design, and REFERENCE.md lists the
+// implementation checks N1 to N16, A1 to A3, R1, R2 and R4. README.md describes the design, and REFERENCE.md lists the
 // guarantees.
 package cdn
 
@@ -23,7 +23,7 @@ var readme string
 //go:embed REFERENCE.md
 var reference string
 
-// Lab returns the lab.
+// Lab returns the cdn lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name: "cdn",
@@ -34,18 +34,19 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		// Edition 1 added the lease testers; before 2, the origin served every duplicate of a fetch.
-		Edition: 3, // 3 judges R1 by kind
+		// Edition 1 added the lease testers. Before edition 2, the origin served every duplicate of a fetch. Edition 3
+		// judges R1 for each kind of request.
+		Edition: 3,
 		Outcome: labs.ToldBut(gets),
 		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
-		FailureIsFinal: true, // a publish and a purge have an id, under which they are done once; a get changes nothing
+		FailureIsFinal: true, // a publish or a purge takes effect at most once for its ID; a get changes nothing
 
 		Operations: operations,
 		Resolve:    core.Resolve,
 		Guarantees: guarantees,
-		// What some promises speak of has turns of its own.
+		// The extra entries make the scenarios of particular guarantees, such as A2 and A3, more frequent.
 		Faults: append(slices.Clone(labs.SafetyFaults), "partition:region", "partition:region:for=14s", "partition:region:for=12s", "partition:one-node",
 			"kill:role:for=8s", "kill:role:for=9s", "kill:role:for=10s", "kill:role:for=11s",
 			"power-loss:role:for=7s", "power-loss:role:for=8s", "power-loss:role:for=9s", "ops:purge-all", "ops:drain", "ops:resize",
@@ -56,7 +57,8 @@ func Lab() labs.Lab {
 	})
 }
 
-// topology is two edges, a cluster and a core node in each region.
+// topology returns three regions, each with two edges, a cluster and a core node. It fails unless n is 12, or 0 for the
+// default.
 func topology(n int) (nodes.Topology, error) {
 	if n != 0 && n != 12 {
 		return nodes.Topology{}, errors.New("cdn needs exactly 12 nodes: 2 edge caches, " +
@@ -65,7 +67,7 @@ func topology(n int) (nodes.Topology, error) {
 	return labs.ThreeRegions("cdn", 12)
 }
 
-// core is all core nodes. Most of what strikes at a role takes all of them.
+// core is the role of all core nodes. Most faults that target a role hit these three nodes together.
 var core = labs.Crew{Role: "all core nodes", Has: func(id nodes.ID) bool { return isCore(string(id)) }}
 
 func ground(t nodes.Topology) nemesis.Ground { return core.Ground(t, cdn.Groups(t), 4) }

@@ -45,7 +45,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 30 * time.Second, Nemesis: faults}, "cdn: a stale copy was served")
 }
 
-// All core nodes are gone: users get what edges hold.
+// While all core nodes are down, edges must serve their cached copies.
 func TestEdgesServeWithoutTheCore(t *testing.T) {
 	run := trial.Do(t, labs.Options{Seed: 1, Plan: labstest.Plan(t, "no-core"), Time: 25 * time.Second})
 	for _, j := range run.Judged {

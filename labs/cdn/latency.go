@@ -15,20 +15,20 @@ import (
 // This file judges N8: latency, hit rates and traffic after the last fault.
 
 const (
-	settled     = 6 * time.Second            // after the last heal
-	nearAgain   = cdn.AvoidFor + time.Second // after the last heal, edges use their own region's cluster again
-	refilled    = 10 * time.Second           // after the caches were emptied
+	settled     = 6 * time.Second            // the bounds apply from this long after the last heal
+	nearAgain   = cdn.AvoidFor + time.Second // time after the last heal until edges use their own region's cluster again
+	refilled    = 10 * time.Second           // time that emptied caches need to fill again
 	fromEdge    = 2 * time.Millisecond
 	fromCluster = 8 * time.Millisecond // for one part from the region's own cluster
 	fromCore    = 700 * time.Millisecond
 	usualWrite  = 600 * time.Millisecond
-	queuedWrite = 1500 * time.Millisecond // one that waits for another publish of its object
+	queuedWrite = 1500 * time.Millisecond // for a write that may wait for another publish of its object
 	giveUpSlack = 5 * time.Millisecond
 
-	edgeLeast = 400 // per mille of gets, answered from an edge's cache
-	coreMost  = 420 // per mille of gets, answered by the core
+	edgeLeast = 400 // minimum share of gets that an edge answers from its cache, per mille
+	coreMost  = 420 // maximum share of gets that the core answers, per mille
 
-	perOperation = 2 // messages between nodes
+	perOperation = 2 // budget of messages between nodes for each operation
 )
 
 func latencyStatement() string {
@@ -43,19 +43,19 @@ func latencyStatement() string {
 // perSecond returns the budget of messages between nodes that does not depend on the number of operations.
 func perSecond(t nodes.Topology) int {
 	const (
-		fetches = 402 // cache misses and prefetches beyond perOperation
-		renewal = 6   // a request, its reply, and a read index
+		fetches = 402 // messages per second for cache misses and prefetches, beyond perOperation
+		renewal = 6   // messages per lease renewal: a request, its reply, and a read index
 	)
 	renewals := int(time.Duration(len(cdn.Caches(t))) * time.Second / cdn.FollowEvery)
 	return fetches + judging.Heartbeats(cdn.System(), t, cdn.Groups(t)) + renewal*renewals
 }
 
-// extraMessages returns the budget of an operation beyond perOperation.
+// extraMessages returns the number of messages that an operation may cause in addition to perOperation.
 func extraMessages(t nodes.Topology, op *history.Op) int {
 	const (
 		entry  = 8 // an append and a commit notice to each of two followers, and the replies
-		notice = 4 // to one cache, and its confirmation
-		miss   = 8 // from an edge through a cluster to the core, with a read index
+		notice = 4 // the notice of a change to one cache, and its confirmation
+		miss   = 8 // a fetch from an edge through a cluster to the core, with a read index
 	)
 	if isWrite(op.In) {
 		return 2*entry + len(cdn.Caches(t))*(notice+miss)
@@ -102,7 +102,7 @@ func latency(f *facts) history.Result {
 	}.Check(f.h)
 }
 
-// deadlines judges every single write, and every get with a timeout of its own, while no fault is active.
+// deadlines checks the latency of each write, and of each get with a timeout of its own, while no fault is active.
 func deadlines(f *facts) history.Result {
 	n := 0
 	for i := range f.h.Ops {
@@ -123,7 +123,7 @@ func deadlines(f *facts) history.Result {
 	return history.Passed("%s met their deadlines", judging.Count(n, "request"))
 }
 
-// hitRates judges which tier answers the gets of users.
+// hitRates checks the shares of users' gets that the edges and the core answer after recovery.
 func hitRates(h *history.History) history.Result {
 	from, all := map[string]int{}, 0
 	for i := range h.Ops {

@@ -13,11 +13,11 @@ import (
 const (
 	purgeAll, resize = "purge-all", "resize" // forms of the fault ops
 
-	drawn   = 20        // purges of everything that the nemesis can draw
-	smaller = 128 << 10 // bytes on the disk of an edge that was resized
+	drawn   = 20        // number of distinct purge-all requests that the nemesis can pick from
+	smaller = 128 << 10 // capacity of a resized edge's disk tier, in bytes
 )
 
-// operations are what an administrator may ask, beside what every group of consensus can be asked for.
+// operations lists the admin operations: those of every Raft group, plus purge-all, drain and resize.
 var operations = append(labs.Administered(cdn.Groups),
 	labs.Operation{
 		Kind: "ops", Name: purgeAll, About: "all objects are purged from all caches", Takes: 4 * time.Second,

@@ -13,11 +13,11 @@ import (
 // This file judges N3. It computes bodies without the nodes' code, so that a bug there cannot hide.
 
 const (
-	lineFor = 64 // bytes
-	nameFor = 56 // bytes of a line that identify the body; the offset follows
+	lineFor = 64 // bytes in one line of a body
+	nameFor = 56 // maximum bytes of a line that identify the body; the offset follows them
 )
 
-// wanted returns the bytes from..to of the body that a get must return of a version.
+// wanted returns the expected bytes from..to of the version v, for the language and the user of a get.
 func wanted(in cdn.Get, v cdn.Header, from, to int) string {
 	if from >= to {
 		return ""
@@ -49,7 +49,7 @@ func requested(in cdn.Get, h cdn.Header) string {
 }
 
 func rightBytes(f *facts) history.Result {
-	headers := map[version][]cdn.Header{} // those that fit all replies so far
+	headers := map[version][]cdn.Header{} // for each version: the headers that fit all replies so far
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		in, out, ok := got(op)

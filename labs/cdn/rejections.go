@@ -9,13 +9,13 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// rejections judges N9. Clients publish only founding objects, so no other object ever exists.
+// rejections judges N9. Clients publish only objects that exist at the start, so no other object ever exists.
 func rejections(f *facts) history.Result {
 	n := 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if _, moves := op.In.(replicated.HandOver); moves {
-			continue // it is refused if the node is not a voter at that time
+			continue // a handover is refused if its target is not a voter at that time
 		}
 		get, gets := op.In.(cdn.Get)
 		due := invalid(op.In) || gets && cdn.Founded(get.Name).Version == 0
@@ -39,7 +39,8 @@ func rejections(f *facts) history.Result {
 	return judging.Enough(history.Passed("no valid request was refused, and none of %d invalid ones succeeded", n), n, 10, "requests were invalid")
 }
 
-// describe names an operation for a reason: "the read of object n7 that client c3 sent to a1 at 5.000 s".
+// describe names an operation in the reason of a verdict, such as "the read of object n7 that client c3 sent to node a1
+// at 5.000 s".
 func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {

@@ -12,21 +12,22 @@ import (
 )
 
 const (
-	editors     = 3   // the first clients, one in each region, who publish and purge too
-	publishes   = 25  // of a thousand requests of an editor
-	republishes = 5   // of those publishes repeat the object of the previous one, which may be unfinished
-	purges      = 6   // of a thousand requests of an editor
-	follows     = 60  // of a hundred pages are followed by the object that belongs to them
-	burstEvery  = 700 // requests
-	burstOf     = 12  // clients
+	editors     = 3   // the first clients, one in each region, also publish and purge
+	publishes   = 25  // publishes per 1,000 requests of an editor
+	republishes = 5   // how many of those 25 repeat the object of the previous publish, which may be unfinished
+	purges      = 6   // purges per 1,000 requests of an editor
+	follows     = 60  // percentage of page reads that are followed by a read of the next object
+	burstEvery  = 700 // requests between two bursts
+	burstOf     = 12  // clients in one burst
 
-	deadline = 1500 * time.Millisecond // of a get
+	deadline = 1500 * time.Millisecond // the deadline of a get
 )
 
 var langs = []string{"de", "en", "fr"}
 
-// A workload has users ask for objects by Zipf's law: for some bytes, for a whole page, or for a film part by part. What belongs to
-// a page is often asked for next; and now and then many ask at once for an object that nobody had asked for.
+// A workload makes users read objects with Zipf-distributed popularity: a byte range, a whole page, or a film part by
+// part. After a page, a user often reads the next object. Periodically, many users read the same unpopular object in a
+// burst.
 type workload struct {
 	t     nodes.Topology
 	ranks map[nodes.ID]*rand.Zipf
@@ -41,9 +42,9 @@ type workload struct {
 
 	asked  int
 	burst  string            // the object of the last burst
-	in     map[nodes.ID]bool // who has asked for it
-	first  map[nodes.ID]bool // edges that were asked for it
-	edited bool              // it was published meanwhile, which every other one is
+	in     map[nodes.ID]bool // the clients that have requested that object in the burst
+	first  map[nodes.ID]bool // the edges that have received a request of the burst
+	edited bool              // the burst needs no further publish; every second burst gets one
 }
 
 func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
@@ -53,10 +54,11 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	}
 }
 
-// Roles returns the number of clients that include all testers of leases.
+// Roles returns the number of clients that a run needs in order to include all lease testers.
 func (w *workload) Roles() int { return testersEnd }
 
-// Next has a client ask as a user, or as an editor.
+// Next returns a client's next request as a user, an editor or a lease tester. In the final phase, each client sends
+// one get.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if w.ranks[c.ID] == nil {
 		w.ranks[c.ID] = rand.NewZipf(c.Rand, 1.1, 3, cdn.Founding-1)
@@ -90,7 +92,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		}
 		r.Wait = 0
 		if internal(r.Body) {
-			r.Deadline = 100 * time.Millisecond // nobody answers
+			r.Deadline = 100 * time.Millisecond // edges do not reply to such a request
 		}
 		return r, true
 	}
@@ -99,12 +101,14 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return w.edge(c, get), true
 }
 
-// get is what a user asks for now.
+// get returns a user's next read. The read may be part of a burst, continue a film, or name a new object.
 func (w *workload) get(c *labs.Client) cdn.Get {
 	if w.asked%burstEvery == 0 {
 		n := w.asked / burstEvery
 		if w.burst, w.edited = cdn.Name(cdn.Founding-n*7%300), n%2 == 0; !w.edited {
-			w.burst = cdn.Name(cdn.Founding - 2 - n*6%300) // a film, which often comes by way of a far cluster, and meets its change
+			// This object is a film, so it often comes through a distant cluster, and its fetch overlaps with the
+			// publish.
+			w.burst = cdn.Name(cdn.Founding - 2 - n*6%300)
 		}
 		clear(w.in)
 		clear(w.first)
@@ -115,21 +119,21 @@ func (w *workload) get(c *labs.Client) cdn.Get {
 		get.Range = []int{0, 99}
 		if edge := w.edge(c, get).To[0]; !w.first[edge] {
 			w.first[edge] = true
-			get.Wait = 35 // the first one at each edge does not wait
+			get.Wait = 35 // the first client at each edge gives up early
 		}
 		return get
 	}
 	if w.burst != "" && c.Rand.IntN(30) == 0 {
 		get := w.some(c, w.burst)
 		if c.Rand.IntN(2) == 0 {
-			get.Range = []int{0, 99} // what the burst had edges store, by itself
+			get.Range = []int{0, 99} // reads only the part that the burst made the edges store
 		}
 		return get
 	}
 	last := w.last[c.ID]
 	h := cdn.Founded(last.Name)
 	if h.Size > cdn.PartSize && len(last.Range) == 2 && last.Range[1]+cdn.PartSize < h.Size {
-		last.Range = []int{last.Range[0] + cdn.PartSize, last.Range[1] + cdn.PartSize} // the film goes on
+		last.Range = []int{last.Range[0] + cdn.PartSize, last.Range[1] + cdn.PartSize} // continues the film
 		last.Wait = 0
 		return last
 	}
@@ -143,7 +147,8 @@ func (w *workload) get(c *labs.Client) cdn.Get {
 	return w.some(c, name)
 }
 
-// odd is a request that cannot be meant, or hardly: the last two ask for more than there is.
+// odd returns a random unusual request. The last two in the list are valid gets that reach beyond the end of the body;
+// all others are invalid.
 func odd(c *labs.Client) any {
 	name, id := cdn.Name(1+c.Rand.IntN(cdn.Founding)), fmt.Sprint(c.ID, ":", c.Number)
 	return []any{
@@ -191,13 +196,14 @@ func invalid(in any) bool {
 	return internal(in)
 }
 
-// some is a page, or some bytes of it; of a film it is the end of its first part, and what follows.
+// some returns a get for an object. For a page, it requests a random range or the whole body. For a film, it requests a
+// range that crosses the end of the first part.
 func (w *workload) some(c *labs.Client, name string) cdn.Get {
 	get := w.user(c, name)
 	h := cdn.Founded(name)
 	switch from := c.Rand.IntN(1 + h.Size/2); {
 	case h.Size > cdn.PartSize:
-		get.Range = []int{cdn.PartSize - 80, cdn.PartSize + c.Rand.IntN(80)} // the last byte may be the first one of a part
+		get.Range = []int{cdn.PartSize - 80, cdn.PartSize + c.Rand.IntN(80)} // the range may end at the first byte of a part
 	case c.Rand.IntN(10) > 0:
 		get.Range = []int{from, from + c.Rand.IntN(200)}
 	}
@@ -222,7 +228,7 @@ func (w *workload) publish(c *labs.Client, name string) labs.Request {
 	return w.slow(c, b)
 }
 
-// purge is about an object, or about all with a tag.
+// purge returns a purge of the named object or, half of the time, of all objects with the tag news.
 func (w *workload) purge(c *labs.Client, name string) labs.Request {
 	b := cdn.Purge{ID: fmt.Sprint(c.ID, ":", c.Number), Name: name}
 	if c.Rand.IntN(2) == 0 {
@@ -231,14 +237,14 @@ func (w *workload) purge(c *labs.Client, name string) labs.Request {
 	return w.slow(c, b)
 }
 
-// slow is a request that may have to wait for caches.
+// slow returns a request with long timeouts, for a write that may have to wait for leases to expire.
 func (w *workload) slow(c *labs.Client, body any) labs.Request {
 	r := w.edge(c, body)
 	r.Wait, r.Deadline = 2*time.Second, 20*time.Second
 	return r
 }
 
-// edge is a request to one of the two edges in the client's region, always the same one first.
+// edge returns a request to the two edges in the client's region. A client always tries the same edge first.
 func (w *workload) edge(c *labs.Client, body any) labs.Request {
 	all := w.t.In(c.Region)[:2]
 	first := c.Place() / 3 % 2

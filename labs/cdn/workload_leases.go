@@ -12,12 +12,13 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// This file holds the clients that test leases. Users rarely do: an edge that is cut off keeps its lease for at most 2 s,
-// and its users spend that time waiting for their first cache miss.
+// This file holds the clients that test leases. Ordinary users rarely test a lease: an edge that is cut off keeps its
+// lease for at most 2 s, and its users spend that time waiting for their first cache miss.
 //
-// Publishers and purgers change a few watched pages all the time. A monitor at each edge reads a page right after each
+// Publishers and purgers continually change a few watched pages. A monitor at each edge reads a page right after each
 // acknowledged change, which also caches the page for the next change. A publish that stalls is usually waiting for the
-// lease of an unreachable cache. A monitor then moves the core's leadership, so the new leader inherits that lease.
+// lease of an unreachable cache. A monitor then transfers the core's leadership, so that the new leader inherits that
+// lease.
 
 // The indexes of the lease testers among the clients. Each group is spread evenly over the regions.
 const (
@@ -31,10 +32,10 @@ const (
 
 const (
 	pagesEach    = 4  // watched pages per publisher
-	publishOneIn = 12 // of a publisher's turns
-	purgeOneIn   = 40 // of a purger's turns
+	publishOneIn = 12 // a publisher publishes in one of this many turns
+	purgeOneIn   = 40 // a purger purges in one of this many turns
 
-	monitorWait   = 400 * time.Millisecond    // for a page that is not cached
+	monitorWait   = 400 * time.Millisecond    // a monitor's timeout, which allows for a page that is not cached
 	stalledAfter  = 500 * time.Millisecond    // longer than a publish takes without faults
 	handOverPause = 2*cdn.Lease + time.Second // longer than the stall that a handover itself causes
 )
@@ -55,7 +56,7 @@ type leaseTesters struct {
 	unread    [monitors][]string // by monitor: the pages that changed since it read them, the latest last
 	published [publishers]int    // by publisher: the number of its publishes
 
-	pending  [publishers]time.Duration // by publisher: when its publish started; 0: none, or its stall was noticed
+	pending  [publishers]time.Duration // by publisher: when its publish started; 0 if none is pending or it has stalled
 	nextMove time.Duration             // the earliest time of the next handover
 	moving   bool                      // a handover is due
 	leader   int                       // the index of the region that gets the next handover
@@ -88,7 +89,8 @@ func (w *workload) work(c *labs.Client, phase history.Phase) (r labs.Request, ok
 	return r, false
 }
 
-// monitor returns a handover to the monitor's region if one is due, and otherwise a get of the page that changed last.
+// monitor returns a leadership handover to the monitor's region if one is due. Otherwise it returns a get of the most
+// recently changed page that the monitor has not read yet, if there is one.
 func (w *workload) monitor(c *labs.Client, phase history.Phase) (r labs.Request, ok bool) {
 	s := &w.testers
 	if cores := cdn.Groups(w.t)[0].Voters; s.moving && phase == history.Safety && !w.thirdParty {
@@ -121,7 +123,7 @@ func (s *leaseTesters) note(c *labs.Client, op *history.Op) {
 	case cdn.Purge:
 		changed = in.Name
 	case replicated.HandOver:
-		_, s.moving = op.Out.(replicated.Done) // that node was the leader already
+		_, s.moving = op.Out.(replicated.Done) // Done means that the target already was the leader, so try the next node
 	}
 	if op.Outcome == history.OK && slices.Contains(watched, changed) {
 		for i, names := range s.unread {

@@ -2,7 +2,7 @@ package cdn
 
 import "faultlab/nodes"
 
-// The known bugs. The last four have no public incident.
+// Names of the known bugs. The last four are not based on a public incident.
 const (
 	lateFill      = "late-fill"
 	edgesFirst    = "edge-before-cluster"

@@ -14,26 +14,26 @@ import (
 
 const (
 	reportEvery = time.Second
-	rush        = 3 // requests for an object between two reports, for a mistake
+	rush        = 3 // bug caches-private only: this many gets within reportEvery make a private object cacheable
 )
 
-// A cache is an edge or a cluster.
+// A cache is the unreplicated part of a node. It acts as an edge cache or as a regional cache (cluster).
 type cache struct {
 	bug     string
 	n       *replicated.Node
 	edge    bool
-	drained bool // a cluster that turns edges away
+	drained bool // this cluster rejects fetches from edges
 	store   *store
 	follower
 	fetcher
 	predictor
-	leaving map[string]*job // of users who do not wait for ever, by timer
+	leaving map[string]*job // gets whose user gives up after a timeout, by the name of the timer
 	reports int
 	rush    map[string]int
 	jobs    []*job // gets that may be unanswered, for checkJobs
 }
 
-// Start takes the part that the node's place says. A core node has nothing to do beside the log.
+// Start initializes the role that the node's position in its region determines. On a core node, the cache stays idle.
 func (c *cache) Start(env nodes.Env) {
 	t := env.Topology()
 	me, _ := t.Member(env.ID())
@@ -49,7 +49,7 @@ func (c *cache) Start(env nodes.Env) {
 	c.changed, c.avoid, c.heard = map[string]Change{}, map[nodes.ID]int{}, map[nodes.ID]uint64{}
 	c.leaving, c.rush = map[string]*job{}, map[string]int{}
 	c.predictor = predictor{last: map[nodes.ID]string{}, after: map[string]map[string]int{}}
-	c.next = env.Rand().Uint64() >> 16 // so that no answer to a former life matches
+	c.next = env.Rand().Uint64() >> 16 // random, so that replies to fetches from before a restart match no new fetch
 	c.clusters = At(t, clusterAt)
 	slices.SortStableFunc(c.clusters, func(a, b nodes.ID) int {
 		x, _ := t.Member(a)
@@ -57,11 +57,11 @@ func (c *cache) Start(env nodes.Env) {
 		return cmp.Compare(t.RoundTrip(me, x), t.RoundTrip(me, y))
 	})
 	c.follow(env)
-	env.After(time.Duration(env.Rand().Int64N(int64(FollowEvery))), "follow") // not all caches at once
+	env.After(time.Duration(env.Rand().Int64N(int64(FollowEvery))), "follow") // jitter, so that caches do not poll together
 	env.After(reportEvery, "report")
 }
 
-// Receive handles a message. Of what nodes tell each other a client can tell nothing.
+// Receive handles a message. It ignores the messages of the protocol between nodes if a client sends them.
 func (c *cache) Receive(env nodes.Env, m nodes.Message) {
 	_, member := env.Topology().Member(m.From)
 	switch b := m.Body.(type) {
@@ -116,7 +116,8 @@ func (c *cache) Wake(env nodes.Env, timer string) {
 	}
 }
 
-// hand gives an edge a part, as a cluster.
+// hand handles an edge's [Fetch] at a cluster. It replies without a part if the cluster is drained or cannot get the
+// part.
 func (c *cache) hand(env nodes.Env, to nodes.ID, b Fetch) {
 	told := false
 	give := func(env nodes.Env, p *Part, stored bool) {
@@ -146,7 +147,8 @@ func (c *cache) resize(env nodes.Env, from nodes.ID, b Resize) {
 	env.Send(from, replicated.Done{})
 }
 
-// rendezvous orders nodes by a hash of their name and of an object's: if one is gone, only what it had moves.
+// rendezvous sorts nodes in place by rendezvous hashing of the object's name. If a node fails, only the objects for
+// which it came first move to another node.
 func rendezvous(object string, all []nodes.ID) []nodes.ID {
 	weight := func(id nodes.ID) uint64 { return pack.Mix(pack.Hash(object + "/" + string(id))) }
 	slices.SortStableFunc(all, func(a, b nodes.ID) int { return cmp.Compare(weight(b), weight(a)) })

@@ -15,21 +15,22 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Core is the name of the group that has the versions.
+// Core is the name of the origin's Raft group, which stores the versions of objects.
 const Core = "core"
 
-// Groups are the core alone: a node in each region.
+// Groups returns the only Raft group, the core. It has one node in each region.
 func Groups(t nodes.Topology) []replicated.Group {
 	return []replicated.Group{{Name: Core, Voters: At(t, coreAt)}}
 }
 
-// The edges have the first places in their region, and then come the cluster and the core node.
+// Positions of the nodes within a region. The two edges have the positions 0 and 1.
 const (
 	clusterAt = 2
 	coreAt    = 3
 )
 
-// At returns the nodes that have a place in each region: the edges have 0 and 1, the cluster 2, and the core node 3.
+// At returns the node at the given position in each region. The edges are at 0 and 1, the cluster at 2, and the core
+// node at 3.
 func At(t nodes.Topology, place int) (all []nodes.ID) {
 	for _, region := range t.Regions() {
 		all = append(all, t.In(region)[place])
@@ -37,10 +38,10 @@ func At(t nodes.Topology, place int) (all []nodes.ID) {
 	return all
 }
 
-// Caches are all edges and clusters.
+// Caches returns all edges and clusters.
 func Caches(t nodes.Topology) []nodes.ID { return slices.Concat(At(t, 0), At(t, 1), At(t, clusterAt)) }
 
-// System is the network, with its known mistakes.
+// System returns the content delivery network, including its known bugs.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
 		Name:   "cdn",
@@ -61,7 +62,9 @@ func System() nodes.System {
 		},
 		Patience: func(request any) (silence, whole time.Duration) {
 			switch request.(type) {
-			case Publish, Purge: // the leader is silent while it waits for caches: whoever asks tries another edge
+			// The leader does not reply while it waits for caches, so the gateway must not time out. A client that gets
+			// no reply retries at another edge.
+			case Publish, Purge:
 				return 20 * time.Second, 20 * time.Second
 			}
 			return 0, 0
@@ -74,7 +77,7 @@ func System() nodes.System {
 		},
 		Bugs:        bugs,
 		Probes:      probes,
-		DigestEvery: 2, // editors are few
+		DigestEvery: 2, // low, because writes are rare
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return &cache{bug: bug, n: n} },
 
 		Describe: description,

@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/internal/describe"
 )
 
-// description is [replicated.Design.Describe].
+// description implements [replicated.Design.Describe].
 func description(v any) (d nodes.Description) {
 	switch v := v.(type) {
 	case Follow:
@@ -37,7 +37,7 @@ func description(v any) (d nodes.Description) {
 	return d
 }
 
-// sizeText stands for the content of an object, which is filler.
+// sizeText returns the text that replaces a body in a trace. It gives only the size, because the content is filler.
 func sizeText(body string) string {
 	return describe.If(body != "", "of "+describe.Count(len(body), "byte"))
 }

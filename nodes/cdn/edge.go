@@ -10,27 +10,30 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-const roundsMost = 4 // a new version may come while the parts of a body are gathered
+// roundsMost limits how often an edge tries to gather a body. It must start over whenever the parts have different
+// versions.
+const roundsMost = 4
 
 const waitMillisMax = 3_600_000 // longer than any fetch, and far from overflowing a time.Duration
 
-// A job is what a user asks of an edge.
+// A job is a user's [Get] that an edge is serving.
 type job struct {
 	Get
 	client nodes.ID
-	timer  string // that goes off when the user leaves, "" if the user waits
+	timer  string // name of the timer that fires when the user gives up; "" if Wait is not set
 	over   bool
 
-	from, to int // bytes
+	from, to int // the requested bytes; to is exclusive
 	round    int
-	asked    int           // parts
-	parts    map[int]*Part // of one version
-	source   string        // what had the part that came from furthest away
+	asked    int           // number of parts requested in this round
+	parts    map[int]*Part // the parts received in this round, by number; all have the same version
+	source   string        // the farthest tier that supplied a part: "edge", "cluster" or "core"
 }
 
 func (j *job) want(part int) Want { return Want{j.Name, j.Lang, j.User, part} }
 
-// get answers a user.
+// get handles a user's [Get]. An edge without a lease replies with a stale copy if it can. Otherwise it gathers the
+// parts of the body, and may prefetch the object that the user is likely to request next.
 func (c *cache) get(env nodes.Env, client nodes.ID, b Get) {
 	j := &job{Get: b, client: client, to: MostSize}
 	if len(b.Range) > 0 {
@@ -60,7 +63,8 @@ func (c *cache) get(env nodes.Env, client nodes.ID, b Get) {
 	c.foresee(env, j)
 }
 
-// begin gathers the parts of a body. The first of them tells how many there are.
+// begin starts a round of gathering the parts of a body. It requests only the first part, whose header gives the size
+// of the body. After roundsMost rounds, it replies NotNow instead.
 func (c *cache) begin(env nodes.Env, j *job) {
 	j.round++
 	j.parts, j.source, j.asked = map[int]*Part{}, "edge", 1
@@ -84,10 +88,13 @@ func (c *cache) gather(env nodes.Env, j *job, part int) {
 	}})
 }
 
-// take adds a part to a body, and answers once it is whole.
+// take adds a part to j, and replies once the body is complete. p is nil if the fetch failed. After the first part,
+// take requests the remaining parts. If two parts have different versions, it starts a new round.
 func (c *cache) take(env nodes.Env, j *job, p *Part) {
 	switch {
 	case p == nil && c.lost() && c.avoid[c.clusters[0]] > c.reports:
+		// Neither the core nor the region's own cluster replies, so this edge is probably isolated. Without a reply,
+		// the user tries the other edge.
 		env.Reached("cdn: an edge that is cut off left its users to the other one")
 		c.end(env, j, nil)
 		return
@@ -120,7 +127,7 @@ func (c *cache) take(env nodes.Env, j *job, p *Part) {
 	}
 }
 
-// object puts the parts of a body together.
+// object assembles the reply from the parts of j. The reply has the lowest log position among the parts.
 func (c *cache) object(j *job, fresh bool) Object {
 	first := j.parts[j.from/PartSize]
 	o := Object{Version: first.Version, Etag: etag(first), Fresh: fresh, From: j.source, Position: first.Position}
@@ -140,7 +147,8 @@ func (c *cache) object(j *job, fresh bool) Object {
 	return o
 }
 
-// fromStale answers with what is stored here, without a lease. It says whether it could.
+// fromStale replies to j with stored parts, marked as stale, and reports whether it did. It fails if a part is missing,
+// or if the parts have different versions.
 func (c *cache) fromStale(env nodes.Env, j *job) bool {
 	j.parts, j.source = map[int]*Part{}, "edge"
 	for n, last := j.from/PartSize, j.from/PartSize; n <= last; n++ {
@@ -160,7 +168,8 @@ func (c *cache) fromStale(env nodes.Env, j *job) bool {
 	return true
 }
 
-// end answers a user, or is silent, so that the user asks the other edge.
+// end finishes j and sends answer to the user. If answer is nil, it sends nothing, so that the user times out and tries
+// the other edge.
 func (c *cache) end(env nodes.Env, j *job, answer any) {
 	if j.over {
 		return
@@ -176,7 +185,8 @@ func (c *cache) end(env nodes.Env, j *job, answer any) {
 	}
 }
 
-// leaves ends what a user does not wait for any more. What was fetched for it is on its way for others too.
+// leaves handles the timer of a user who gives up, and replies NotNow. The fetches for that user continue, because
+// other users may be waiting for the same parts.
 func (c *cache) leaves(env nodes.Env, timer string) {
 	j := c.leaving[timer]
 	if j == nil {

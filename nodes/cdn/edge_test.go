@@ -17,7 +17,7 @@ func (r *replyRecorder) Send(_ nodes.ID, body any) { r.sent = append(r.sent, bod
 func (*replyRecorder) Reached(string)              {}
 
 func TestStaleReplyDoesNotMixVersions(t *testing.T) {
-	for second, want := range map[int]int{1: 1, 2: 0} { // replies, by the version of the second chunk
+	for second, want := range map[int]int{1: 1, 2: 0} { // the number of replies, by the version of the second chunk
 		c := &cache{store: &store{memory: newFIFO("", ClusterDisk), disk: newFIFO("", ClusterDisk)}}
 		j := &job{Get: Get{Name: "film"}, to: MostSize}
 		for n, version := range []int{1, second} {

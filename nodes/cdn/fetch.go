@@ -8,46 +8,48 @@ import (
 )
 
 const (
-	fetchTick   = 50 * time.Millisecond // while an edge waits for a cluster
-	silentTicks = 8                     // after which another cluster is asked
+	fetchTick   = 50 * time.Millisecond // interval of the timer that runs while an edge waits for a cluster
+	silentTicks = 8                     // ticks without a reply after which an edge tries the next cluster
 
 	// AvoidFor is the time for which an edge tries a cluster last after that cluster timed out.
 	AvoidFor = 10 * time.Second
 )
 
-// A fetcher has the parts that are on their way to this cache.
+// A fetcher tracks the fetches that a cache has in flight.
 type fetcher struct {
 	fetches  []*fetch
 	next     uint64
-	awake    bool                // the tick is set
-	clusters []nodes.ID          // the one of this region first
-	avoid    map[nodes.ID]int    // clusters that were silent, until which of the reports
-	heard    map[nodes.ID]uint64 // the last number that was given when a cluster last answered
+	awake    bool                // the timer "fetches" is set
+	clusters []nodes.ID          // all clusters, nearest first
+	avoid    map[nodes.ID]int    // for each cluster that timed out: the value of cache.reports until which it is tried last
+	heard    map[nodes.ID]uint64 // for each cluster: the value of next when its last reply arrived
 }
 
-// A fetch is one part on its way, for all who wait for it.
+// A fetch is one request for a part. All waiters for that part share it.
 type fetch struct {
 	key     Want
 	id      uint64
-	waiters []waiter   // the first of them caused it
-	to      []nodes.ID // clusters that are yet to answer, the one that was asked first; nil: the core was asked
-	asked   uint64     // the number that was given when a cluster was asked
-	quiet   int        // ticks since then
+	waiters []waiter   // the first waiter started the fetch
+	to      []nodes.ID // the cluster being tried, followed by the untried ones; empty if the core is being read
+	asked   uint64     // the value of fetcher.next when the request was sent to to[0]
+	quiet   int        // ticks since that request
 	drained int        // clusters that rejected it because they are drained
-	ahead   bool       // nobody has asked for it yet
+	ahead   bool       // this is a prefetch
 }
 
-// A waiter is told of a part, which this cache may have stored; nil says that nobody gives it.
+// A waiter is a request for a part. Its callback, then, receives the part, or nil if the fetch failed. stored is true
+// if the part came from this cache's store.
 type waiter struct {
 	Want
-	job  *job // of a user; nil: another cache waits, or nobody
+	job  *job // the user's get; nil for a fetch by an edge and for a prefetch
 	then func(env nodes.Env, p *Part, stored bool)
-	// again says that a fetch has failed that it had joined. The first time that tells nothing: it may have begun while the core had
-	// no leader.
+	// again is true if this waiter has already joined a fetch that failed. One such failure is not final, because that
+	// fetch may have started while the core had no leader.
 	again bool
 }
 
-// key names a part as it is stored, of an object with that header: by all that its body depends on.
+// key returns the key under which a part of an object with the header h is stored. The key includes the language and
+// the user only if the body depends on them.
 func (c *cache) key(w Want, h Header) Want {
 	if !h.Varies || c.bug == forgetsVary {
 		w.Lang = ""
@@ -58,12 +60,13 @@ func (c *cache) key(w Want, h Header) Want {
 	return w
 }
 
-// private says whether an object is not stored, and each user gets another.
+// private reports whether an object differs for each user, and so must not be stored.
 func (c *cache) private(name string, h Header) bool {
 	return h.Private && !(c.bug == cachesPrivate && c.rush[name] >= rush)
 }
 
-// header is what this cache knows of an object, which may be old: it says what to ask for and whom, and nothing to users.
+// header returns the latest header of an object that this cache knows. The header may be outdated, so it is used only
+// to choose keys and routes, and is never sent to users.
 func (c *cache) header(name string) Header {
 	if x, changed := c.changed[name]; changed {
 		return x.Header
@@ -71,7 +74,9 @@ func (c *cache) header(name string) Header {
 	return Founded(name)
 }
 
-// part gets a part: from the store, or from further up, once for all who wait.
+// part gets a part for w. It uses the store if this cache holds a lease. Otherwise, or on a miss, w joins the fetch
+// that is in flight for the part, or starts a fetch. A cluster that has lost contact with the core fails the request
+// immediately.
 func (c *cache) part(env nodes.Env, w waiter) {
 	k := c.key(w.Want, c.header(w.Name))
 	if c.leased(env) || c.bug == staleRefills && !c.edge {
@@ -94,7 +99,7 @@ func (c *cache) part(env nodes.Env, w waiter) {
 	c.fetches[i].waiters = append(c.fetches[i].waiters, w)
 }
 
-// fetch has a part brought: an edge asks clusters, but for what is private, and a cluster asks the core.
+// fetch starts a fetch of the part k, from the clusters or from the core: see viaClusters. ahead marks a prefetch.
 func (c *cache) fetch(env nodes.Env, k Want, w waiter, ahead bool) {
 	c.next++
 	f := &fetch{key: k, id: c.next, waiters: []waiter{w}, ahead: ahead}
@@ -117,14 +122,18 @@ func (c *cache) askCore(env nodes.Env, f *fetch) {
 	})
 }
 
-// viaClusters says whether this cache asks clusters for an object, and not the core.
+// viaClusters reports whether this cache fetches an object from clusters rather than from the core. Only edges do. An
+// edge reads private objects directly from the core, unless it has lost contact with the core.
 func (c *cache) viaClusters(name string) bool {
 	return c.edge && (c.lost() || !c.private(name, c.header(name)))
 }
 
-// route lists the clusters to ask for an object: this region's first if it is small, and for a larger one those that a hash
-// names, so that each cluster stores a third of these. Who was silent comes last. An edge that has lost the core asks its region's
-// alone: the others stand beyond the same cut, or have lost it too.
+// route returns the clusters to try for an object, in order. For an object of one part, the region's own cluster comes
+// first. For a larger object, a hash determines the order, so that each cluster stores a third of such objects.
+// Clusters that recently timed out come last.
+//
+// An edge that has lost contact with the core tries only its own region's cluster. The other clusters are either behind
+// the same partition or have lost the core too.
 func (c *cache) route(name string) []nodes.ID {
 	if c.lost() {
 		return c.clusters[:1]
@@ -137,10 +146,12 @@ func (c *cache) route(name string) []nodes.ID {
 	return all
 }
 
-// avoided is for how many reports more a cluster is asked last. Where all are slow, that sets one apart that never answers.
+// avoided returns the number of report intervals for which a cluster is still tried last. If all clusters are slow,
+// this number ranks a cluster that never replies behind the others.
 func (c *cache) avoided(id nodes.ID) int { return max(0, c.avoid[id]-c.reports) }
 
-// ask asks the next cluster for a part, or the core if all clusters are drained. Otherwise the fetch fails.
+// ask sends a fetch to its next cluster, or to the core if all clusters are drained. If no cluster is left to try, the
+// fetch fails.
 func (c *cache) ask(env nodes.Env, f *fetch) {
 	if f.drained == len(c.clusters) {
 		c.askCore(env, f)
@@ -159,13 +170,16 @@ func (c *cache) ask(env nodes.Env, f *fetch) {
 	}
 }
 
-// tick asks another cluster where one is silent.
+// tick moves each fetch that has timed out to its next cluster. It sets the timer again while any fetch waits for a
+// cluster.
 func (c *cache) tick(env nodes.Env) {
 	waits := func(f *fetch) bool { return len(f.to) > 0 }
 	for _, f := range slices.Clone(c.fetches) {
 		if f.quiet++; waits(f) && f.quiet > silentTicks {
 			env.Reached("cdn: a cluster was silent")
-			if c.heard[f.to[0]] < f.asked { // else it waits for the core, which may take long while an object changes
+			// Avoid the cluster only if it has sent no reply at all since this request. Otherwise it is alive and is
+			// waiting for the core, which can be slow while an object changes.
+			if c.heard[f.to[0]] < f.asked {
 				c.avoid[f.to[0]] = c.reports + int(AvoidFor/reportEvery)
 			}
 			c.elsewhere(env, f)
@@ -181,12 +195,13 @@ func (c *cache) elsewhere(env nodes.Env, f *fetch) {
 	c.ask(env, f)
 }
 
-// given hears a cluster.
+// given handles a cluster's reply. A part completes the fetch. If the cluster being tried has no part, the fetch moves
+// to the next cluster.
 func (c *cache) given(env nodes.Env, from nodes.ID, b Given) {
 	c.heard[from] = c.next
 	i := slices.IndexFunc(c.fetches, func(f *fetch) bool { return f.id == b.ID })
 	if i < 0 {
-		return // another one has answered
+		return // the fetch has already ended
 	}
 	f := c.fetches[i]
 	switch {
@@ -204,8 +219,9 @@ func (c *cache) given(env nodes.Env, from nodes.ID, b Given) {
 	}
 }
 
-// arrived ends a fetch. Whoever caused it gets the part, which was current at some time since then. The others do only if it can
-// be stored, and this cache may serve what it stores; else they ask again.
+// arrived completes a fetch with the part p, or with nil if the fetch failed. The first waiter always gets p, because p
+// was current at some time after that waiter's request started. Later waiters get p only if it was stored under their
+// key and this cache holds a lease; otherwise they fetch again. After a failure, each later waiter retries once.
 func (c *cache) arrived(env nodes.Env, f *fetch, p *Part) {
 	i := slices.Index(c.fetches, f)
 	if i < 0 {
@@ -224,7 +240,7 @@ func (c *cache) arrived(env nodes.Env, f *fetch, p *Part) {
 		}
 		return
 	}
-	if x := c.changed[p.Name]; p.Version > c.header(p.Name).Version { // it is news of the object too
+	if x := c.changed[p.Name]; p.Version > c.header(p.Name).Version { // the part reveals a newer version
 		x.Header = p.Header
 		c.changed[p.Name] = x
 	}
@@ -248,7 +264,8 @@ func (c *cache) arrived(env nodes.Env, f *fetch, p *Part) {
 	}
 }
 
-// keeps says whether a part may be stored: it is for all, and its object has not changed since the core gave it.
+// keeps reports whether a part may be stored. The part must be cacheable and public, and this cache must know of no
+// change to the object since the core served the part.
 func (c *cache) keeps(env nodes.Env, p *Part) bool {
 	switch {
 	case p.Once || c.private(p.Name, p.Header):

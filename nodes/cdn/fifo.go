@@ -1,27 +1,28 @@
 package cdn
 
-// A fifo holds parts up to a size in bytes, by S3-FIFO (Yang and others, 2023): what is new passes a small queue, a tenth of
-// all, and comes to the main one only if it was asked for again; what left the small queue a while ago and comes back goes
-// there at once. So what is asked for once does not drive out what is asked for often.
+// A fifo stores parts up to a limit in bytes, and evicts them by S3-FIFO (Yang et al., 2023). A new part enters a small
+// queue, which has 10% of the capacity, and moves to the main queue only if it is read again. A part that returns soon
+// after its eviction from the small queue enters the main queue directly. Parts that are read once therefore do not
+// evict popular parts.
 type fifo struct {
 	bug         string
 	limit, size int
 	entries     map[Want]*entry
-	small, main []*entry // the oldest first; those that are gone are passed over
-	inSmall     int      // bytes
-	ghosts      []Want   // that left the small queue
+	small, main []*entry // oldest first; entries that are marked as gone are skipped
+	inSmall     int      // bytes in the small queue
+	ghosts      []Want   // keys recently evicted from the small queue, oldest first
 	ghost       map[Want]bool
 }
 
 type entry struct {
 	key  Want
 	part *Part
-	uses int // 0 to 3
+	uses int // access counter, from 0 to 3
 	main bool
 	gone bool
 }
 
-// overhead is what a part needs beside its body, in bytes.
+// overhead is the number of bytes that a stored part counts for in addition to its body.
 const overhead = 128
 
 func (e *entry) size() int { return len(e.part.Body) + overhead }
@@ -30,7 +31,7 @@ func newFIFO(bug string, limit int) *fifo {
 	return &fifo{bug: bug, limit: limit, entries: map[Want]*entry{}, ghost: map[Want]bool{}}
 }
 
-// get returns a part, nil if it is not there.
+// get returns a part and counts the access. It returns nil if the part is not stored.
 func (f *fifo) get(k Want) *Part {
 	e := f.entries[k]
 	if e == nil {
@@ -40,7 +41,8 @@ func (f *fifo) get(k Want) *Part {
 	return e.part
 }
 
-// put takes a part in, and returns those that had to go.
+// put stores a part, and returns the entries that were evicted to make room. If the part is larger than the limit, it
+// is not stored and is returned too.
 func (f *fifo) put(k Want, p *Part) (out []*entry) {
 	f.drop(k)
 	e := &entry{key: k, part: p, main: f.ghost[k]}
@@ -66,7 +68,7 @@ func (f *fifo) put(k Want, p *Part) (out []*entry) {
 	return out
 }
 
-// drop forgets a part.
+// drop removes a part, if it is stored.
 func (f *fifo) drop(k Want) {
 	if e := f.entries[k]; e != nil {
 		e.gone = true
@@ -78,7 +80,8 @@ func (f *fifo) drop(k Want) {
 	}
 }
 
-// evict moves the oldest of a queue on, and returns it if it had to go.
+// evict takes one step of eviction: it examines the oldest entry of one queue. An entry that was read moves to the end
+// of the main queue. An unread entry is removed and returned. evict returns nil if it freed no space.
 func (f *fifo) evict() *entry {
 	from := &f.main
 	if f.inSmall > f.limit/10 || f.inSmall == f.size {
@@ -105,7 +108,7 @@ func (f *fifo) evict() *entry {
 	return e
 }
 
-// remember keeps the names of as many parts that left the small queue as there are parts.
+// remember adds a key to the ghost queue, and trims that queue to the number of stored parts.
 func (f *fifo) remember(k Want) {
 	if !f.ghost[k] {
 		f.ghost[k] = true
@@ -117,7 +120,7 @@ func (f *fifo) remember(k Want) {
 	}
 }
 
-// resize sets another limit, and returns the parts that had to go.
+// resize changes the limit, and returns the entries that were evicted to meet it.
 func (f *fifo) resize(limit int) (out []*entry) {
 	f.limit = limit
 	for f.size > limit {

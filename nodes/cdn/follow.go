@@ -11,29 +11,31 @@ import (
 const (
 	// FollowEvery is the interval at which a cache renews its lease and fetches the changes.
 	FollowEvery = 500 * time.Millisecond
-	// Lease is how long a cache serves its copies as fresh after it last asked the core what has changed.
+	// Lease is how long a cache may serve its copies as fresh, counted from when it sent its last successful poll to
+	// the core.
 	Lease = 2 * time.Second
-	// Stale is how long an edge serves them after that, and says that they may be old.
+	// Stale is how long an edge may still serve its copies, marked as stale, after its lease has expired.
 	Stale = 10 * time.Second
 
-	never time.Duration = -1 // for a timer that is cancelled
+	never time.Duration = -1 // the duration that cancels a timer
 )
 
-// A follower knows what has changed, and for how long that is all there is to know. A lease ends by its timer or by the date,
-// whichever is first: a pause hides from the one, and a jump of the clock from the other.
+// A follower holds a cache's knowledge of the core's changes, and the cache's lease. The lease expires by its timer or
+// by the wall clock, whichever comes first. Both are needed, because a pause stops the timer, and a clock jump can set
+// the wall clock back.
 type follower struct {
-	position uint64            // up to which it knows all changes
-	changed  map[string]Change // the last one of each object
-	caught   bool              // it has asked in this life: before that, nothing on disk is shown
+	position uint64            // the cache knows all changes up to this position
+	changed  map[string]Change // the last known change of each object
+	caught   bool              // a poll has succeeded since the start; until then, no stored part is served
 
-	asks    int       // how often it has asked
-	granted int       // the last time that was answered
-	over    int       // the last time of which the timer has fired
-	until   time.Time // when the lease ends by the date
-	stale   bool      // the lease has ended, not long ago
+	asks    int       // number of polls sent; a poll is identified by this number
+	granted int       // the latest poll that was answered in time
+	over    int       // the latest poll whose lease timer has fired
+	until   time.Time // the wall-clock time at which the lease expires
+	stale   bool      // the lease timer fired less than Stale ago
 }
 
-// follow asks the core what has changed.
+// follow polls the core for changes and for a new lease. The lease timer starts when the poll is sent.
 func (c *cache) follow(env nodes.Env) {
 	c.asks++
 	n, asked := c.asks, env.Now()
@@ -46,10 +48,10 @@ func (c *cache) follow(env nodes.Env) {
 	})
 }
 
-// learn drops all copies of what has changed, and tells the leader so.
+// learn drops the stored parts that the changes in b have outdated, and confirms the new position to the leader.
 func (c *cache) learn(env nodes.Env, b Changes) {
 	if b.Since > c.position || b.Position <= c.position {
-		return // something is missing in between, or nothing is new
+		return // b would leave a gap, or contains nothing new
 	}
 	news := map[string]uint64{}
 	for _, x := range b.Objects {
@@ -63,7 +65,8 @@ func (c *cache) learn(env nodes.Env, b Changes) {
 	c.n.Tell(env, Core, Dropped{env.ID(), c.position})
 }
 
-// grant lets copies be served as fresh, for a time from when the core was asked.
+// grant renews the lease after the reply to poll n, which was sent at the time asked. It ignores the reply if that
+// poll's timer has already fired, or if a later poll was answered.
 func (c *cache) grant(env nodes.Env, n int, asked time.Time) {
 	if n > c.over && n > c.granted || c.bug == leaseByDate {
 		c.granted, c.until, c.caught, c.stale = n, asked.Add(Lease), true, false
@@ -71,20 +74,23 @@ func (c *cache) grant(env nodes.Env, n int, asked time.Time) {
 	}
 }
 
-// leased says whether copies may be served as fresh.
+// leased reports whether this cache holds a lease, and so may serve its copies as fresh.
 func (c *cache) leased(env nodes.Env) bool {
 	return c.caught && (c.granted > c.over || c.bug == leaseByDate) && env.Now().Before(c.until)
 }
 
-// lost says that the core has not answered for as long as a lease, whatever the date is.
+// lost reports whether this cache has lost contact with the core: the timer of its last lease has fired. The wall clock
+// is ignored.
 func (c *cache) lost() bool { return c.caught && c.granted <= c.over }
 
-// mayStale says whether copies may be served that are marked as stale.
+// mayStale reports whether this cache may serve its copies marked as stale. That ends Stale after the lease expires, by
+// the timer or by the wall clock.
 func (c *cache) mayStale(env nodes.Env) bool {
 	return c.caught && (c.stale || c.granted > c.over) && env.Now().Before(c.until.Add(Stale))
 }
 
-// ended hears the timer of one time that the core was asked.
+// ended handles the lease timer of one poll. If that poll granted the current lease, the period of stale replies
+// starts.
 func (c *cache) ended(env nodes.Env, timer string) {
 	c.over, _ = strconv.Atoi(strings.TrimPrefix(timer, "lease "))
 	if c.over == c.granted {

@@ -12,9 +12,9 @@ import (
 // This file holds the invariants of a node. A violation is a bug in this package, so it panics. Most are switched off
 // under a known bug, which the guarantees must catch.
 
-// Holds panics if the state is none that its log can lead to.
+// Holds panics if the positions, the versions and the pending publishes of the state are inconsistent.
 func (s *state) Holds() {
-	made := map[string]int{} // versions, of each object
+	made := map[string]int{} // number of finished publishes, by object
 	begun, finished := 0, 0
 	for id, w := range s.Works {
 		o := s.object(w.Name)
@@ -48,14 +48,15 @@ func (s *state) Holds() {
 	}
 }
 
-// checkTold panics if somebody waits for a publish that is final.
+// checkTold panics if a client is still waiting for a publish that has finished.
 func (d *leader) checkTold(id string) {
 	if w := d.s.Works[id]; d.s.bug == "" && w.Name != "" && !slices.Contains(d.s.Begun, id) && d.l.Release(id, func(*replicated.Waiter) bool { return false }) {
 		panic(fmt.Sprintf("cdn: a client still waits for the finished publish %s of object %s", id, w.Name))
 	}
 }
 
-// check panics if a cache is in no order. It is called once a second.
+// check panics if the cache's store, fetches, known changes or pending gets are inconsistent. It is called once per
+// second.
 func (c *cache) check() {
 	if c.bug != "" {
 		return
@@ -95,7 +96,7 @@ func (c *cache) check() {
 	}
 }
 
-// checkHanded panics if a cluster has not answered an edge, and waits for nothing to do so.
+// checkHanded panics if a cluster has neither replied to an edge's request nor added the request to a fetch.
 func (c *cache) checkHanded(w Want, told bool) {
 	if !told && !slices.ContainsFunc(c.fetches, func(f *fetch) bool {
 		return slices.ContainsFunc(f.waiters, func(o waiter) bool { return o.Want == w })
@@ -105,7 +106,7 @@ func (c *cache) checkHanded(w Want, told bool) {
 	}
 }
 
-// checkParts panics if a cache holds what it may not serve.
+// checkParts panics if the store holds a part that is uncacheable, private, outdated or under the wrong key.
 func (c *cache) checkParts() {
 	if c.bug != "" {
 		return
@@ -120,14 +121,14 @@ func (c *cache) checkParts() {
 	}
 }
 
-// A label is what a part on disk says of itself, without its bytes, which take long to read.
+// A label is the metadata of a part on disk. It omits the body, which is slow to decode.
 type label struct {
 	Want
 	Size     int    `json:"size"`
 	Position uint64 `json:"position"`
 }
 
-// labels are those of all parts that a log has, each as it was written last, and how many bytes its records have.
+// labels returns the label of the last write of each part in a log, and the total size of the log's records in bytes.
 func labels(snapshot []byte, records [][]byte) (there map[Want]label, written int) {
 	there = map[Want]label{}
 	for i, data := range append([][]byte{snapshot}, records...) {
@@ -146,11 +147,11 @@ func labels(snapshot []byte, records [][]byte) (there map[Want]label, written in
 	return there, written
 }
 
-// checkLog panics if the log of a store does not hold what its disk is said to hold.
+// checkLog panics if the log lacks a part of the disk tier, or if the size of its records differs from s.written.
 func (s *store) checkLog() {
 	snapshot, _, records, err := s.log.Read()
 	if err != nil {
-		return // it is damaged, and begins anew at the next start
+		return // the log is damaged, and will be reset at the next start
 	}
 	there, written := labels(snapshot, records)
 	if written != s.written {
@@ -164,7 +165,8 @@ func (s *store) checkLog() {
 	}
 }
 
-// checkRead panics if a cache begins with less than its log had, though that was whole and there is room for all of it.
+// checkRead panics if a starting cache restored fewer parts than its log holds, although the log is intact and all its
+// parts fit.
 func (s *store) checkRead(snapshot []byte, records [][]byte, damage error) {
 	if damage != nil || s.disk.bug != "" {
 		return
@@ -180,7 +182,7 @@ func (s *store) checkRead(snapshot []byte, records [][]byte, damage error) {
 	}
 }
 
-// check panics if a tier is not what its queues hold.
+// check panics if a tier's index or byte counts disagree with its queues, or if the tier exceeds its limit.
 func (f *fifo) check() {
 	size, small, n := 0, 0, 0
 	for _, queue := range [][]*entry{f.small, f.main} {
@@ -209,7 +211,7 @@ func (f *fifo) check() {
 	}
 }
 
-// watch has a cache remember a user until there is an answer. It panics if there was one.
+// watch records a get for checkJobs. It panics if the get is already answered, or shares its timer with another get.
 func (c *cache) watch(j *job) {
 	if c.bug == "" && (j.over || j.timer != "" && slices.ContainsFunc(c.jobs, func(o *job) bool { return o.timer == j.timer })) {
 		panic(fmt.Sprintf(
@@ -221,7 +223,7 @@ func (c *cache) watch(j *job) {
 	}
 }
 
-// checkJobs panics if a cache has forgotten a user.
+// checkJobs panics if an unanswered get is not waiting for any fetch, because that get would never be answered.
 func (c *cache) checkJobs() {
 	c.jobs = slices.DeleteFunc(c.jobs, func(j *job) bool { return j.over })
 	for _, j := range c.jobs {
@@ -235,7 +237,7 @@ func (c *cache) checkJobs() {
 	}
 }
 
-// checkAnswer panics if a user is given another body than was asked for.
+// checkAnswer panics if a reply is built from the wrong parts, or if its body has the wrong length.
 func (c *cache) checkAnswer(j *job, answer any) {
 	if c.bug != "" {
 		return

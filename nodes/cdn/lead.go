@@ -9,10 +9,11 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The leader waits for a cache that does not confirm a change until the cache's lease has expired (a publish), or until the
-// cache may not even serve stale copies (a purge). Both waits have a margin of 25% and two ticks, because clocks drift.
+// If a cache does not confirm a change, the leader waits. For a publish, it waits until the cache's lease has expired.
+// For a purge, it waits until the cache may no longer serve stale copies either. Both waits have a margin of 25% plus
+// two ticks, because clocks drift.
 const (
-	tick       = 50 * time.Millisecond // between two calls of Tick
+	tick       = 50 * time.Millisecond // the interval between calls of Tick
 	leaseTicks = int(Lease*5/4/tick) + 2
 	staleTicks = int((Lease+Stale)*5/4/tick) + 2
 )
@@ -21,27 +22,28 @@ const (
 // shorter than the time after which a cache retries, so the retry that follows a lost reply is served.
 const inFlightTicks = 4
 
-// A leader knows which caches may be serving what. It begins with the worst: all have just been given a lease.
+// A leader is the core's leader-only logic. It tracks each cache's lease and the changes that the cache has confirmed.
+// A new leader assumes the worst case, in which every cache has just been granted a lease.
 type leader struct {
 	s      *state
 	l      *replicated.Lead
 	caches []nodes.ID
 	ticks  int
 
-	leased  map[nodes.ID]int    // when a cache was last given a lease, in ticks
-	dropped map[nodes.ID]uint64 // the position up to which it has dropped what had changed
-	told    uint64              // the position up to which all were told of changes
+	leased  map[nodes.ID]int    // the tick at which each cache was last granted a lease
+	dropped map[nodes.ID]uint64 // the position up to which each cache has dropped outdated copies
+	told    uint64              // the position up to which changes have been pushed to all caches
 
-	inFlight map[Served]int // when each cacheable part was served, for inFlightTicks
+	inFlight map[Served]int // the tick at which each cacheable part was served; kept for inFlightTicks
 
-	wanted   []any             // publishes and purges that are not in the log yet
-	sent     map[string]string // the last publish of each object that was put there
-	purges   []string          // that somebody waits for
-	since    map[string]int    // when this leader first knew of a work
+	wanted   []any             // publishes and purges that have not been proposed yet
+	sent     map[string]string // the ID of the last proposed publish of each object
+	purges   []string          // IDs of the purges for which a client waits
+	since    map[string]int    // by ID: the tick at which this leader started to wait for the caches
 	finished map[string]bool
 }
 
-// Lead implements what package replicated asks of a state whose leader does more than its log says.
+// Lead returns the core's leader-only logic: see [replicated.Leader].
 func (s *state) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 	d := &leader{
 		s: s, l: l, caches: Caches(env.Topology()), told: s.Position,
@@ -54,7 +56,8 @@ func (s *state) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 	return d
 }
 
-// Asked answers a cache after a read index, and begins a publish or a purge.
+// Asked handles a request at the leader. It serves a cache's [Follow] or [Read] as a linearizable read, and validates
+// and starts a [Publish] or a [Purge].
 func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	switch b := request.(type) {
 	case Follow:
@@ -104,7 +107,7 @@ func (d *leader) admit(s Served) bool {
 	return true
 }
 
-// wrong says why an object cannot be published.
+// wrong returns the reason why a publish is invalid, or "" if it is valid.
 func (b Publish) wrong() string {
 	switch {
 	case b.ID == "" || b.Name == "":
@@ -138,7 +141,8 @@ func (d *leader) begin(env nodes.Env, a replicated.Asker, id string, request any
 	d.checkTold(id)
 }
 
-// propose puts in the log what can begin now: an object is published once at a time.
+// propose proposes the queued publishes and purges. A publish stays queued while another publish of the same object is
+// in progress.
 func (d *leader) propose(env nodes.Env) {
 	all := d.wanted
 	d.wanted = nil
@@ -156,7 +160,7 @@ func (d *leader) propose(env nodes.Env) {
 	}
 }
 
-// Told hears that a cache has dropped its copies.
+// Told handles a cache's confirmation that it has dropped its outdated copies.
 func (d *leader) Told(env nodes.Env, message any) {
 	if b, ok := message.(Dropped); ok {
 		d.heard(env, b.Cache, b.Position)
@@ -170,12 +174,12 @@ func (d *leader) heard(env nodes.Env, id nodes.ID, position uint64) {
 	}
 }
 
-// Applied tells caches what has changed, and goes on with what waits for that.
+// Applied pushes new changes to all caches, and then completes the publishes and purges that are ready.
 func (d *leader) Applied(env nodes.Env) {
 	if news := d.s.changes(d.told); len(news.Objects) > 0 {
 		for _, id := range d.caches {
 			if d.s.bug == edgesFirst && slices.Contains(At(env.Topology(), clusterAt), id) {
-				continue // they will ask
+				continue // the clusters learn of the change at their next poll
 			}
 			env.Send(id, news)
 		}
@@ -184,7 +188,8 @@ func (d *leader) Applied(env nodes.Env) {
 	d.settle(env)
 }
 
-// Tick goes on with what has waited for long enough.
+// Tick advances the leader's clock, proposes queued publishes, and completes the publishes and purges whose wait for
+// the caches has ended.
 func (d *leader) Tick(env nodes.Env) {
 	d.ticks++
 	maps.DeleteFunc(d.inFlight, func(_ Served, at int) bool { return d.ticks-at >= inFlightTicks })
@@ -196,7 +201,8 @@ func (d *leader) Tick(env nodes.Env) {
 	}
 }
 
-// settle makes versions current, and answers, where no cache can serve an older copy any more.
+// settle completes publishes and purges. It proposes [Finish] for a publish once no cache can serve the old version as
+// fresh, and replies after that entry is applied. It replies to a purge once no cache can serve an old copy at all.
 func (d *leader) settle(env nodes.Env) {
 	for _, id := range slices.Clone(d.s.Begun) {
 		if !d.finished[id] && d.gone(id, leaseTicks) {
@@ -220,8 +226,9 @@ func (d *leader) settle(env nodes.Env) {
 	})
 }
 
-// gone says whether all copies are gone that a work is to do away with: each cache has said so, or has had no lease for so many
-// ticks from before it.
+// gone reports whether the leader may stop waiting for the caches on behalf of a publish or a purge. Each cache must
+// have confirmed the change, or the given number of ticks must have passed since the cache's last lease. A lease that
+// was granted after the wait started does not prolong the wait, because its reply included the change.
 func (d *leader) gone(id string, ticks int) bool {
 	since, known := d.since[id]
 	if !known {
@@ -233,8 +240,9 @@ func (d *leader) gone(id string, ticks int) bool {
 	})
 }
 
-// Busy has the leader count ticks.
+// Busy returns true, because the leader measures leases in ticks and so always needs them.
 func (d *leader) Busy() bool { return true }
 
-// Resign forgets all: the next leader waits until every lease is over.
+// Resign does nothing. The next leader needs no record of the leases, because it assumes that every cache has just
+// renewed.
 func (d *leader) Resign(nodes.Env) {}

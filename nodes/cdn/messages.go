@@ -2,9 +2,9 @@ package cdn
 
 import "faultlab/nodes"
 
-// What clients ask, of any edge, and are answered.
+// Client requests and their replies. A client can send a request to any edge.
 type (
-	// Publish makes a new version of an object, or a new object. With the same ID it does so once.
+	// Publish creates an object, or a new version of an object. It takes effect at most once for each ID.
 	Publish struct {
 		Name    string   `json:"name" doc:"The object."`
 		ID      string   `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
@@ -13,11 +13,11 @@ type (
 		Private bool     `json:"private,omitempty" doc:"The body differs for each user."`
 		Tags    []string `json:"tags,omitempty" doc:"Tags by which the object can be purged."`
 	}
-	// Published answers it: nobody is shown an older version as fresh any more.
+	// Published is the reply to [Publish]. After this reply, no older version is served as fresh.
 	Published struct {
 		Version int `json:"version" doc:"The new version."`
 	}
-	// Get asks for an object, or for some of its bytes.
+	// Get requests the body of an object, or a range of its bytes.
 	Get struct {
 		Name  string `json:"name" doc:"The object."`
 		Lang  string `json:"lang,omitempty" doc:"The user's language."`
@@ -25,7 +25,7 @@ type (
 		Range []int  `json:"range,omitempty" doc:"The first and the last byte. Empty means the whole body."`
 		Wait  int    `json:"wait,omitempty" doc:"The time after which the user gives up, in milliseconds. 0 means that the user waits."`
 	}
-	// Object answers it.
+	// Object is the reply to [Get].
 	Object struct {
 		Version  int    `json:"version" doc:"The version."`
 		Etag     string `json:"etag" doc:"The entity tag."`
@@ -34,119 +34,123 @@ type (
 		From     string `json:"from" doc:"The tier that had the copy: edge, cluster (a regional cache) or core (the origin)."`
 		Position uint64 `json:"position" doc:"The origin's log position when it served the copy. The position rises with every change."`
 	}
-	// Purge has all copies dropped of one object, of those with a tag, or of all. With the same ID it does so once.
+	// Purge drops all cached copies of one object, of the objects with a tag, or of all objects. It takes effect at
+	// most once for each ID.
 	Purge struct {
 		ID   string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Name string `json:"name,omitempty" doc:"Purges this object."`
 		Tag  string `json:"tag,omitempty" doc:"Purges the objects with this tag."`
 		All  bool   `json:"all,omitempty" doc:"Purges all objects."`
 	}
-	// Purged answers it: no copy from before that position is shown any more, not even as stale.
+	// Purged is the reply to [Purge]. After this reply, no purged copy from before Position is served, not even as
+	// stale.
 	Purged struct {
 		Position uint64 `json:"position" doc:"No copy from before this position is served any more, not even as stale."`
 	}
 )
 
-// What an administrator asks of a cache, until its next start.
+// Admin requests to a cache. Their effect lasts until the cache restarts.
 type (
-	// Drain has a cluster turn edges away, which use the next one.
+	// Drain makes a cluster reject fetches, so that edges use the next cluster.
 	Drain struct {
 		Off bool `json:"off,omitempty" doc:"Ends the drain."`
 	}
-	// Resize gives an edge another size on disk, in bytes.
+	// Resize sets the capacity of an edge's disk tier, in bytes.
 	Resize struct {
 		Size int `json:"size" doc:"The size in bytes."`
 	}
 )
 
-// What nodes tell each other.
+// Messages between nodes, and log entries.
 type (
-	// Finish is the entry that makes a version current.
+	// Finish is the second log entry of a publish. It makes the new version current.
 	Finish struct {
 		ID string `json:"id"`
 	}
 	// purgeEntry is the entry of a purge whose digest is stored. An old log has a plain Purge instead.
 	purgeEntry Purge
-	// Follow asks the core for what has changed since a position, and for a lease.
+	// Follow is a cache's poll. It requests a lease from the core, and the changes after the position Since.
 	Follow struct {
 		Cache nodes.ID `json:"cache"`
 		Since uint64   `json:"since"`
 	}
-	// Changes answers it. The leader sends it unasked too, without a lease.
+	// Changes is the reply to [Follow]. The leader also pushes Changes to the caches, but a push grants no lease.
 	Changes struct {
 		Since    uint64   `json:"since"`
 		Position uint64   `json:"position"`
 		Objects  []Change `json:"objects,omitempty"`
 	}
-	// A Change says that an object has changed, last at a position, and what is known of it.
+	// A Change gives the position of an object's last change, and the header of its newest version, which may not be
+	// current yet.
 	Change struct {
 		Name     string `json:"name"`
 		Position uint64 `json:"position"`
 		Header   Header `json:"header"`
 	}
-	// Dropped says that a cache has no copy any more that had changed by a position.
+	// Dropped confirms that a cache has dropped all copies that were outdated by the changes up to Position.
 	Dropped struct {
 		Cache    nodes.ID `json:"cache"`
 		Position uint64   `json:"position"`
 	}
-	// A Want names one part of a body, and for whom it is.
+	// A Want identifies one part of an object's body, for a language and a user.
 	Want struct {
 		Name   string `json:"name"`
 		Lang   string `json:"lang,omitempty"`
 		User   string `json:"user,omitempty"`
-		Number int    `json:"number"` // of the part, from 0
+		Number int    `json:"number"` // index of the part, from 0
 	}
-	// Read asks the core for a part.
+	// Read requests a part from the core.
 	Read struct {
 		Want
 		By nodes.ID `json:"by"`
 	}
-	// Fetch asks a cluster for a part.
+	// Fetch requests a part from a cluster.
 	Fetch struct {
 		Want
 		ID uint64 `json:"id"`
 	}
-	// Given answers Fetch. Without a part the cluster cannot help.
+	// Given is the reply to [Fetch]. Part is nil if the cluster is drained or could not get the part.
 	Given struct {
 		ID      uint64 `json:"id"`
 		Part    *Part  `json:"part,omitempty"`
 		Drained bool   `json:"drained,omitempty"`
 	}
-	// A Part is one of a body of some version. With version 0 there is no such object.
+	// A Part is one chunk of the body of one version of an object. Version 0 means that the object does not exist.
 	Part struct {
-		Want            // Lang and User are those that the body is for: "" if it is for all
-		Header          // of the version
-		Position uint64 `json:"position"` // of the core when it gave the part
-		Once     bool   `json:"once"`     // it answers whoever caused the fetch, and nobody else
+		Want            // Lang and User are empty unless the body depends on them
+		Header          // the header of the version
+		Position uint64 `json:"position"` // the core's position when it served the part
+		Once     bool   `json:"once"`     // uncacheable: only the request that started the fetch may use the part
 		From     string `json:"from"`
 		Body     string `json:"body"`
 	}
 )
 
-// Events.
+// Events that nodes emit.
 type (
-	// Changed tells of an entry of the core's log.
+	// Changed reports that a core node has applied a step of a publish, or a purge.
 	Changed struct {
 		What     string   `json:"what"` // "begun", "current" or "purged"
 		ID       string   `json:"id"`
 		Position uint64   `json:"position"`
 		Name     string   `json:"name,omitempty"`
 		Header   Header   `json:"header,omitzero"`
-		Names    []string `json:"names,omitempty"` // that were purged
+		Names    []string `json:"names,omitempty"` // the purged objects
 	}
-	// Served tells that the core gave a part to a cache.
+	// Served reports that the core served a part to a cache.
 	Served struct {
 		Want
 		By      nodes.ID `json:"by"`
-		Changed uint64   `json:"changed"` // the object's last change
+		Changed uint64   `json:"changed"` // the position of the object's last change
 		Once    bool     `json:"once,omitempty"`
 	}
-	// Holds tells what a cache has held at most since it last said so, and what it has done since its start.
+	// Holds is a cache's periodic report. Memory and Disk are the peak sizes since the previous report, and the other
+	// fields are totals since the cache started. Evicted and Left count parts; all other fields count bytes.
 	Holds struct {
-		Memory     int `json:"memory"` // bytes, as all but Evicted
+		Memory     int `json:"memory"`
 		Disk       int `json:"disk"`
-		Evicted    int `json:"evicted"` // parts, from memory or disk
-		Left       int `json:"left"`    // parts that it does not have any more
+		Evicted    int `json:"evicted"` // evictions from memory or from disk
+		Left       int `json:"left"`    // evictions from disk of parts that were not in memory either
 		Fetched    int `json:"fetched"`
 		Prefetched int `json:"prefetched"`
 	}

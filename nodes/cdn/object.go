@@ -9,42 +9,44 @@ import (
 	"strings"
 )
 
-// Objects are sent in parts of PartSize bytes, have MostSize at most, and Founding of them are there at first: n1 to n500.
+// PartSize is the size of a part, and MostSize is the maximum size of a body, both in bytes. Founding is the number of
+// objects that exist at the start, named n1 to n500.
 const (
 	PartSize = 4 << 10
 	MostSize = 32 << 10
 	Founding = 500
-	line     = 64 // bytes of a body that say whose it is
+	line     = 64 // bytes in one line of a body; each line identifies its body
 )
 
-// A Header is what is known of a version beside its body.
+// A Header is the metadata of one version of an object.
 type Header struct {
 	Version int      `json:"version"`
 	Size    int      `json:"size"`
-	Varies  bool     `json:"varies,omitempty"` // there is a body for each language
+	Varies  bool     `json:"varies,omitempty"` // the body depends on the language
 	Private bool     `json:"private,omitempty"`
 	Tags    []string `json:"tags,omitempty"`
 }
 
-// A share of the founding objects are those whose number leaves a rest when it is divided.
+// A share selects the initial objects whose number modulo by equals rest.
 type share struct{ by, rest int }
 
 func (s share) has(n int) bool { return n%s.by == s.rest }
 
 var (
-	films    = share{3, 0} // they are large, and the others pages
+	films    = share{3, 0} // films are large; all other objects are pages
 	news     = share{50, 2}
 	varying  = share{4, 1}
 	personal = share{10, 7}
 )
 
-// Sizes are spread evenly from the least on.
+// Parameters for the sizes of the initial objects, in bytes. The sizes are spread evenly over a range above the
+// minimum.
 const (
 	pageLeast, pageStep, pageRange = 1 << 10, 769, 3 << 10
 	filmLeast, filmStep, filmRange = 5 << 10, 1543, 27 << 10
 )
 
-// Founded returns the header of an object as it is at first, with version 0 if there is none.
+// Founded returns the initial header of an object. Its version is 0 if the object does not exist at the start.
 func Founded(name string) Header {
 	n, err := strconv.Atoi(strings.TrimPrefix(name, "n"))
 	if err != nil || n < 1 || n > Founding || name != Name(n) {
@@ -60,10 +62,10 @@ func Founded(name string) Header {
 	return h
 }
 
-// Name is that of a founding object.
+// Name returns the name of the initial object with the number n.
 func Name(n int) string { return "n" + strconv.Itoa(n) }
 
-// For returns the language and the user that a body is for: "" if it is for all.
+// For returns lang and user, each replaced with "" if the body does not depend on it.
 func (h Header) For(lang, user string) (string, string) {
 	if !h.Varies {
 		lang = ""
@@ -74,12 +76,13 @@ func (h Header) For(lang, user string) (string, string) {
 	return lang, user
 }
 
-// has says whether a purge is about an object.
+// has reports whether a purge applies to an object with the header h.
 func (p Purge) has(name string, h Header) bool {
 	return p.All || p.Name == name || p.Tag != "" && slices.Contains(h.Tags, p.Tag)
 }
 
-// Body returns the bytes of a body from one place to another. Each of its lines says whose it is, and where it stands.
+// Body returns the bytes of a body from the offset from up to, but not including, the offset to. Each line of a body
+// names its object, version, language, user and offset.
 func Body(name string, version int, lang, user string, from, to int) string {
 	if from >= to {
 		return ""
@@ -87,7 +90,7 @@ func Body(name string, version int, lang, user string, from, to int) string {
 	var buf [2 * line]byte
 	head := fmt.Appendf(buf[:0], "%s v%d %s %s ", name, version, lang, user)
 	if len(head) > line-8 {
-		head = bytes.ToValidUTF8(head[:line-8], nil) // messages and disk records cannot hold a part of a character
+		head = bytes.ToValidUTF8(head[:line-8], nil) // messages and disk records must be valid UTF-8
 	}
 	first := from / line
 	text := make([]byte, 0, to-first*line+line)
@@ -102,7 +105,7 @@ func Body(name string, version int, lang, user string, from, to int) string {
 	return string(text[from-first*line : to-first*line])
 }
 
-// etag names a version's body in one language.
+// etag returns the entity tag of p's body: a hash of the object's name, version, language and user.
 func etag(p *Part) string {
 	h := fnv.New32a()
 	fmt.Fprint(h, p.Name, " ", p.Version, " ", p.Lang, " ", p.User)

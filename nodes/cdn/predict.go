@@ -3,20 +3,20 @@ package cdn
 import "faultlab/nodes"
 
 const (
-	seenLeast = 3 // times that an object was asked for before anything is foretold
+	seenLeast = 3 // number of successors of an object that must be observed before a prediction is made
 
 	// PrefetchShare limits prefetching: at most one in PrefetchShare bytes that an edge fetches is prefetched.
 	PrefetchShare = 10
 )
 
-// A predictor counts which object users ask for after which.
+// A predictor counts how often users request one object directly after another.
 type predictor struct {
-	last  map[nodes.ID]string       // that a client asked for
-	after map[string]map[string]int // how often; under "" all of them
+	last  map[nodes.ID]string       // the object that each client requested last
+	after map[string]map[string]int // counts by object and then by successor; the successor "" holds the total
 }
 
-// saw notes what a client asks for, and returns what it will probably ask for next: what came next at least half of the time;
-// "" if nothing did.
+// saw records a client's request, and predicts the client's next request. It returns the object that followed name at
+// least 50% of the time, or "" if there is no such object or there are too few samples.
 func (p *predictor) saw(client nodes.ID, name string) (next string) {
 	if before := p.last[client]; before != "" && before != name {
 		if p.after[before] == nil {
@@ -35,7 +35,8 @@ func (p *predictor) saw(client nodes.ID, name string) (next string) {
 	return next
 }
 
-// foresee fetches what a user will probably ask for next, as far as the budget allows.
+// foresee prefetches the parts of the object that j's user will probably request next, within the limit of
+// PrefetchShare.
 func (c *cache) foresee(env nodes.Env, j *job) {
 	client, _, _ := j.client.Request()
 	next := c.saw(client, j.Name)
@@ -57,7 +58,7 @@ func (c *cache) foresee(env nodes.Env, j *job) {
 	}
 }
 
-// has says whether a part is here, or on its way.
+// has reports whether a part is stored or is being fetched.
 func (c *cache) has(k Want) bool {
 	for _, f := range c.fetches {
 		if f.key == k {
@@ -67,7 +68,7 @@ func (c *cache) has(k Want) bool {
 	return c.store.memory.entries[k] != nil || c.store.disk.entries[k] != nil
 }
 
-// coming are the bytes at most that are on their way before anybody asked.
+// coming returns an upper bound on the bytes of the prefetches that are in flight.
 func (c *cache) coming() (n int) {
 	for _, f := range c.fetches {
 		if f.ahead {

@@ -1,6 +1,6 @@
 package cdn
 
-// probes are all that a node can reach, beside those of package replicated.
+// probes lists the probes that a node can reach, in addition to those of package replicated.
 var probes = []string{
 	"cdn: a cluster that has lost the core said no at once",
 	"cdn: a cluster turned an edge away",

@@ -11,28 +11,29 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A state is what the core replicates. An object that has never changed is as it was founded.
+// A state is the core's replicated state. Objects omits the objects that have never changed; [Founded] returns their
+// headers.
 type state struct {
 	bug      string
-	Position uint64 // of the last change
+	Position uint64 // the position of the last change
 	Objects  map[string]object
-	Begun    []string        // publishes under way, by ID
-	Works    map[string]work // all that was ever asked for, by ID
+	Begun    []string        // IDs of the publishes in progress
+	Works    map[string]work // all publishes and purges ever applied, by ID
 }
 
 type object struct {
 	Header
-	Changed uint64 // where caches had to drop their copies last
-	Next    string // the publish under way; "": none is
+	Changed uint64 // the position of the last change that invalidated cached copies
+	Next    string // the ID of the publish in progress, or ""
 }
 
 // A work is a publish or a purge.
 type work struct {
-	Name     string // "" for a purge
-	Header          // of the version to be
-	Position uint64 // at which caches had to drop their copies
+	Name     string // the published object; "" for a purge
+	Header          // the header of the new version
+	Position uint64 // the position at which cached copies were invalidated
 
-	Digest intake.Digest `cbor:",omitempty"` // of a purge
+	Digest intake.Digest `cbor:",omitempty"` // set only for a purge; detects a reused ID
 }
 
 // workOf returns the work for a publish or a purge, without a version and a position.
@@ -56,14 +57,14 @@ func (s *state) object(name string) object {
 	return object{Header: Founded(name)}
 }
 
-// Do begins a publish, finishes one, or purges.
+// Do applies a log entry, which starts a publish, finishes a publish, or purges objects.
 func (s *state) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Publish:
 		if _, known := s.Works[b.ID]; known {
 			return replicated.Done{}
 		}
-		o := s.object(b.Name) // no publish of it is under way: the leader waits for that
+		o := s.object(b.Name) // the leader proposes a publish only if no other publish of the object is in progress
 		s.Position++
 		o.Changed, o.Next = s.Position, b.ID
 		s.Objects[b.Name] = o
@@ -78,7 +79,8 @@ func (s *state) Do(env nodes.Env, request any) any {
 			return replicated.Done{}
 		}
 		s.Position++
-		s.Objects[w.Name] = object{Header: w.Header, Changed: s.object(w.Name).Changed} // no cache has stored anything since
+		// Changed stays the same, because all parts served since the publish started were uncacheable.
+		s.Objects[w.Name] = object{Header: w.Header, Changed: s.object(w.Name).Changed}
 		s.Begun = slices.DeleteFunc(s.Begun, func(id string) bool { return id == b.ID })
 		env.Emit(Changed{What: "current", ID: b.ID, Position: s.Position, Name: w.Name, Header: w.Header})
 	case Purge:
@@ -106,7 +108,7 @@ func (s *state) purge(env nodes.Env, b Purge, digest intake.Digest) {
 	env.Emit(Changed{What: "purged", ID: b.ID, Position: s.Position, Names: names})
 }
 
-// names are those of all objects, in order.
+// names returns the sorted names of all objects.
 func (s *state) names() []string {
 	all := slices.Collect(maps.Keys(s.Objects))
 	for n := range Founding {
@@ -116,10 +118,12 @@ func (s *state) names() []string {
 	return slices.Compact(all)
 }
 
-// Read answers nothing: caches ask the leader, which has to know who may be serving what.
+// Read reports that no request is a plain read. The requests of caches go to the leader's Asked, because the leader
+// must track the leases.
 func (s *state) Read(any) (answer any, reads bool) { return nil, false }
 
-// changes are the objects that have changed since a position, each once, with what is known of the version to come.
+// changes returns the objects that changed after the position since, each once, sorted by position. An object with a
+// publish in progress has the header of its new version.
 func (s *state) changes(since uint64) Changes {
 	c := Changes{Since: since, Position: s.Position}
 	if since == s.Position {
@@ -139,7 +143,8 @@ func (s *state) changes(since uint64) Changes {
 	return c
 }
 
-// part returns a part of what is current now.
+// part returns a part of an object's current version. The part is uncacheable if a publish is in progress, or if the
+// object does not exist.
 func (s *state) part(w Want) Part {
 	o := s.object(w.Name)
 	p := Part{Want: w, Header: o.Header, Position: s.Position, Once: o.Next != "" || o.Version == 0, From: "core"}

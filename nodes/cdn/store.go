@@ -6,7 +6,7 @@ import (
 	"faultlab/nodes"
 )
 
-// What caches hold, in bytes.
+// The capacities of the caches' tiers, in bytes.
 const (
 	EdgeMemory    = 128 << 10
 	EdgeDisk      = 1 << 20
@@ -14,17 +14,19 @@ const (
 	ClusterDisk   = 4 << 20
 )
 
-// A store has two tiers: what memory drops sinks to disk. A node can read its disk only as a whole, at its start, so that parts
-// on disk are at hand here too; none is synced, since a part that is lost is fetched again.
+// A store holds a cache's parts in two tiers. Parts that are evicted from memory move to disk. A node can read its disk
+// only as a whole, at its start, so the parts of the disk tier are also kept in this struct. Writes are not synced,
+// because a lost part can be fetched again.
 type store struct {
 	memory, disk *fifo
 	log          nodes.Log
 	written      int    // bytes in the log since its last snapshot
-	last         uint64 // its last record
-	Holds               // since this cache last told
+	last         uint64 // the index of the log's last record
+	Holds               // the statistics for the next report
 }
 
-// open reads what lies on disk. What a cache shows of it is for the core to say.
+// open restores a store from the node's disk. The restored parts may be outdated, so the cache serves none of them
+// until a poll of the core has succeeded.
 func open(env nodes.Env, bug string, memory, disk int) *store {
 	s := &store{memory: newFIFO(bug, memory), disk: newFIFO(bug, disk), log: env.Disk().Log("parts")}
 	snapshot, first, records, err := s.log.Read()
@@ -43,20 +45,20 @@ func open(env nodes.Env, bug string, memory, disk int) *store {
 	return s
 }
 
-// read takes in parts that were written one after another.
+// read decodes a sequence of parts, and adds them to the disk tier.
 func (s *store) read(data []byte) {
 	for len(data) > 0 {
 		var p Part
 		rest, err := cbor.UnmarshalFirst(data, &p)
 		if err != nil {
-			panic("cdn: decode a chunk on disk: " + err.Error()) // checksummed below us
+			panic("cdn: decode a chunk on disk: " + err.Error()) // the disk layer has verified the checksum
 		}
 		s.disk.put(p.Want, &p)
 		data = rest
 	}
 }
 
-// get returns a part, nil if it is not there.
+// get returns a part, or nil if it is not stored. A part that is found on disk is copied to memory.
 func (s *store) get(k Want) *Part {
 	if p := s.memory.get(k); p != nil {
 		return p
@@ -68,7 +70,7 @@ func (s *store) get(k Want) *Part {
 	return p
 }
 
-// put takes a part in.
+// put stores a part in memory, and moves the parts that it evicts to disk.
 func (s *store) put(k Want, p *Part) {
 	for _, e := range s.memory.put(k, p) {
 		s.Evicted++
@@ -77,7 +79,8 @@ func (s *store) put(k Want, p *Part) {
 	s.peak()
 }
 
-// sink writes a part to disk that memory has dropped.
+// sink writes a part that was evicted from memory to disk, unless it is already there. It compacts the log once the
+// records exceed twice the disk tier's capacity.
 func (s *store) sink(e *entry) {
 	if s.disk.entries[e.key] != nil && s.disk.entries[e.key].part == e.part {
 		return
@@ -100,7 +103,7 @@ func (s *store) left(e *entry) {
 	}
 }
 
-// compact writes anew what the disk is to hold.
+// compact replaces the log with a snapshot of the parts in the disk tier.
 func (s *store) compact() {
 	all := make([]byte, 0, s.disk.size+s.disk.size/8)
 	for _, queue := range [][]*entry{s.disk.small, s.disk.main} {
@@ -117,12 +120,12 @@ func (s *store) compact() {
 func marshal(p *Part) []byte {
 	data, err := cbor.Marshal(p)
 	if err != nil {
-		panic(err) // plain values
+		panic(err) // a Part can always be encoded
 	}
 	return data
 }
 
-// drop forgets the copies that are to go.
+// drop removes from both tiers each part for which goes returns true.
 func (s *store) drop(goes func(*Part) bool) {
 	for _, f := range []*fifo{s.memory, s.disk} {
 		for k, e := range f.entries {
@@ -133,7 +136,7 @@ func (s *store) drop(goes func(*Part) bool) {
 	}
 }
 
-// resize gives the disk another size.
+// resize sets the capacity of the disk tier, in bytes.
 func (s *store) resize(size int) {
 	for _, e := range s.disk.resize(size) {
 		s.left(e)
@@ -145,7 +148,7 @@ func (s *store) peak() {
 	s.Memory, s.Disk = max(s.Memory, s.memory.size), max(s.Disk, s.disk.size)
 }
 
-// tell returns what this cache has held at most since it was last asked, and what it has done.
+// tell returns the statistics for a report, and resets the peak sizes.
 func (s *store) tell() Holds {
 	told := s.Holds
 	s.Memory, s.Disk = 0, 0

@@ -8,8 +8,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// validate is [replicated.Design.Validate]. Only a publish has a limit on the object's name, so every stored object can
-// be read and purged.
+// validate implements [replicated.Design.Validate]. Only a publish has a limit on the object's name, so every stored
+// object can be read and purged.
 func validate(_ *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Publish:
