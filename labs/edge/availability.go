@@ -52,10 +52,11 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	}
 }
 
-// staysOnItsSide reports whether an operation needs no node across the cut around region away.
+// staysOnItsSide reports whether an operation can complete without crossing the partition that cuts off the region
+// away.
 func (f *facts) staysOnItsSide(op *history.Op, away string) bool {
 	if in, _ := op.In.(p.Call); in.Method == spreads || in.Method == dives {
-		return false // they need another object too
+		return false // these methods also call another object
 	}
 	if object := objectOf(op); object != "" {
 		lives := f.region(object, op.Call)
@@ -86,7 +87,7 @@ func noWritesInCut(t nodes.Topology) labs.Guarantee {
 		})
 	cut.Refuse, cut.Settle = true, 3*time.Second
 	g := cut.Guarantee()
-	g.Checker = judging.Supplementary(cut) // clients soon turn to the PoPs of another region
+	g.Checker = judging.Supplementary(cut) // samples are few: clients soon switch to the PoPs of another region
 	return g
 }
 

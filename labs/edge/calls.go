@@ -12,7 +12,8 @@ import (
 	p "faultlab/nodes/edge"
 )
 
-// views are operations on objects as a counter knows them, by index.
+// views translates the operations on objects into operations on counters, and returns them by operation index. Only the
+// first request with each call ID is included.
 func (f *facts) views() map[int][]linear.Op {
 	views, seen := map[int][]linear.Op{}, map[string]bool{}
 	for i := range f.h.Ops {
@@ -49,13 +50,16 @@ func (f *facts) views() map[int][]linear.Op {
 	return views
 }
 
-// placed puts each operation where its object's log has it, and leaves out those of unknown outcome that are in no log. Calls
-// whose order nobody saw leave a search too many to try. What nodes say is no proof that an order is wrong, but an order that
-// fits is one, whoever names it.
+// placed returns a copy of views in which each operation is fixed to one instant, in the order of its object's log. An
+// operation of unknown outcome that is in no log is marked as failed. If a log contradicts the operations' times,
+// placed returns views unchanged.
+//
+// Many calls of unknown order can make the linearizability search too large. The nodes' events cannot prove a
+// violation, but an order that passes the check is a valid linearization wherever it came from.
 func (f *facts) placed(views map[int][]linear.Op) map[int][]linear.Op {
 	type call struct {
 		object, id string
-		led        bool // a request, or another call, has led to it
+		led        bool // this is a nested call, made by an invocation or by another call
 	}
 	changes := map[call]uint64{}
 	for _, a := range f.acted {
@@ -87,8 +91,8 @@ func (f *facts) placed(views map[int][]linear.Op) map[int][]linear.Op {
 		slices.SortStableFunc(log, func(a, b one) int { return cmp.Compare(a.change, b.change) })
 		last := time.Duration(0)
 		for _, o := range log {
-			last = max(last+1, o.op.Call)                         // never two at once
-			if o.op.Outcome == history.OK && last > o.op.Return { // what the log says cannot be
+			last = max(last+1, o.op.Call)                         // each operation gets its own instant
+			if o.op.Outcome == history.OK && last > o.op.Return { // the log contradicts real time
 				return views
 			}
 			o.op.Call, o.op.Return, o.op.Outcome = last, last, history.OK
@@ -107,7 +111,7 @@ func keyOf(in any) string {
 	return ""
 }
 
-// idOf is the id of an operation, and whether it is that of a call too.
+// idOf returns the ID of a call or an invocation. direct is true for a call.
 func idOf(op *history.Op) (id string, direct bool) {
 	if b, calls := op.In.(p.Call); calls {
 		return b.ID, true

@@ -28,7 +28,7 @@ func TestCallsAreOrderedByObjectLog(t *testing.T) {
 	if lost := placed[2][0]; lost.Outcome != history.Failed {
 		t.Errorf("it is in no log: %+v", lost)
 	}
-	f.h.Ops[1].Call = 55 // after the one that it is said to come before
+	f.h.Ops[1].Call = 55 // now starts after the end of the call that follows it in the log
 	if placed = f.placed(f.views()); placed[0][0].Return != 50 {
 		t.Errorf("the log cannot be true: %+v", placed[0])
 	}

@@ -14,19 +14,20 @@ import (
 // settleTime returns how long after a fault every group has a leader and every PoP has caught up: 5 s by default.
 func settleTime(t nodes.Topology) time.Duration { return judging.Failover(t) + 2*shownWithin }
 
-// facts holds what the checks need to know about a history. acted, failed and moves come from the events of nodes, and are
-// empty for third-party nodes.
+// facts holds the data that the checks derive from a history. acted, failed and moves come from the events of nodes,
+// and are empty for third-party nodes.
 type facts struct {
 	h        *history.History
 	settle   time.Duration
 	regions  []string
 	controls []string
-	acted    []p.Acted         // what objects have done, each once
-	failed   map[uint64]string // releases that did not answer their test request, and why
+	acted    []p.Acted         // the calls that took effect, without duplicates
+	failed   map[uint64]string // the reason why a release failed its test request, by version
 	moves    []move
 }
 
-// A move is an object on its way, from when its old region sealed it until core knew its new one.
+// A move is the period from when an object's old region sealed it until core recorded its new region. region is "" if
+// the move never finished.
 type move struct {
 	object   string
 	region   string
@@ -43,13 +44,15 @@ func factsOf(t nodes.Topology, h *history.History) *facts {
 			f.controls = append(f.controls, m.ID)
 		}
 	}
-	acted, sealed, moved := map[p.Acted]bool{}, map[p.Moving]bool{}, map[p.Moved]bool{} // members tell again after a restart
-	open := map[string]time.Duration{}                                                  // since when objects are on their way
+	// These sets remove duplicates: each replica emits an event, and emits it again after a restart.
+	acted, sealed, moved := map[p.Acted]bool{}, map[p.Moving]bool{}, map[p.Moved]bool{}
+	open := map[string]time.Duration{} // the start of each unfinished move, by object
 	for i := range h.Events {
 		e := &h.Events[i]
 		switch b := e.Event.(type) {
 		case p.Acted:
-			if !acted[b] && !strings.HasPrefix(b.Object, runaway+"/") { // what those have called stays done, though they are stopped
+			// The runaway tenant is left out, because its nested calls stay applied although its requests are refused.
+			if !acted[b] && !strings.HasPrefix(b.Object, runaway+"/") {
 				acted[b] = true
 				f.acted = append(f.acted, b)
 			}
@@ -73,7 +76,8 @@ func factsOf(t nodes.Topology, h *history.History) *facts {
 	return f
 }
 
-// lost are the objects that were on their way at the end, from long before.
+// lost describes each object that was still moving at the end of the run, although its move had started more than the
+// settle time earlier.
 func (f *facts) lost() (all []string) {
 	for _, m := range f.moves {
 		if m.region == "" && m.from < f.h.End-f.settle {
@@ -93,8 +97,8 @@ func (f *facts) mayHaveMoved(object string, by time.Duration) bool {
 		})
 }
 
-// region returns where an object lives at a time; "" if it is moving or has just moved. Without events, the region is
-// known only until the first request to move the object.
+// region returns the region in which an object lives at a time, or "" if the object is about to move, is moving or has
+// just moved. Without events, the region is known only until the first request to move the object.
 func (f *facts) region(object string, at time.Duration) string {
 	if len(f.h.Events) == 0 && f.mayHaveMoved(object, at+patience) {
 		return ""
@@ -113,7 +117,7 @@ func (f *facts) region(object string, at time.Duration) string {
 	return region
 }
 
-// objectOf is the object that an operation is about, "" if there is none.
+// objectOf returns the object that an operation calls, as "tenant/name", or "" if it calls no object.
 func objectOf(op *history.Op) string {
 	switch b := op.In.(type) {
 	case p.Call:
@@ -129,7 +133,8 @@ func objectOf(op *history.Op) string {
 	return ""
 }
 
-// writes says that an operation needs core.
+// writes reports whether an operation writes to core's state: a deployment, or a direct or indirect write to the
+// key-value store.
 func writes(op *history.Op) bool {
 	switch b := op.In.(type) {
 	case p.KVPut, p.Deploy:
@@ -142,7 +147,7 @@ func writes(op *history.Op) bool {
 	return false
 }
 
-// administers says that an operation is an administrator's, which may be answered before it is done.
+// administers reports whether an operation is an admin request. Such a request may get a reply before it has completed.
 func administers(op *history.Op) bool {
 	switch op.In.(type) {
 	case p.Move, p.Rollback, p.Drain:
@@ -151,7 +156,7 @@ func administers(op *history.Op) bool {
 	return false
 }
 
-// unaffected reports whether no harmful fault has hit a PoP or core within the settle time before a moment.
+// unaffected reports whether no disruptive fault hit the PoP or core in the settle time before the time at.
 func (f *facts) unaffected(pop string, at time.Duration) bool {
 	concerns := func(id string) bool { return id == pop || slices.Contains(f.controls, id) }
 	ends := func(l history.Link) bool {
@@ -169,7 +174,8 @@ func (f *facts) faultFree(op *history.Op) bool {
 	return judging.FaultFree{Of: judging.Any, Grace: f.settle}.During(f.h, op)
 }
 
-// describe names an operation for a reason: "the call to t1/o3 that client c3 sent to a1 at 5.000 s".
+// describe names an operation in the reason of a verdict, such as "the call to object t1/o3 that client c3 sent to node
+// a1 at 5.000 s".
 func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {
@@ -193,5 +199,5 @@ func describe(op *history.Op) string {
 	return "the " + what + " that client " + op.Client + " sent to node " + op.Node + " at " + judging.Seconds(op.Call).Text
 }
 
-// begins says what a request asks of a guest, by its first letter.
+// begins reports whether the body of an invocation starts with letter, which selects the guest's behaviour.
 func begins(b p.Invoke, letter byte) bool { return strings.HasPrefix(b.Body, string(rune(letter))) }

@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A user asks PoPs directly.
+// A user is a test client that sends requests directly to the PoPs of a simulated cluster.
 type user struct {
 	t *testing.T
 	c *sim.Cluster
@@ -24,7 +24,7 @@ func (deaf) Event(time.Duration, nodes.ID, any)  {}
 func (deaf) Reached(nodes.ID, string)            {}
 func (deaf) Log(time.Duration, nodes.ID, string) {}
 
-// newUser starts the platform, with a release of t1.
+// newUser starts a cluster, deploys a release for the tenant t1, and returns a user in region A.
 func newUser(t *testing.T) *user {
 	t.Helper()
 	top, err := topology(0)
@@ -52,7 +52,7 @@ func (u *user) run(d time.Duration) {
 	}
 }
 
-// ask returns the answer of a PoP, and how long it took.
+// ask sends a request to a PoP, and returns the reply and its latency.
 func (u *user) ask(pop nodes.ID, body any) (out any, took time.Duration) {
 	u.t.Helper()
 	from, done := u.c.Now(), false

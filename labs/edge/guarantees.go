@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	shownWithin  = p.FollowEvery + 700*time.Millisecond // a change in core reaches every PoP, also in several pages
-	servedWithin = 2 * shownWithin                      // a release is served everywhere
+	shownWithin  = p.FollowEvery + 700*time.Millisecond // until a change reaches every PoP, even in several pages
+	servedWithin = 2 * shownWithin                      // time until every PoP serves a new release
 )
 
 // keepsUpWithin returns the time in which a put reaches a PoP although a control node or a link is down.
@@ -102,7 +102,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 }
 
 func fresh(f *facts) history.Result {
-	after, last := 0, map[string]string{} // the tenant whose guest ran last, by PoP
+	after, last := 0, map[string]string{} // by PoP: the tenant whose guest ran last
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		in, invokes := op.In.(p.Invoke)
@@ -136,7 +136,7 @@ func bounded(f *facts) history.Result {
 		}
 	}
 	least := 50
-	if f.h.Edition == 0 { // its clients ran fewer runaway guests
+	if f.h.Edition == 0 { // clients in edition 0 ran fewer runaway guests
 		least = 20
 	}
 	r := history.Passed("%d programs exceeded their step or memory limit, and all were stopped", stopped)
@@ -149,7 +149,7 @@ func isStopped(op *history.Op) bool {
 	return in.Tenant == runaway && op.Outcome == history.Failed
 }
 
-// linearizable has an object be a counter. A call that is asked for again is the same one.
+// linearizable checks E3, with each object modelled as a counter. A retry counts as the same call.
 func linearizable(f *facts) history.Result {
 	views := f.views()
 	judge := func(views map[int][]linear.Op) history.Result {
@@ -160,7 +160,7 @@ func linearizable(f *facts) history.Result {
 		}.Check(f.h)
 	}
 	r := judge(views)
-	if r.Verdict == history.Undetermined && !r.Chance { // the search was given up
+	if r.Verdict == history.Undetermined && !r.Chance { // the search gave up, so try the order of the logs
 		if told := judge(f.placed(views)); told.Verdict == history.Pass {
 			r = told
 		}
@@ -168,8 +168,8 @@ func linearizable(f *facts) history.Result {
 	return r
 }
 
-// callOnce compares the results of calls with the same id. A second effect with the same result violates E3. If the nodes
-// report their effects, callOnce counts those too, which names the call.
+// callOnce checks E4 by comparing the results of calls with the same ID. A second effect with the same result would
+// violate E3 instead. If the nodes report their effects, callOnce also counts those, so that a failure names the call.
 func callOnce(f *facts) history.Result {
 	result := func(op *history.Op) int64 {
 		out, _ := op.Out.(p.Answered)
@@ -205,7 +205,7 @@ func callOnce(f *facts) history.Result {
 func effectsOnce(f *facts) history.Result {
 	all := *f.h
 	all.Ops = slices.Clone(all.Ops)
-	for _, op := range f.h.Ops { // nested calls count as requested
+	for _, op := range f.h.Ops { // add the nested calls, which are expected to take effect too
 		in, _ := op.In.(p.Call)
 		for _, which := range map[string][]string{spreads: {"/1"}, dives: {"/1", "/1.1", "/1.1.1"}}[in.Method] {
 			op.In = p.Call{ID: in.ID + which}
@@ -239,14 +239,15 @@ func forward(f *facts) history.Result {
 	}}.Check(f.h)
 }
 
-// A change is one that was acknowledged.
+// A change is an acknowledged write or release, with the time of the acknowledgement, its index or version, and its
+// operation.
 type change struct {
 	at     time.Duration
 	number uint64
 	op     int
 }
 
-// newest is the change with the highest number of those that were acknowledged by a time.
+// newest returns the change with the highest number among those that were acknowledged before the time by.
 func newest(all []change, by time.Duration) (c change) {
 	for _, x := range all {
 		if x.at < by && x.number > c.number {
@@ -256,8 +257,8 @@ func newest(all []change, by time.Duration) (c change) {
 	return c
 }
 
-// puts are the changes that were acknowledged, by key. Nobody is told the number of what a guest has written, but it is above all
-// that had been shown before.
+// puts returns the acknowledged writes, by key. No reply gives the index of a guest's write, so puts uses a lower
+// bound: the index exceeds every index that a client had seen before the request started.
 func (f *facts) puts() map[string][]change {
 	above := f.above(func(op *history.Op) uint64 {
 		switch out := op.Out.(type) {
@@ -268,8 +269,8 @@ func (f *facts) puts() map[string][]change {
 		}
 		return 0
 	})
-	wrote := map[string]uint64{spreads: 1, dives: divesTo}  // so many values, one after another
-	puts, again := map[string][]change{}, map[string]bool{} // calls that had been made before
+	wrote := map[string]uint64{spreads: 1, dives: divesTo}  // the number of writes that each method causes
+	puts, again := map[string][]change{}, map[string]bool{} // again: the IDs of the calls seen so far
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		shown := above(op.Call)
@@ -281,7 +282,7 @@ func (f *facts) puts() map[string][]change {
 			if key := in.Tenant + "/" + spreadTo; op.Outcome == history.OK && !again[in.ID] {
 				puts[key] = append(puts[key], change{op.Return, shown + wrote[in.Method], i})
 			}
-			again[in.ID] = true // with an answer or without: some of it may have been written then
+			again[in.ID] = true // whatever the outcome, because this attempt may have made some writes
 		}
 		if in, _ := op.In.(p.Invoke); begins(in, keeps) && op.Outcome == history.OK {
 			key := kept(in).key
@@ -291,7 +292,8 @@ func (f *facts) puts() map[string][]change {
 	return puts
 }
 
-// above returns a function that is to be asked for later and later times, and tells the highest number that had been shown by then.
+// above returns a function that gives the highest number in any reply before a time. That function must be called with
+// non-decreasing times.
 func (f *facts) above(number func(*history.Op) uint64) func(by time.Duration) uint64 {
 	var shown []change
 	for i := range f.h.Ops {
@@ -339,7 +341,7 @@ func converges(f *facts) history.Result {
 			return nil
 		}
 		recent := func(put change) bool { return put.at > op.Call-shownWithin }
-		if slices.ContainsFunc(puts[in.Tenant+"/"+in.Key], recent) { // a short recovery phase has writes up to its end
+		if slices.ContainsFunc(puts[in.Tenant+"/"+in.Key], recent) { // in a short recovery phase, writes continue to the end
 			return nil
 		}
 		return []checker.Copy{{Of: in.Tenant + "/" + in.Key, Who: out.Pop, State: fmt.Sprintf("%q (index %d)", out.Value, out.Index)}}
@@ -348,8 +350,8 @@ func converges(f *facts) history.Result {
 	return judging.Enough(late.Or(r), n, 50, "puts were acknowledged")
 }
 
-// releases are those that were put in force, by tenant. Nobody is told the version of a rollback, but it is above all that had been
-// shown before.
+// releases returns the acknowledged deployments and rollbacks, by tenant. No reply gives the version of a rollback, so
+// releases uses a lower bound: the version exceeds every version that a client had seen before the request started.
 func (f *facts) releases() map[string][]change {
 	above := f.above(func(op *history.Op) uint64 {
 		switch out := op.Out.(type) {

@@ -1,6 +1,6 @@
 // Package edge is the lab of the platform in nodes/edge: its topology, its workload, its admin operations, and its
-// guarantees and implementation checks E1 to E19, A1 to A3, R1 and R2. README.md describes the design, and REFERENCE.md
-// lists the guarantees.
+// guarantees and implementation checks E1 to E19, A1 to A3, R1, R2 and R4. README.md describes the design, and
+// REFERENCE.md lists the guarantees.
 package edge
 
 import (
@@ -24,7 +24,7 @@ var readme string
 //go:embed REFERENCE.md
 var reference string
 
-// Lab returns the lab.
+// Lab returns the edge lab.
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "edge",
@@ -35,12 +35,15 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  2, // 1 added runaway guests, and puts in the whole recovery phase; 2 judges R1 by kind
-		Outcome:  labs.ToldBut(looks),
-		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
+		// Edition 1 added more runaway guests, and puts throughout the recovery phase. Edition 2 judges R1 for each
+		// kind of request.
+		Edition: 2,
+		Outcome: labs.ToldBut(looks),
+		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
 
-		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
-		FailureIsFinal: true, // a call and a deployment have names; a guest that is refused has written nothing; and a look changes nothing
+		ClientForms: []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
+		// Calls and deployments have IDs, a refused guest's writes are discarded, and a read changes nothing.
+		FailureIsFinal: true,
 
 		Operations: operations,
 		Resolve:    core.Resolve,
@@ -53,8 +56,8 @@ func Lab() labs.Lab {
 	})
 }
 
-// lasting is a fault that some promise speaks of, as often as there are seconds from one time that it takes to another: so it has
-// more turns than others.
+// lasting returns one form of a fault for each duration from..to, in seconds. Listing a fault several times makes it
+// more frequent, which some guarantees need for their scenarios.
 func lasting(fault string, from, to int) (all []string) {
 	for ; from <= to; from++ {
 		all = append(all, fmt.Sprint(fault, ":for=", from, "s"))
@@ -62,7 +65,8 @@ func lasting(fault string, from, to int) (all []string) {
 	return all
 }
 
-// topology is three PoPs and a control node in each region, or more PoPs. The control nodes are a zone of their own.
+// topology returns three regions, each with one control node and at least three PoPs. n is the total number of nodes,
+// or 0 for the default of 12. The control nodes form a zone of their own.
 func topology(n int) (nodes.Topology, error) {
 	if n == 0 {
 		n = 12
@@ -78,7 +82,7 @@ func topology(n int) (nodes.Topology, error) {
 	return t, err
 }
 
-// core is all control nodes. Most of what strikes at a role takes all of them.
+// core is the role of all control nodes. Most faults that target a role hit these three nodes together.
 var core = labs.Crew{Role: "all of core", Has: func(id nodes.ID) bool { return strings.HasSuffix(string(id), "k") }}
 
 func ground(t nodes.Topology) nemesis.Ground { return core.Ground(t, p.Groups(t), 8) }
@@ -88,7 +92,7 @@ func looks(in any) bool {
 	return yes
 }
 
-// messages are what clients exchange with a PoP, by example.
+// messages returns an example of each request that users send to a PoP, with its reply.
 func messages() []labs.Exchange {
 	s := p.System()
 	return []labs.Exchange{

@@ -13,20 +13,21 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// This file judges latency and traffic. Retries hide many bugs from clients, and these checks show them.
+// This file judges latency and traffic. Retries hide many bugs from clients, but these checks reveal the cost of those
+// retries.
 
 const (
-	settled      = 6 * time.Second // after the last heal
+	settled      = 6 * time.Second // the bounds apply from this long after the last heal
 	atPop        = 2 * time.Millisecond
-	nextDoor     = 8 * time.Millisecond  // at another PoP of the region
-	atObject     = 15 * time.Millisecond // beyond the round trip to its region
+	nextDoor     = 8 * time.Millisecond  // for a request that is forwarded to another PoP of the region
+	atObject     = 15 * time.Millisecond // for a call, in addition to the round trip to the object's region
 	atCore       = 260 * time.Millisecond
 	releasedIn   = 700 * time.Millisecond
 	movedIn      = 3 * time.Second
-	besideFor    = 300 * time.Millisecond // after a runaway guest, a request to the same PoP competes with it
+	besideFor    = 300 * time.Millisecond // a request this soon after a runaway guest at its PoP competes with that guest
 	slowerMost   = 30 * time.Millisecond
-	perOperation = 4  // messages between nodes
-	perPut       = 10 // more: a relay, and one log entry
+	perOperation = 4  // budget of messages between nodes for each operation
+	perPut       = 10 // additional messages for a put: a relay and one log entry
 )
 
 func latencyStatement() string {
@@ -40,7 +41,7 @@ func latencyStatement() string {
 
 // perSecond returns the budget of messages between nodes that does not depend on the number of operations.
 func perSecond(t nodes.Topology) int {
-	const other = 130 // load reports, and the control nodes' checks that they keep up
+	const other = 130 // messages per second for load reports and for the control nodes' checks that they keep up
 	follows := int(time.Duration(len(p.Pops(t))) * time.Second / p.FollowEvery)
 	return other + judging.Heartbeats(p.System(), t, p.Groups(t)) + 2*follows
 }
@@ -82,7 +83,7 @@ func latency(t nodes.Topology, f *facts) history.Result {
 		}
 		return 0
 	})
-	if f.h.Edition == 0 { // its clients stopped writing before this check starts
+	if f.h.Edition == 0 { // clients in edition 0 stopped writing before this check starts
 		puts = judging.Supplementary(puts)
 	}
 	return checker.All{checker.Func(func(*history.History) history.Result { return f.inTime() }), local, calls, puts}.Check(f.h)
@@ -130,7 +131,8 @@ func p99(took []time.Duration) time.Duration {
 	return took[(len(took)*99+99)/100-1]
 }
 
-// inTime judges every single deployment while no fault is active, and every request of the final rush.
+// inTime checks the latency of each deployment while no fault is active, and of each request to a fully loaded PoP in
+// the final phase.
 func (f *facts) inTime() history.Result {
 	n, leaves := 0, f.leaves()
 	for i := range f.h.Ops {
@@ -154,7 +156,7 @@ func (f *facts) inTime() history.Result {
 	return history.Passed("%d deployments and requests to fully loaded edge servers met their deadlines", n)
 }
 
-// ordersDone wants objects to move, and operations to be done, where nothing is in their way.
+// ordersDone checks E13: while no fault is active, admin requests get a reply, and moves and drains complete.
 func ordersDone(f *facts) history.Result {
 	n := 0
 	for i := range f.h.Ops {
@@ -190,7 +192,7 @@ func (f *facts) free(from, to time.Duration) bool {
 	return from > 2*time.Second && judging.FaultFree{Of: judging.Harmful | judging.Reorders, Grace: f.settle}.Between(f.h, from, to)
 }
 
-// way is the round trip between two regions.
+// way returns the round-trip time between two regions, or 0 within one region.
 func way(t nodes.Topology, a, b string) time.Duration {
 	if a == b {
 		return 0

@@ -11,9 +11,9 @@ import (
 	p "faultlab/nodes/edge"
 )
 
-const rollbacks = 8 // of each tenant that the nemesis can ask for
+const rollbacks = 8 // number of distinct rollbacks per tenant that the nemesis can pick from
 
-// operations are what an administrator may ask, beside what every group of consensus can be asked for.
+// operations lists the admin operations: those of every Raft group, plus move, drain and rollback.
 var operations = append(labs.Administered(p.Groups),
 	labs.Operation{
 		Kind: "ops", Name: "move", About: "an object moves to another region", Takes: 4 * time.Second, Ask: pops,

@@ -16,9 +16,9 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-const trap = "trap" // the reason of a refusal after a guest has trapped
+const trap = "trap" // the reason in the refusal of a request whose guest trapped
 
-// due is why a request has to be refused, "" if it can be done.
+// due returns the reason with which a request must be refused, or "" if the request should succeed.
 func due(in any) string {
 	switch in := in.(type) {
 	case p.Invoke:
@@ -52,24 +52,27 @@ func due(in any) string {
 	return ""
 }
 
-// callable says whether a guest that is given this body makes a call that can be.
+// callable reports whether the body of an invocation, such as "c o3 add 1", describes a well-formed call.
 func callable(body string) bool {
 	part := strings.Fields(body)
 	_, err := strconv.ParseInt(part[len(part)-1], 10, 64)
 	return len(part) == 4 && err == nil
 }
 
-// unknowing is what a PoP says that has no copy of what core has decided: one that has just begun, or has lost its disk.
+// unknowing lists the reasons that a PoP gives when it lacks core's data, because it has just started or has lost its
+// disk.
 var unknowing = []string{"this PoP has not heard of core yet", "this PoP knows no release of that tenant"}
 
-// forgot says that a PoP which may have answered an operation had lost what was on its disk.
+// forgot reports whether a fault destroyed data on any node before op returned. Any PoP may have served op, so the node
+// does not matter.
 func (f *facts) forgot(op *history.Op) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
 		return judging.LosesData.Has(w.Kind) && w.Start <= op.Return
 	})
 }
 
-// hadRelease says that the tenant of an operation had deployed a second before it, and that the PoP has heard of it.
+// hadRelease reports whether op's PoP must know a release of op's tenant. A deployment must have been acknowledged more
+// than shownWithin before op, and either that was in the warm-up or the PoP was unaffected by faults.
 func (f *facts) hadRelease(op *history.Op) bool {
 	tenant := objectsOf
 	if in, invokes := op.In.(p.Invoke); invokes {
@@ -82,14 +85,14 @@ func (f *facts) hadRelease(op *history.Op) bool {
 	})
 }
 
-// named says whether an id is a caller's name and a number.
+// named reports whether an ID has the form CALLER:NUMBER, with an optional suffix after a slash.
 func named(id string) bool {
 	caller, rest, _ := strings.Cut(id, ":")
 	number, _, _ := strings.Cut(rest, "/")
 	return caller != "" && number != "" && strings.Trim(number, "0123456789") == ""
 }
 
-// A value is what was written under a key at some time.
+// A value is a key together with a text that was written to it.
 type value struct{ key, text string }
 
 // kept returns the value that an invocation with a body such as "v k3 text" writes.
@@ -99,7 +102,7 @@ func kept(in p.Invoke) value {
 	return value{in.Tenant + "/" + key, text}
 }
 
-// written are all values that anybody asked to be written.
+// written returns all values that clients tried to write, directly or through an invocation, whatever the outcome.
 func (f *facts) written() map[value]bool {
 	all := map[value]bool{}
 	for i := range f.h.Ops {
@@ -115,14 +118,15 @@ func (f *facts) written() map[value]bool {
 	return all
 }
 
-// right judges each answer by its request.
+// right checks E10 by comparing each reply with the reply that its request requires.
 func right(f *facts) history.Result {
 	written, changes := f.written(), map[uint64]value{}
-	asked, releases := map[string]string{}, map[string]uint64{} // what calls were, and which versions deployments got, by ID
+	asked, releases := map[string]string{}, map[string]uint64{} // by ID: a call's body, and a deployment's version
 	n, refused := 0, 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		want := due(op.In)
+		// Clients sometimes reuse the ID of a successful call with another argument. The object must refuse that call.
 		if in, calls := op.In.(p.Call); calls && want == "" {
 			what := fmt.Sprint(in.Object, " ", in.Method, " ", in.Arg)
 			if asked[in.ID] = cmp.Or(asked[in.ID], what); asked[in.ID] != what {
@@ -130,6 +134,8 @@ func right(f *facts) history.Result {
 			}
 		}
 		no, isNo := op.Out.(replicated.Refused)
+		// A PoP keeps its copy on disk. Once it has learnt of a release, only a loss of data can justify a reply that
+		// it knows none.
 		if later, wait := op.Out.(replicated.NotNow); wait && op.Phase != history.WarmUp && slices.Contains(unknowing, later.Why) && f.hadRelease(op) && !f.forgot(op) {
 			return history.Refuted([]int{i}, "%s was rejected with %q, although no node had lost data", describe(op), later.Why)
 		}
@@ -152,6 +158,7 @@ func right(f *facts) history.Result {
 		}
 		n++
 		why := ""
+		// Each index identifies one write, so all replies that name an index must agree on its key and value.
 		change := func(number uint64, v value) {
 			if was, known := changes[number]; known && was != v {
 				why = fmt.Sprintf("another reply gave the same index %d to the value %q of key %s", number, was.text, was.key)
@@ -161,6 +168,7 @@ func right(f *facts) history.Result {
 		switch out := op.Out.(type) {
 		case p.Returned:
 			why = wrong(op.In.(p.Invoke), out, written)
+			// A full PoP may forward a request, but only within its region.
 			if labs.RegionOf(out.Pop) != labs.RegionOf(op.Node) {
 				why = "the program ran in another region, on edge server " + out.Pop
 			}
@@ -170,6 +178,8 @@ func right(f *facts) history.Result {
 				why = fmt.Sprintf("the reply has version %d, but the same deployment had version %d before", out.Version, releases[id])
 			}
 		case p.Answered:
+			// dive nests calls until one is refused, so its result is the limit on the depth. E3 checks the results of
+			// the other methods.
 			if op.In.(p.Call).Method == dives && out.Result != divesTo {
 				why = fmt.Sprintf("the nested calls went %d deep instead of %d", out.Result, divesTo)
 			}
@@ -182,6 +192,8 @@ func right(f *facts) history.Result {
 			switch {
 			case out.Pop != op.Node:
 				why = "the reply names another edge server, " + out.Pop
+			// A missing key is always plausible here; E5 and E6 check staleness. The values of spreadTo come from
+			// guests, so they are not in written.
 			case out.Index == 0 && out.Value == "":
 			case in.Key == spreadTo:
 			case !written[v]:
@@ -198,7 +210,7 @@ func right(f *facts) history.Result {
 		"invalid or failing requests were refused")
 }
 
-// wrong says what is wrong with a guest's answer.
+// wrong describes the error in a guest's output, or returns "" if the output is correct.
 func wrong(in p.Invoke, out p.Returned, written map[value]bool) string {
 	switch {
 	case begins(in, shouts):
@@ -217,22 +229,23 @@ func wrong(in p.Invoke, out p.Returned, written map[value]bool) string {
 	return ""
 }
 
-// drainedIn is the time in which the nemesis gets a drain acknowledged while no fault is active. It needs two requests.
+// drainedIn is the time within which the nemesis gets a drain acknowledged while no fault is active. A drain may need
+// two requests.
 const drainedIn = time.Second
 
-// A leave is a time in which a PoP was to be silent.
+// A leave is a period in which a PoP is drained, and so should not answer users.
 type leave struct {
 	pop      string
 	from, to time.Duration
-	acked    time.Duration // by when the drain was definitely acknowledged; to, if that is unknown
+	acked    time.Duration // the time by which the drain was definitely acknowledged; equal to the field to if unknown
 }
 
-// leaves are those that faults and users asked for.
+// leaves returns the periods of the drains that the nemesis or clients requested.
 func (f *facts) leaves() (all []leave) {
 	for _, w := range f.h.Windows {
 		if w.Form == "drain" && w.Took {
 			w = w.Surely()
-			acked := w.End // a window starts with the request, which a fault at any PoP may delay
+			acked := w.End // the window starts with the request, which a fault at any PoP may delay
 			if f.free(w.Start, w.Start+drainedIn) {
 				acked = w.Start + drainedIn
 			}
@@ -252,18 +265,18 @@ func (f *facts) leaves() (all []leave) {
 	return all
 }
 
-// left says that a PoP may have been silent during an operation since it had withdrawn, so that its user had to ask another one.
+// left reports whether some PoP may have been drained during op, so that op's client may have had to try another PoP.
 func left(leaves []leave, op *history.Op) bool {
 	return slices.ContainsFunc(leaves, func(l leave) bool { return l.from <= op.Return+shownWithin && l.to+shownWithin > op.Call })
 }
 
-// withdrawn wants PoPs to be silent that were told to withdraw.
+// withdrawn checks E11: a drained PoP answers no users.
 func withdrawn(f *facts) history.Result {
 	times, all := 0, f.leaves()
 	for i, l := range all {
 		if l.to <= l.acked+shownWithin || slices.ContainsFunc(all[:i], func(o leave) bool { return o.pop == l.pop && o.to > l.from-shownWithin }) ||
 			slices.ContainsFunc(all[i+1:], func(o leave) bool { return o.pop == l.pop && o.from-shownWithin < l.to && o.to > l.from-shownWithin }) {
-			continue // the end of another one lets it take users again
+			continue // the drain is too short, or the end of an overlapping drain may have undrained the PoP
 		}
 		times++
 		due := soften.Deadline(f.h, l.acked, shownWithin)
@@ -280,7 +293,7 @@ func withdrawn(f *facts) history.Result {
 		times, 1, "edge servers stayed drained for long enough to check")
 }
 
-// keepsUp wants PoPs to follow core though another node is down.
+// keepsUp checks E12: a PoP keeps following core while one other node or one link is down.
 func keepsUp(f *facts, within time.Duration) history.Result {
 	puts, n := f.puts(), 0
 	for i := range f.h.Ops {
@@ -302,8 +315,8 @@ func keepsUp(f *facts, within time.Duration) history.Result {
 		n, 20, "reads came while another node or a link was down")
 }
 
-// oneDown says that in some time one node at most was down, frozen or cut off, and not this PoP, or the way from
-// one member to another; and that one was.
+// oneDown reports whether the faults between from and to took down exactly one link, or exactly one node other than
+// pop. A node is down if it is crashed, paused or cut off.
 func (f *facts) oneDown(pop string, from, to time.Duration) bool {
 	harm := slices.DeleteFunc(judging.Harmful.Windows(f.h.Windows), func(w history.Window) bool { return w.Start > to || w.End < from })
 	if len(harm) == 1 && len(harm[0].Cuts) > 0 {

@@ -5,25 +5,25 @@ import (
 	"slices"
 )
 
-// This file makes the module that all tenants of the lab deploy, byte by byte, so that no compiler is needed. Beside the bytes
-// stands what they mean, in the text format of WebAssembly.
+// This file assembles the module that all tenants of the lab deploy, byte by byte, so that no compiler is needed.
+// Comments give the meaning of the bytes in the WebAssembly text format.
 
-// What a guest does depends on the first letter of the body.
+// The first letter of a request's body selects the guest's behaviour.
 const (
-	shouts  = 'a' // any other letter: it answers in capitals
-	runs    = 's' // without end
-	outruns = 'i' // too long, with an import now and then
-	reruns  = 'r' // long, and twice, since it then calls an object: too long together
-	hoards  = 'm' // memory
+	shouts  = 'a' // returns the body in upper case, as does any letter without another meaning
+	runs    = 's' // loops forever
+	outruns = 'i' // exceeds the step limit, and calls an import at intervals
+	reruns  = 'r' // computes and then calls an object; the run and its rerun together exceed the step limit
+	hoards  = 'm' // grows its memory until that fails
 	calls   = 'c' // "c o3 add 1" calls an object
-	keeps   = 'v' // "v k3 text" writes a value, and answers with the one before
+	keeps   = 'v' // "v k3 text" writes a value, and returns the previous value
 	fails   = 'x'
-	tested  = 't' // a bad release fails at this one
+	tested  = 't' // a broken release traps on this letter, with which the test request starts
 )
 
-// Places in a guest's memory.
+// Addresses in a guest's memory.
 const (
-	markAt  = 60000 // where each run leaves the beginning of its request, and should find nothing
+	markAt  = 60000 // each run stores the start of its request here; a fresh instance finds zeros
 	leakAt  = markAt - 5
 	countAt = 2048
 	roomAt  = 1024
@@ -34,10 +34,10 @@ const (
 
 const (
 	other  = "o5 add 1"  // the call that spread and reruns make
-	deeper = "o5 dive 0" // and the one that dive makes
+	deeper = "o5 dive 0" // the call that dive makes
 )
 
-const leak = "leak:" // and what was found: the answer of a guest that finds something
+const leak = "leak:" // prefix of the output of a guest that finds another request's data, which follows it
 
 const (
 	empty = 0x40
@@ -45,7 +45,7 @@ const (
 	i64   = 0x7e
 )
 
-// module is the tenants' module. It fails at one letter.
+// module returns the tenants' module. The module traps on a body that starts with the letter failsAt.
 func module(failsAt byte) []byte {
 	four := []byte{i32, i32, i32, i32}
 	types := vector(
@@ -73,16 +73,16 @@ func handle(failsAt byte) []byte {
 	when := func(letter byte, then ...any) []byte { // (if (i32.eq (local.get $x) letter) (then ...))
 		return join(0x20, 2, number(int(letter)), 0x46, 0x04, empty, join(then...), 0x0b)
 	}
-	answer := func(place, length []byte) []byte { // (return (i64.or (i64.shl place 32) length)), both without a sign
+	answer := func(place, length []byte) []byte { // (return (i64.or (i64.shl place 32) length)), both unsigned
 		return join(place, 0xad, 0x42, 32, 0x86, length, 0xad, 0x84, 0x0f)
 	}
 	p, n, x := []byte{0x20, 0}, []byte{0x20, 1}, []byte{0x20, 2}
 	plus := func(v []byte, by int) []byte { return join(v, number(by), 0x6a) }
-	orNone := join(0x22, 2, number(0), 0x48, 0x04, empty, number(0), 0x21, 2, 0x0b) // $x = it, or 0 if it is below
+	orNone := join(0x22, 2, number(0), 0x48, 0x04, empty, number(0), 0x21, 2, 0x0b) // $x = max(the value on the stack, 0)
 	return join(
 		number(markAt), 0x2d, 0, 0, 0x04, empty, answer(number(leakAt), number(len(leak)+8)), 0x0b, // (if (i32.load8_u markAt) ...)
 		number(markAt), p, 0x29, 0, 0, 0x37, 0, 0, // (i64.store markAt (i64.load $p))
-		p, 0x2d, 0, 0, 0x21, 2, // $x = the letter
+		p, 0x2d, 0, 0, 0x21, 2, // $x = the first letter of the body
 		when(failsAt, 0x00),
 		when(runs, 0x03, empty, 0x0c, 0, 0x0b), // (loop (br 0))
 		when(outruns,
@@ -95,7 +95,7 @@ func handle(failsAt byte) []byte {
 			answer(p, n)),
 		when(reruns,
 			number(600_000), 0x21, 3,
-			0x03, empty, 0x20, 3, number(1), 0x6b, 0x22, 3, 0x0d, 0, 0x0b, // as above
+			0x03, empty, 0x20, 3, number(1), 0x6b, 0x22, 3, 0x0d, 0, 0x0b, // counts $y down to 0, as in outruns
 			number(otherAt), number(len(other)), number(roomAt), number(roomFor), 0x10, 2, orNone, answer(number(roomAt), x)),
 		when(hoards, 0x03, empty, number(16), 0x40, 0, number(-1), 0x47, 0x0d, 0, 0x0b, 0x00), // (loop (br_if 0 (i32.ne (memory.grow 16) -1))) unreachable
 		when(calls, plus(p, 2), plus(n, -2), number(roomAt), number(roomFor), 0x10, 2, orNone, answer(number(roomAt), x)),
@@ -113,12 +113,13 @@ func handle(failsAt byte) []byte {
 	)
 }
 
-// load reads an object's number into memory: (drop (call $get leakAt 1 countAt 8)), whose key is "l".
+// load returns code that reads an object's counter into memory: (drop (call $get leakAt 1 countAt 8)). The key is "l",
+// the first byte at leakAt.
 func load() []byte {
 	return join(number(leakAt), number(1), number(countAt), number(8), 0x10, 3, 0x1a)
 }
 
-// add is (func (param $by i64) (result i64) ...): it adds to an object's number, and returns it.
+// add is (func (param $by i64) (result i64) ...). It adds $by to the object's counter, and returns the new value.
 func add() []byte {
 	return join(load(),
 		number(countAt), number(countAt), 0x29, 0, 0, 0x20, 0, 0x7c, 0x37, 0, 0, // (i64.store countAt (i64.add (i64.load countAt) $by))
@@ -126,28 +127,29 @@ func add() []byte {
 		number(countAt), 0x29, 0, 0, 0x7c)
 }
 
-// read is (func (param i64) (result i64) ...): it returns the number.
+// read is (func (param i64) (result i64) ...). It returns the object's counter.
 func read() []byte { return join(load(), number(countAt), 0x29, 0, 0) }
 
-// spread is (func (param $by i64) (result i64) ...): it calls another object, writes a value to the store, and then adds.
+// spread is (func (param $by i64) (result i64) ...). It calls the object o5, writes the key "o5" of the store, and
+// then does the same as add.
 func spread() []byte {
 	return join(
 		number(otherAt), number(len(other)), number(roomAt), number(roomFor), 0x10, 2, 0x1a, // (drop (call $call ...))
-		number(otherAt), number(2), number(roomAt), number(2), 0x10, 1, 0x1a, // (drop (call $kv_put otherAt 2 roomAt 2)): under "o5"
+		number(otherAt), number(2), number(roomAt), number(2), 0x10, 1, 0x1a, // (drop (call $kv_put otherAt 2 roomAt 2))
 		add())
 }
 
-// dive is (func (param i64) (result i64) (local $x i32)): it has an object do the same, writes a value to the store, and returns how
-// many calls could be made below it, and one.
+// dive is (func (param i64) (result i64) (local $x i32)). It calls dive on the object o5, and writes a value to the
+// key-value store. It returns the nested call's result plus 1, or 1 if that call was refused.
 func dive() []byte {
 	return join(
 		number(deepAt), number(len(deeper)), number(roomAt), number(roomFor), 0x10, 2, 0x21, 1, // $x = (call $call ...)
-		number(otherAt), number(2), number(roomAt), number(2), 0x10, 1, 0x1a, // as spread does
+		number(otherAt), number(2), number(roomAt), number(2), 0x10, 1, 0x1a, // the same kv_put as in spread
 		0x20, 1, number(0), 0x48, 0x04, empty, 0x42, 1, 0x0f, 0x0b, // (if (i32.lt_s $x 0) (return 1))
-		number(roomAt), 0x2d, 0, 0, number('0'-1), 0x6b, 0xac) // its last digit, and one
+		number(roomAt), 0x2d, 0, 0, number('0'-1), 0x6b, 0xac) // the nested call's one-digit result, plus 1
 }
 
-// join puts bytes one after another: each part is a byte, or several.
+// join concatenates its arguments. Each is a byte, an int that stands for a byte, or a byte slice.
 func join(parts ...any) (all []byte) {
 	for _, p := range parts {
 		switch p := p.(type) {
@@ -179,7 +181,7 @@ func text(s string) []byte { return append(binary.AppendUvarint(nil, uint64(len(
 
 func section(id byte, content []byte) []byte { return join(id, text(string(content))) }
 
-// body is a function's code, with so many more locals of a type.
+// body encodes a function body. locals is empty, or holds the number and the type of the function's local variables.
 func body(code []byte, locals ...byte) []byte {
 	declared := vector()
 	if len(locals) > 0 {
@@ -188,7 +190,7 @@ func body(code []byte, locals ...byte) []byte {
 	return text(string(join(declared, code, 0x0b)))
 }
 
-// number is (i32.const v).
+// number encodes (i32.const v).
 func number(v int) []byte {
 	code := []byte{0x41}
 	for {

@@ -37,7 +37,7 @@ func TestGuestDispatchesOnFirstLetter(t *testing.T) {
 		{"c o3 add 1", "[call o3 add 1]", nil},
 		{"s", "", wasm.ErrSteps},
 		{"i", "", wasm.ErrSteps},
-		{"r", "[call o5 add 1]", nil}, // whoever runs it again counts on
+		{"r", "[call o5 add 1]", nil}, // one run stays within the step limit; only a rerun exceeds it
 		{"m", "", wasm.ErrMemory},
 		{"x", "", wasm.ErrTrap},
 	} {

@@ -16,22 +16,24 @@ import (
 )
 
 const (
-	objectsOf = "t1"                    // the tenant that has them
-	runaway   = "t4"                    // the tenant whose guests take all that they can get
-	deadline  = 1200 * time.Millisecond // of most requests
-	patience  = 3 * time.Second         // of those who wait longest
+	objectsOf = "t1"                    // the tenant that owns the objects
+	runaway   = "t4"                    // the tenant whose guests exceed their step or memory limit
+	deadline  = 1200 * time.Millisecond // the deadline of most requests
+	patience  = 3 * time.Second         // the deadline of deployments and of calls with nested calls
 
-	restless               = "o4"     // the object that users have moved
-	unread                 = "k0"     // a key that no client reads, so puts to it may go on while the other keys converge
-	nowhere                = "D"      // a region that there is not
-	spreads                = "spread" // the method by which an object calls another one, and writes to the store
-	spreadTo               = "o5"     // under this key
-	dives                  = "dive"   // and the one by which objects call each other for as long as they may
-	divesTo                = 4        // how deep they come
-	drainedFrom, drainedTo = 4, 11    // requests of one client in each region between which a PoP withdraws
+	restless               = "o4"     // the object that clients move
+	unread                 = "k0"     // a key that no client reads, so puts to it may continue while others converge
+	nowhere                = "D"      // a region that does not exist
+	spreads                = "spread" // the method that calls another object and writes to the key-value store
+	spreadTo               = "o5"     // the key that spread and dive write
+	dives                  = "dive"   // the method that nests calls until the limit is reached
+	divesTo                = 4        // the depth that those calls reach
+	drainedFrom, drainedTo = 4, 11    // one client per region drains a PoP between these two of its requests
 
-	settledIn = 20              // requests of a client after the last heal, after which it writes only the key unread;
-	settledBy = 5 * time.Second // and the time, if it has made fewer by then
+	// To let the other keys converge, a client writes only the key unread once it has sent settledIn requests after the
+	// last heal, or once settledBy has passed, whichever comes first.
+	settledIn = 20
+	settledBy = 5 * time.Second
 )
 
 var (
@@ -40,33 +42,36 @@ var (
 	keys    = []string{"k1", "k2", "k3", "k4", "k5"}
 )
 
-// A workload has users invoke guests, call objects, and read and write values; now and then one deploys.
+// A workload makes clients invoke guests, call objects, and read and write values. Occasionally a client deploys a
+// release.
 type workload struct {
 	t     nodes.Topology
-	order map[nodes.ID][]nodes.ID // of PoPs, by how near they are to each client
-	asked map[nodes.ID]any        // the last request of each client, if it has a name under which it is done once
-	sure  map[nodes.ID]bool       // it was done
-	drain map[nodes.ID]nodes.ID   // the PoP that a client has had withdraw
-	hasty p.Rollback              // of a tenant whose deployment is under way, which has the same ID; the zero one if there is none
+	order map[nodes.ID][]nodes.ID // by client: the PoPs, nearest first
+	asked map[nodes.ID]any        // by client: its last call or deployment, which it may resend
+	sure  map[nodes.ID]bool       // by client: whether its last operation succeeded
+	drain map[nodes.ID]nodes.ID   // by client: the PoP that it has drained
+	hasty p.Rollback              // a rollback to send next, with the ID of a deployment that has just started; zero if none
 	calm  map[nodes.ID]int
 	final map[nodes.ID]int
 
-	healed, now time.Duration // when the first operation after the last heal returned, and the last one
+	healed, now time.Duration // when the first operation after the last heal returned, and when the latest one did
 
-	released  map[string]int // by tenant: how often it has deployed; one that did so once has nothing to go back to
-	releasing string         // the tenant that deploys since the warm-up was too short for it
+	released  map[string]int // by tenant: the number of successful deployments; a rollback needs two
+	releasing string         // the tenant for which release has a deployment in progress
 }
 
 func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{t: t, order: map[nodes.ID][]nodes.ID{}, asked: map[nodes.ID]any{}, sure: map[nodes.ID]bool{}, drain: map[nodes.ID]nodes.ID{}, calm: map[nodes.ID]int{}, final: map[nodes.ID]int{}, released: map[string]int{}}
 }
 
-// Roles returns the number of clients that fill all slots of the edge servers, and still send other requests.
+// Roles returns the number of clients that are needed to fill all slots of one PoP per region, and to send that PoP one
+// more request.
 func (w *workload) Roles() int { return 5 * len(w.t.Regions()) }
 
-// Next has a client ask for what is due.
+// Next returns a client's next request.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	id := fmt.Sprint(c.Identity, ":", c.Number)
+	// Ending a drain comes first in every phase, and is repeated until it succeeds.
 	if pop := w.drain[c.ID]; pop != "" && c.Number >= drainedTo {
 		return w.near(c, p.Drain{Pop: pop, Off: true}), true
 	}
@@ -76,6 +81,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	case history.Recovery:
 		w.calm[c.ID]++
 	case history.WarmUp:
+		// The warm-up deploys each tenant's module twice, so that a rollback is possible. It also drains one PoP per
+		// region, so that E11 is exercised without faults.
 		if i := c.Place(); c.Number <= 2 && i < len(tenants) {
 			return w.near(c, p.Deploy{Tenant: tenants[i], ID: id, Wasm: module(fails), Test: "test"}), true
 		}
@@ -91,13 +98,18 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	if again, ok := w.again(c); ok {
 		return again, true
 	}
+	// Soon after the last heal, clients stop changing the releases, the objects' locations and the keys that are read,
+	// so that all PoPs can converge before the final reads.
 	writes := w.calm[c.ID] < settledIn && (w.healed == 0 || w.now < w.healed+settledBy)
+	// This rollback races with a deployment that has the same ID. The two must not be mistaken for retries of each
+	// other.
 	if back := w.hasty; back.Tenant != "" && writes {
 		w.hasty = p.Rollback{}
 		return w.near(c, back), true
 	}
 	tenant, object := tenants[c.Rand.IntN(3)], objects[c.Rand.IntN(len(objects))]
 	invoke := func(tenant, body string) (labs.Request, bool) {
+		// A tenant without a release cannot be invoked, so the client reads a key instead.
 		if w.released[tenant] == 0 {
 			return w.near(c, w.look(c)), true
 		}
@@ -105,6 +117,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	}
 	switch n := c.Rand.IntN(200); {
 	case n < 2 && writes:
+		// A third of these releases fail their test request, and must never be served (E7).
 		d := p.Deploy{Tenant: tenant, ID: id, Wasm: module(fails), Test: "test"}
 		if c.Rand.IntN(3) == 0 {
 			d.Wasm = module(tested)
@@ -137,7 +150,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		case i < 4:
 			call.Method, call.Arg = "read", 0
 		case i < 5 && writes:
-			call.Method, call.Depth = spreads, 9 // which is for nodes to say
+			call.Method, call.Depth = spreads, 9 // the PoP must ignore a depth that a client sets
 		case i == 5 && writes && c.Rand.IntN(3) == 0:
 			call.Method, call.Arg = dives, 0
 		}
@@ -146,12 +159,14 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	case n < 150 && writes:
 		return w.near(c, p.KVPut{Tenant: tenant, Key: keys[c.Rand.IntN(len(keys))], Value: id}), true
 	case 130 <= n && n < 150:
+		// Puts continue to the end of the run, because R1 and E9 need writes after recovery.
 		return w.near(c, p.KVPut{Tenant: tenant, Key: unread, Value: id}), true
 	}
 	return w.near(c, w.look(c)), true
 }
 
-// release has a tenant deploy that came to nothing in the warm-up, where clients are few or slow.
+// release returns a deployment for a tenant that has fewer than two releases, which happens if clients were too few or
+// too slow in the warm-up. ok is false if there is no such tenant, or if such a deployment is in progress.
 func (w *workload) release(c *labs.Client, id string) (r labs.Request, ok bool) {
 	i := slices.IndexFunc(tenants, func(t string) bool { return w.released[t] < 2 })
 	if i < 0 || w.releasing != "" {
@@ -161,7 +176,8 @@ func (w *workload) release(c *labs.Client, id string) (r labs.Request, ok bool) 
 	return w.near(c, p.Deploy{Tenant: w.releasing, ID: id, Wasm: module(fails), Test: "test"}), true
 }
 
-// again is the last request once more, as one asks who is not sure; or now and then another one under its name.
+// again returns a retry of the client's last request, for 25% of calls and 50% of deployments. Occasionally it reuses
+// the ID of a successful call with another argument.
 func (w *workload) again(c *labs.Client) (r labs.Request, ok bool) {
 	before, sure := w.asked[c.ID], w.sure[c.ID]
 	delete(w.asked, c.ID)
@@ -176,7 +192,7 @@ func (w *workload) again(c *labs.Client) (r labs.Request, ok bool) {
 	return w.near(c, before), true
 }
 
-// odd is a request that cannot be meant.
+// odd returns a random invalid request.
 func odd(c *labs.Client, id string) any {
 	unnamed := strings.ReplaceAll(id, ":", "-")
 	return []any{
@@ -199,12 +215,13 @@ func (w *workload) look(c *labs.Client) p.KVGet {
 	return p.KVGet{Tenant: tenants[c.Rand.IntN(3)], Key: keys[c.Rand.IntN(len(keys))]}
 }
 
-// last has one PoP of each region asked for more than it has slots for, and then every key read at every PoP.
+// last returns a client's next request in the final phase. The clients first overload one PoP in each region, and then
+// read every key at every PoP.
 func (w *workload) last(c *labs.Client) (labs.Request, bool) {
 	all, key := p.Pops(w.t), w.final[c.ID]-1
 	if key < 0 {
 		r := w.near(c, p.Invoke{Tenant: runaway, ID: fmt.Sprint(c.Identity, ":", c.Number), Body: string(runs)})
-		if c.Place() >= 4*len(w.t.Regions()) { // the others hold all slots by then
+		if c.Place() >= 4*len(w.t.Regions()) { // the first four clients of each region fill all slots
 			r = w.near(c, p.Invoke{Tenant: objectsOf, ID: fmt.Sprint(c.Identity, ":", c.Number), Body: "a rush"})
 		}
 		r.To = w.t.In(c.Region)[:1]
@@ -219,7 +236,8 @@ func (w *workload) last(c *labs.Client) (labs.Request, bool) {
 	return r, true
 }
 
-// near is a request to the PoP that is nearest, and after silence to the next, as anycast has it.
+// near returns a request that goes to the nearest PoP, and to the next nearest after each timeout. This models anycast
+// routing.
 func (w *workload) near(c *labs.Client, body any) labs.Request {
 	to := w.order[c.ID]
 	if to == nil {
@@ -233,13 +251,15 @@ func (w *workload) near(c *labs.Client, body any) labs.Request {
 	}
 	r := labs.Request{Body: body, To: to, Wait: 300 * time.Millisecond, Deadline: deadline}
 	call, _ := body.(p.Call)
-	if _, deploys := body.(p.Deploy); deploys || call.Method == spreads || call.Method == dives { // which takes several trips round the world
+	// These requests need several round trips between regions, so they get longer timeouts.
+	if _, deploys := body.(p.Deploy); deploys || call.Method == spreads || call.Method == dives {
 		r.Wait, r.Deadline = time.Second, patience
 	}
 	return r
 }
 
-// Done notes what was read in the end, and what need not be asked for again.
+// Done records the result of an operation. It tracks the drains, the deployments, and each client's progress in the
+// final phase.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	w.sure[c.ID] = op.Outcome == history.OK
 	if w.now = op.Return; w.healed == 0 && op.Phase == history.Recovery {

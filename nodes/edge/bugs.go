@@ -2,7 +2,7 @@ package edge
 
 import "faultlab/nodes"
 
-// The known mistakes. Each is one branch in the code, where the real mistake was made.
+// Names of the known bugs. Each bug is one branch in the code, at the point where the real system had the bug.
 const (
 	memoryReused     = "memory-reused"
 	stepsPerImport   = "steps-per-import"
@@ -53,7 +53,7 @@ var bugs = []nodes.Bug{
 	},
 }
 
-// probes are all that a node can reach, beside those of package replicated.
+// probes lists the probes that a node can reach, in addition to those of package replicated.
 var probes = []string{
 	"edge: a call was asked for again",
 	"edge: a guest was run again with an answer that it had asked for",

@@ -5,15 +5,16 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A route finds the region where an object lives. What a PoP knows of that may be old, but it knows which objects its own region has,
-// and each region knows where its own have gone.
+// A route finds the region in which an object lives. The location in a PoP's copy may be outdated. The PoP therefore
+// checks its own region's objects first, and follows redirects, because each region records where its objects have
+// moved.
 type route struct {
 	p      *pop
 	object string
-	region string // as a region has said
+	region string // the target of the last redirect; "" if there was none
 }
 
-// Group implements replicated.Route.
+// Group implements [replicated.Route]. It returns the region that most likely holds the object.
 func (r *route) Group() string {
 	if r.region != "" {
 		return r.region
@@ -27,7 +28,7 @@ func (r *route) Group() string {
 	return Home(r.p.regions, r.object)
 }
 
-// Heard implements replicated.Route.
+// Heard implements [replicated.Route]. It follows a [Lives] redirect, and retries while the object is moving.
 func (r *route) Heard(_ nodes.Env, answer any, _ bool) (any, replicated.Next) {
 	b, elsewhere := answer.(Lives)
 	switch {
@@ -40,7 +41,7 @@ func (r *route) Heard(_ nodes.Env, answer any, _ bool) (any, replicated.Next) {
 	return nil, replicated.Elsewhere
 }
 
-// call asks an object, wherever it lives.
+// call sends a call to the region that holds the object, and passes the reply to then.
 func (p *pop) call(env nodes.Env, b Call, then func(nodes.Env, any)) {
 	if _, ok := nameOf(b.ID); !ok || b.Method == "" {
 		then(env, replicated.Refused{Why: "invalid"})

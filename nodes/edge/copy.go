@@ -12,25 +12,26 @@ const (
 	// FollowEvery is the interval at which a PoP requests changes from a control node.
 	FollowEvery = followEach * popTick
 
-	followEach = 3  // ticks
-	silentMost = 2  // questions without an answer, after which another control node is asked
-	wholeEach  = 40 // records, after which the copy is written as a whole
+	followEach = 3  // ticks between two polls
+	silentMost = 2  // unanswered polls after which a PoP switches to the next control node
+	wholeEach  = 40 // log records after which the copy is written as a snapshot
 )
 
-// A follower keeps a PoP's copy of what core has decided.
+// A follower maintains a PoP's copy of core's [World], in memory and on disk.
 type follower struct {
 	world    World
-	known    bool // it has been whole once, and may be shown
+	known    bool // the PoP has received a complete copy, and so may serve reads from it
 	log      nodes.Log
-	records  int        // since the copy was written as a whole
-	controls []nodes.ID // the nearest first
+	records  int        // log records since the last snapshot
+	controls []nodes.ID // the control nodes, initially nearest first; the PoP polls the first one
 	silent   int
 	asking   bool
 
 	coreEmpty bool // core had no data when this PoP last requested a whole copy
 }
 
-// recover reads the copy from disk. One that is damaged is as good as none, for it may lack what was shown.
+// recover loads the copy from disk. It discards a damaged copy, because that copy may lack values that this PoP has
+// already served.
 func (p *pop) recover(env nodes.Env) {
 	p.world, p.log = newWorld(), env.Disk().Log("copy")
 	snapshot, _, records, err := p.log.Read()
@@ -41,7 +42,7 @@ func (p *pop) recover(env nodes.Env) {
 	for _, data := range records {
 		var part World
 		if wrong := json.Unmarshal(data, &part); wrong != nil {
-			panic("edge: decode the PoP's replica on disk: " + wrong.Error()) // checksummed below us
+			panic("edge: decode the PoP's replica on disk: " + wrong.Error()) // the disk layer has verified the checksum
 		}
 		if err == nil {
 			p.checkNext(part)
@@ -56,7 +57,8 @@ func (p *pop) recover(env nodes.Env) {
 	p.serve(env, p.world)
 }
 
-// follow asks for what is new. A PoP without a copy asks the leader of core, since any other may lag behind what was shown here.
+// follow polls a control node for changes. A PoP without a copy requests a complete one from core's leader instead,
+// because a follower may lag behind the values that this PoP served before it lost its copy.
 func (p *pop) follow(env nodes.Env) {
 	if !p.known {
 		if !p.asking {
@@ -80,13 +82,14 @@ func (p *pop) follow(env nodes.Env) {
 	p.ask(env, p.controls[0])
 }
 
-// ask asks a control node for what is new.
+// ask requests from a control node the changes that the copy lacks.
 func (p *pop) ask(env nodes.Env, control nodes.ID) {
 	env.Send(control, Follow{p.world.Index})
 }
 
-// heard takes what a control node says. What was changed again by the time a page was made is not in it, and so a control node
-// cannot go on with the pages of another one that was further.
+// heard applies a page of changes from a control node, and requests the next page if there is one. It ignores a page
+// from a control node that is behind the source of the previous page. A page omits entries that its source has since
+// overwritten, so a node that is behind could not supply the missing entries.
 func (p *pop) heard(env nodes.Env, from nodes.ID, part World) {
 	p.silent = 0
 	p.checkCopy(part)
@@ -98,7 +101,8 @@ func (p *pop) heard(env nodes.Env, from nodes.ID, part World) {
 	}
 }
 
-// take adds to the copy. What it shows from now on leaves this node once that is synced.
+// take applies changes to the copy and syncs them to disk, so that no reply exposes a change that a crash could lose.
+// It then activates the new releases.
 func (p *pop) take(env nodes.Env, part World) {
 	p.checkNext(part)
 	p.world.take(part)
@@ -110,7 +114,7 @@ func (p *pop) take(env nodes.Env, part World) {
 	}
 	data, err := json.Marshal(part)
 	if err != nil {
-		panic(err) // plain values
+		panic(err) // a World can always be encoded
 	}
 	at := p.log.Append(data)
 	if whole {
@@ -120,7 +124,8 @@ func (p *pop) take(env nodes.Env, part World) {
 	p.serve(env, part)
 }
 
-// serve prepares what is new in force. Where a release does not run the one before it goes on.
+// serve prepares and activates the releases in part. If a release fails its test on this PoP, the previous release
+// stays active.
 func (p *pop) serve(env nodes.Env, part World) {
 	for _, tenant := range slices.Sorted(maps.Keys(part.Releases)) {
 		s, why := p.prepare(env, tenant, part.Releases[tenant])

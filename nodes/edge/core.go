@@ -8,14 +8,14 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A core is what the control nodes replicate.
+// A core is the replicated state of the control nodes.
 type core struct {
 	World
-	Versions uint64              // that were given to releases
-	Trials   []Trial             // deployments that are not decided, in their order
-	Decided  map[string]Decision // by the ID of a deployment
-	Back     map[string]uint64   // the versions that rollbacks made, by their ID
-	Former   map[string]Release  // the release before the one in force, by tenant
+	Versions uint64              // number of release versions assigned so far
+	Trials   []Trial             // undecided deployments, in version order
+	Decided  map[string]Decision // by deployment ID
+	Back     map[string]uint64   // the version that each rollback created, by rollback ID
+	Former   map[string]Release  // the release before the active one, by tenant
 
 	Digests map[string]intake.Digest `cbor:",omitempty"` // see releaseEntry.identify
 
@@ -23,16 +23,16 @@ type core struct {
 }
 
 type (
-	// A Trial is a deployment that is not decided.
+	// A Trial is a deployment whose test has no result yet.
 	Trial struct {
 		ID     string
 		Tenant string
 		Release
 	}
-	// A Decision is what came of one.
+	// A Decision is the result of a deployment.
 	Decision struct {
 		Version uint64
-		Why     string // it was refused
+		Why     string // the reason for a refusal; "" if the release passed its test
 	}
 )
 
@@ -40,7 +40,7 @@ func newCore(bug string) *core {
 	return &core{World: newWorld(), bug: bug, Decided: map[string]Decision{}, Back: map[string]uint64{}, Former: map[string]Release{}}
 }
 
-// Do does a request of the log.
+// Do applies a request from core's log, and returns the reply.
 func (c *core) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case releaseEntry:
@@ -97,7 +97,7 @@ func (c *core) release(env nodes.Env, e releaseEntry) (answer any) {
 	return answer
 }
 
-// Read shows what has changed, and whether a tenant has a release.
+// Read serves the read-only requests: [Follow] for the changes after an index, and findRelease.
 func (c *core) Read(request any) (answer any, reads bool) {
 	switch b := request.(type) {
 	case Follow:
@@ -122,8 +122,8 @@ func (c *core) put(b KVPut) Put {
 	return Put{at}
 }
 
-// drain tells a PoP what to be. An order counts as one though nothing changes: what was asked for earlier, and is still on its way,
-// comes too late then.
+// drain sets a PoP's drain state, unless that state was set after b.After. It records a change even if the state stays
+// the same, so that an older request that is still in flight has no effect when it arrives.
 func (c *core) drain(b Drain) any {
 	last := c.Drained[string(b.Pop)]
 	if b.After > 0 && b.After < last.At {
@@ -137,7 +137,8 @@ func (c *core) trial(id string) int {
 	return slices.IndexFunc(c.Trials, func(t Trial) bool { return t.ID == id })
 }
 
-// decide puts a release in force, or refuses it. One that took longer than its successor comes too late to be in force.
+// decide records the result of a deployment, and activates the release if it passed its test. A release is not
+// activated if a later version of the same tenant is already active.
 func (c *core) decide(b Decide) {
 	i := c.trial(b.ID)
 	if i < 0 {
@@ -160,7 +161,8 @@ func (c *core) enforce(tenant string, r Release) {
 	c.Releases[tenant] = r
 }
 
-// rollback gives the former release a new version, so that versions never go back.
+// rollback activates a tenant's previous release under a new version, so that versions never decrease. It takes effect
+// at most once for each ID.
 func (c *core) rollback(b Rollback) any {
 	if c.Back[b.ID] > 0 {
 		return replicated.Done{}

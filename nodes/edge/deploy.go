@@ -9,30 +9,32 @@ import (
 )
 
 const (
-	againEach = 5  // ticks of 50 ms, after which a PoP that is silent is asked again
-	reachMost = 12 // ticks after which it is taken to be out of reach
+	againEach = 5  // ticks of 50 ms after which Try is resent to a PoP that has not replied
+	reachMost = 12 // ticks after which such a PoP is considered unreachable
 )
 
-// A deployer is what the leader of core knows of the deployments under way. Whoever takes the lead begins their tests anew.
+// A deployer is core's leader-only logic. It tracks the tests of the pending deployments. A new leader restarts those
+// tests.
 type deployer struct {
 	*core
 	l      *replicated.Lead
-	trials map[string]*trying // by the ID of the deployment
+	trials map[string]*trying // by deployment ID
 }
 
 type trying struct {
-	heard []nodes.ID // that it answers its test request there
+	heard []nodes.ID // the PoPs that have reported the result of the test
 	ticks int
 }
 
-// Lead is asked for when this member begins to lead.
+// Lead returns core's leader-only logic, and starts the tests of all pending deployments.
 func (c *core) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 	d := &deployer{core: c, l: l, trials: map[string]*trying{}}
 	d.Applied(env)
 	return d
 }
 
-// Asked begins a request.
+// Asked proposes a request. A deployment waits for its decision before it gets a reply, and is refused at once if its
+// module is too large.
 func (d *deployer) Asked(env nodes.Env, a replicated.Asker, request any) {
 	if b, back := request.(Rollback); back {
 		request = releaseEntry{Rollback: &b}
@@ -68,7 +70,7 @@ func (d *deployer) tell(env nodes.Env, id string) {
 	})
 }
 
-// Applied begins the tests of what was deployed, and tells what was decided.
+// Applied replies to the deployments that have been decided, and starts the tests of new deployments.
 func (d *deployer) Applied(env nodes.Env) {
 	for _, id := range slices.Sorted(maps.Keys(d.trials)) {
 		if d.trial(id) < 0 {
@@ -85,7 +87,7 @@ func (d *deployer) Applied(env nodes.Env) {
 	d.checkTrials()
 }
 
-// ask has the PoPs prepare a release that have not yet.
+// ask sends [Try] to each PoP that has not yet reported its result for t.
 func (d *deployer) ask(env nodes.Env, t Trial) {
 	for _, pop := range Pops(env.Topology()) {
 		if !slices.Contains(d.trials[t.ID].heard, pop) {
@@ -94,7 +96,8 @@ func (d *deployer) ask(env nodes.Env, t Trial) {
 	}
 }
 
-// Told hears of a test.
+// Told handles a PoP's test result. One failure refuses the deployment. The deployment succeeds once all PoPs have
+// passed the test.
 func (d *deployer) Told(env nodes.Env, message any) {
 	b := message.(Tried)
 	for _, t := range d.Trials {
@@ -110,12 +113,13 @@ func (d *deployer) Told(env nodes.Env, message any) {
 	}
 }
 
-// decide tells the log, where the first decision counts.
+// decide proposes the result of a deployment. Only the first result in the log takes effect.
 func (d *deployer) decide(env nodes.Env, id, why string) {
 	d.l.Propose(env, replicated.Asker{}, Decide{id, why})
 }
 
-// Tick asks again, and goes on without those that are out of reach. They prepare a release before they serve as followers.
+// Tick resends [Try] to the PoPs that have not replied. After reachMost ticks, it accepts a release that at least one
+// PoP has tested. The unreachable PoPs test the release themselves before they serve it.
 func (d *deployer) Tick(env nodes.Env) {
 	for _, t := range d.Trials {
 		x := d.trials[t.ID]
@@ -128,10 +132,10 @@ func (d *deployer) Tick(env nodes.Env) {
 	}
 }
 
-// Busy says whether a tick is needed.
+// Busy reports whether a deployment is pending, in which case the leader needs ticks.
 func (d *deployer) Busy() bool {
 	return len(d.Trials) > 0
 }
 
-// Resign has nothing to end.
+// Resign does nothing, because the next leader restarts the tests.
 func (d *deployer) Resign(nodes.Env) {}

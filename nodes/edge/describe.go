@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/internal/describe"
 )
 
-// description is [replicated.Design.Describe].
+// description implements [replicated.Design.Describe].
 func description(v any) (d nodes.Description) {
 	switch v := v.(type) {
 	case Follow, Load:

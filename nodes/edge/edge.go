@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	coreGroup = "core" // the consensus group of the control nodes, and the zone where they stand
-	members   = 3      // of a group
+	coreGroup = "core" // the name of the control nodes' Raft group, and of their zone
+	members   = 3      // voters in a region's group
 )
 
-// System is the platform, with its known mistakes.
+// System returns the edge platform, including its known bugs.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
 		Name:     "edge",
@@ -47,10 +47,10 @@ func System() nodes.System {
 	})
 }
 
-// Controls returns the control nodes, and Pops the others.
+// Controls returns the control nodes.
 func Controls(t nodes.Topology) []nodes.ID { return where(t, true) }
 
-// Pops returns the points of presence.
+// Pops returns the points of presence, which are all nodes except the control nodes.
 func Pops(t nodes.Topology) []nodes.ID { return where(t, false) }
 
 func where(t nodes.Topology, controls bool) (ids []nodes.ID) {
@@ -62,7 +62,8 @@ func where(t nodes.Topology, controls bool) (ids []nodes.ID) {
 	return ids
 }
 
-// Groups are core, and one for each region.
+// Groups returns the Raft group of the control nodes, and one group of PoPs for each region. A region's first three
+// PoPs are voters, and any others are spares.
 func Groups(t nodes.Topology) []replicated.Group {
 	controls := Controls(t)
 	groups := []replicated.Group{{Name: coreGroup, Voters: controls}}
@@ -80,17 +81,19 @@ func newState(bug string, g replicated.Group) replicated.State {
 	return &region{Objects: map[string]Object{}, name: g.Name, bug: bug, home: func(object string) string { return Home(g.About.([]string), object) }}
 }
 
-// Home is the region where an object lives that has never moved, by its tenant and name.
+// Home returns the region in which an object lives until it is first moved. object has the form "tenant/name".
 func Home(regions []string, object string) string {
 	return regions[pack.Hash(object)%uint64(len(regions))]
 }
 
-// patience is longer for what takes several trips round the world.
+// patience implements [replicated.Design.Patience]. Deployments and calls get longer timeouts, because they may need
+// several round trips between regions.
 func patience(request any) (silence, whole time.Duration) {
 	switch request.(type) {
-	case Deploy: // its user asks another PoP after a second, and a leader that is gone must not take all of that
+	// The client tries another PoP after 1 s, so the gateway must give up on a failed leader sooner than that.
+	case Deploy:
 		return 500 * time.Millisecond, 2500 * time.Millisecond
-	case Call: // it may lead to others
+	case Call: // a call may cause nested calls
 		return 0, 2500 * time.Millisecond
 	}
 	return 0, 0

@@ -16,42 +16,45 @@ import (
 )
 
 const (
-	// StepsMost is what all runs of a request may take together.
+	// StepsMost is the maximum number of steps for all runs of one request together.
 	StepsMost = 1_000_000
-	stepTakes = 15 * time.Nanosecond // for which it holds a slot
-	wasmMost  = 256 << 10            // bytes of a module
-	depthMost = 4                    // of calls that lead to each other
-	pages     = 64                   // of memory, which are 4 MiB
+	stepTakes = 15 * time.Nanosecond // the simulated time for which one step occupies a slot
+	wasmMost  = 256 << 10            // maximum size of a module, in bytes
+	depthMost = 4                    // maximum depth of nested calls
+	pages     = 64                   // maximum memory of a guest, in WebAssembly pages: 4 MiB
 )
 
-// Limits on the imports of one run, whose work costs no steps. A guest that exceeds a limit traps.
+// Limits on the import calls of one run, which are needed because the work of an import costs no steps. A guest that
+// exceeds a limit traps.
 const (
 	importsMax       = 10_000
-	argumentBytesMax = 4 << 20 // all keys, written values and texts of calls
+	argumentBytesMax = 4 << 20 // total size of all keys, written values and texts of calls
 )
 
-// host is what guests may import. What they are given is a function of their request and of the answers that they have had.
+// host declares the functions that guests may import. They offer no clock and no randomness, so a run depends only on
+// its request and on the results of its earlier imports.
 var host = &wasm.Host{Module: "edge", Imports: []string{"kv_get", "kv_put", "call", "get", "set"}, Pages: pages}
 
-// A task is a request that a guest works on. Where it asks for something that is not at hand its run ends; it is run again,
-// with all answers that it has had, and being deterministic comes to the same place.
+// A task is a request that a guest executes. When the guest calls an object, its run ends. Once the result has arrived,
+// the guest is run again from the start, and all earlier results are replayed. The guest is deterministic, so it
+// reaches the same point and continues.
 type task struct {
 	tenant string
 	id     string
 	depth  int
-	body   string // of a request
-	method string // of an object
+	body   string // the input of an invocation
+	method string // the method of a call to an object; "" for an invocation
 	arg    int64
-	object *Object // nil: it works on none
-	test   bool    // nothing comes of it but whether it answers
+	object *Object // the state of the called object; nil for an invocation
+	test   bool    // this is a release's test request; only its success matters
 
 	module  *wasm.Module
 	version uint64
 	steps   uint64
-	had     []had        // answers, in their order
-	told    map[Call]had // what its calls were answered, which are done once: a task that takes its place need not ask again
+	had     []had        // the results of the kv_get and call imports so far, in order
+	told    map[Call]had // the results of nested calls, which a retry of this task reuses instead of calling again
 
-	// What the last run has done.
+	// The effects and the result of the last run.
 	puts   []KVPut
 	sets   map[string][]byte
 	next   int
@@ -59,17 +62,18 @@ type task struct {
 	wants  *Call
 	answer string
 	result int64
-	why    string // it is refused
-	late   string // it cannot be done now
+	why    string // the reason for a permanent refusal
+	late   string // the reason for a temporary failure
 }
 
-// had is an answer that a guest has had.
+// A had is the recorded result of one import. there is false if the key does not exist or the call was refused.
 type had struct {
 	text  string
 	there bool
 }
 
-// run runs the guest once.
+// run runs the guest once, within the steps that remain for t, and stores the effects in t. If the guest fails, its
+// writes are discarded.
 func (p *pop) run(t *task) {
 	t.puts, t.sets, t.next, t.calls, t.wants = nil, map[string][]byte{}, 0, 0, nil
 	r := &wasm.Run{Steps: uint32(StepsMost - min(t.steps, StepsMost)), Memory: &p.memory}
@@ -102,7 +106,8 @@ func (p *pop) run(t *task) {
 	}
 }
 
-// answer is what a guest gets from an import: the length of what is there, which is written to b as far as it fits, or -1.
+// answer executes the import with the given name and the arguments a and b. A write returns 0. A read or a call copies
+// as much of its result to b as fits and returns the full length, or returns -1 if there is no result.
 func (p *pop) answer(r *wasm.Run, t *task, name string, a, b []byte) int32 {
 	give := func(text string, there bool) int32 {
 		if !there {
@@ -119,6 +124,7 @@ func (p *pop) answer(r *wasm.Run, t *task, name string, a, b []byte) int32 {
 		t.puts = append(t.puts, KVPut{t.tenant, strings.ToValidUTF8(string(a), "?"), strings.ToValidUTF8(string(b), "?")})
 		return 0
 	case "kv_get":
+		// A guest reads its own writes, although they are not committed until it has finished.
 		for _, w := range slices.Backward(t.puts) {
 			if w.Key == string(a) {
 				return give(w.Value, true)
@@ -140,6 +146,8 @@ func (p *pop) answer(r *wasm.Run, t *task, name string, a, b []byte) int32 {
 	case "call":
 		t.calls++
 	}
+	// No earlier run has reached this import. A call ends the run until its result arrives. A read is recorded, so that
+	// a rerun sees the same value even if the copy has changed.
 	if t.next == len(t.had) {
 		if name == "call" {
 			t.wants = t.read(string(a))
@@ -152,7 +160,8 @@ func (p *pop) answer(r *wasm.Run, t *task, name string, a, b []byte) int32 {
 	return give(t.had[t.next-1].text, t.had[t.next-1].there)
 }
 
-// read reads a guest's call: "o3 add 1".
+// read parses the text of a guest's call, such as "o3 add 1", and derives the call's ID from that of t. It panics,
+// which traps the guest, if the text is malformed, t is a test request, or the calls nest too deeply.
 func (t *task) read(text string) *Call {
 	part := strings.Fields(text)
 	if len(part) != 3 || t.test || t.depth >= depthMost {
@@ -169,7 +178,8 @@ func (t *task) read(text string) *Call {
 	return &Call{Tenant: t.tenant, Object: part[0], ID: t.id + join + strconv.Itoa(t.calls), Method: part[1], Arg: arg, Depth: t.depth + 1}
 }
 
-// work has a guest do a task, and calls then when it is done. It holds a slot while it computes, and none while it waits.
+// work runs a task to completion, including its nested calls, and then calls then. The task occupies a slot while the
+// guest runs, but not while it waits for a call.
 func (p *pop) work(env nodes.Env, t *task, then func(nodes.Env, *task)) {
 	if t.module == nil {
 		s, there := p.serves[t.tenant]
@@ -215,13 +225,14 @@ func (p *pop) work(env nodes.Env, t *task, then func(nodes.Env, *task)) {
 	})
 }
 
-// served is a release that this PoP has prepared.
+// A served is a compiled release that this PoP can run.
 type served struct {
 	module  *wasm.Module
 	version uint64
 }
 
-// prepare compiles a release and asks its test request. Why says why it is not to be served.
+// prepare compiles a release and runs its test request. why is the reason for which the release must not be served, or
+// "" if it passed.
 func (p *pop) prepare(env nodes.Env, tenant string, r Release) (s served, why string) {
 	if s, ready := p.prepared[r.Version]; ready {
 		return s, ""
@@ -251,4 +262,4 @@ func compile(text []byte) (m *wasm.Module, err error) {
 	return host.Compile(text)
 }
 
-const preparedMost = 20 // versions back for which a PoP keeps what it has prepared
+const preparedMost = 20 // a PoP keeps prepared releases up to this many versions before the one it prepares

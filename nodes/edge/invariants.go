@@ -5,10 +5,11 @@ import (
 	"reflect"
 )
 
-// This file holds the invariants of a node. A violation is our own bug, so it panics. Most are switched off under a known
-// bug, which the guarantees must catch.
+// This file holds the invariants of a node. A violation is a bug in this package, so it panics. Most checks are
+// switched off under a known bug, which the guarantees must catch.
 
-// check panics if a PoP is in no order after a tick.
+// check panics if a PoP queues requests although a slot is free, or serves the wrong release. It is called after each
+// tick.
 func (p *pop) check() {
 	if p.bug != "" {
 		return
@@ -32,7 +33,7 @@ func (p *pop) check() {
 	}
 }
 
-// Holds panics if the state of core is none that its log can lead to.
+// Holds panics if the change indexes or the releases in core's state are inconsistent.
 func (c *core) Holds() {
 	changes := map[uint64]string{}
 	last := uint64(0)
@@ -50,9 +51,10 @@ func (c *core) Holds() {
 	c.checkReleases()
 }
 
-// checkReleases panics if a deployment is known twice, or a release is in force that was not found good.
+// checkReleases panics if a deployment or a version is recorded twice, if versions are out of order, or if an active or
+// previous release did not pass its test.
 func (c *core) checkReleases() {
-	good := map[uint64]bool{} // versions that were decided
+	good := map[uint64]bool{} // for each decided version: whether it was accepted
 	for id, d := range c.Decided {
 		if _, twice := good[d.Version]; twice || c.trial(id) >= 0 {
 			panic(fmt.Sprintf("edge: deployment %s is both decided and under test, or reuses version %d",
@@ -84,7 +86,7 @@ func (c *core) checkReleases() {
 	}
 }
 
-// checkTrials panics if the leader looks after other deployments than are under way.
+// checkTrials panics if the leader tracks a different number of deployments than are pending.
 func (d *deployer) checkTrials() {
 	if d.bug != "" {
 		return
@@ -95,7 +97,7 @@ func (d *deployer) checkTrials() {
 	}
 }
 
-// Holds panics if the state of a region is none that its log can lead to.
+// Holds panics if an object's move state or its records of calls are inconsistent.
 func (s *region) Holds() {
 	for name, o := range s.Objects {
 		switch {
@@ -126,7 +128,8 @@ func (s *region) Holds() {
 	}
 }
 
-// checkActed panics if a call was done before, or has changed what it should not.
+// checkActed panics if applying b repeated a call, recorded or counted the call wrongly, or modified the object's
+// values in place. was and is are the object before and after the call.
 func (s *region) checkActed(was, is Object, b Act) {
 	if s.bug != "" {
 		return
@@ -149,7 +152,7 @@ func (s *region) checkActed(was, is Object, b Act) {
 	}
 }
 
-// checkKnown panics if a PoP is to show what it does not know.
+// checkKnown panics unless p.known is true exactly when the copy has data.
 func (p *pop) checkKnown() {
 	if p.bug == "" && p.known != (p.world.Index > 0) {
 		panic(fmt.Sprintf("edge: the PoP's replica is at change %d, which contradicts known=%t",
@@ -157,7 +160,8 @@ func (p *pop) checkKnown() {
 	}
 }
 
-// checkNext panics if a copy is to go back, or to go on with pages of a control node that lags behind.
+// checkNext panics if part would not advance the copy, or comes from a control node that is behind the source of the
+// previous page.
 func (p *pop) checkNext(part World) {
 	if p.bug == "" && (part.Index <= p.world.Index || part.Of < p.world.Of) {
 		panic(fmt.Sprintf(
@@ -166,7 +170,7 @@ func (p *pop) checkNext(part World) {
 	}
 }
 
-// checkCopy panics if a copy lacks something that core has, or has what core does not.
+// checkCopy panics if the copy is complete up to the same index as said, but has a different checksum.
 func (p *pop) checkCopy(said World) {
 	if p.bug == "" && said.Sum != 0 && said.Index == p.world.Index && !p.world.more() && said.Sum != p.world.sum() {
 		panic(fmt.Sprintf("edge: the PoP's replica differs from the control nodes' state at change %d", said.Index))

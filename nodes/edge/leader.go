@@ -9,24 +9,26 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-const triesMost = 5 // of a call whose object changes meanwhile
+const triesMost = 5 // how often a call is run again because its object changed in the meantime
 
-// A keeper is the leader of a region: it has guests work on objects, and sees those off that move.
+// A keeper is the leader-only logic of a region. It runs the methods of the region's objects, and hands over the
+// objects that move to another region.
 type keeper struct {
 	*region
 	l      *replicated.Lead
 	pop    *pop
-	moving map[string]bool // somebody is being told
+	moving map[string]bool // objects for which an Adopt or a Settle is in flight
 }
 
-// Lead is asked for when this member begins to lead.
+// Lead returns the leader-only logic of a region's group.
 func (s *region) Lead(_ nodes.Env, l *replicated.Lead) replicated.Leader {
 	s.lead = &keeper{region: s, l: l, pop: popOf(l.Node), moving: map[string]bool{}}
 	s.lead.pop.led = true
 	return s.lead
 }
 
-// Asked begins a request.
+// Asked handles a request at the leader. It runs a [Call], unless the same call is already running. For a [Move], it
+// seals the object and replies NotYet; the reply is Done once the object lives in the target region.
 func (k *keeper) Asked(env nodes.Env, a replicated.Asker, request any) {
 	switch b := request.(type) {
 	case Call:
@@ -48,8 +50,11 @@ func (k *keeper) Asked(env nodes.Env, a replicated.Asker, request any) {
 	}
 }
 
-// call has a guest work on an object as it is now, and enters what came of it. Who asks again meanwhile waits for that under the
-// same name: else each call that an object makes would be made as often as those before it were asked for again.
+// call runs a method on the object's current state, and commits the effects as an [Act]. If the object has changed in
+// the meantime, call runs the method again, at most tries more times.
+//
+// Retries of the call wait in the wait list name. If each retry ran the method itself, the retries would multiply at
+// each level of nested calls.
 func (k *keeper) call(env nodes.Env, name string, b Call, tries int, told map[Call]had) {
 	object := b.Tenant + "/" + b.Object
 	o := k.Objects[object]
@@ -87,7 +92,8 @@ func (k *keeper) call(env nodes.Env, name string, b Call, tries int, told map[Ca
 	})
 }
 
-// tell answers a call, once core has what it has written. One that was not done has written nothing.
+// tell replies to a call. If the call succeeded and wrote to the key-value store, tell first commits those writes in
+// core, and replies NotNow if that fails.
 func (k *keeper) tell(env nodes.Env, name, id string, call Said, answer any) {
 	if _, done := answer.(Answered); !done || len(call.Puts) == 0 {
 		k.answer(env, name, answer)
@@ -103,7 +109,8 @@ func (k *keeper) tell(env nodes.Env, name, id string, call Said, answer any) {
 	})
 }
 
-// answer answers all who wait for a call; with nil nobody knows what came of it, and they are to ask again.
+// answer sends a reply to all requests in the wait list name. A nil answer means that the outcome is unknown; the
+// requests are then released without a reply, and their senders retry.
 func (k *keeper) answer(env nodes.Env, name string, answer any) {
 	k.l.Release(name, func(w *replicated.Waiter) bool {
 		if answer != nil {
@@ -113,10 +120,11 @@ func (k *keeper) answer(env nodes.Env, name string, answer any) {
 	})
 }
 
-// Told takes no messages.
+// Told does nothing, because no messages are addressed to a region's leader.
 func (k *keeper) Told(nodes.Env, any) {}
 
-// Tick sees objects off.
+// Tick advances the moves of sealed objects. It first sends the object's state to the new region, and then records the
+// new location in core. After each step, it proposes a [Leave].
 func (k *keeper) Tick(env nodes.Env) {
 	for _, object := range slices.Sorted(maps.Keys(k.Objects)) {
 		o := k.Objects[object]
@@ -138,7 +146,7 @@ func (k *keeper) Tick(env nodes.Env) {
 	}
 }
 
-// Busy says whether an object is on its way.
+// Busy reports whether a move of an object is unfinished.
 func (k *keeper) Busy() (busy bool) {
 	for _, o := range k.Objects {
 		busy = busy || o.To != "" && !o.Known
@@ -146,5 +154,5 @@ func (k *keeper) Busy() (busy bool) {
 	return busy
 }
 
-// Resign ends the leadership.
+// Resign clears the region's reference to this leader, so that the callbacks of its pending moves propose nothing.
 func (k *keeper) Resign(nodes.Env) { k.lead = nil }

@@ -5,55 +5,55 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// What clients ask of any PoP.
+// Client requests and their replies. A client can send a request to any PoP.
 type (
-	// Deploy asks for a new release of a tenant's module, once for each ID. It is put in force if it answers the test request
-	// wherever it is to run.
+	// Deploy creates a new release of a tenant's module, at most once for each ID. The release is activated if its test
+	// request succeeds on every reachable PoP.
 	Deploy struct {
 		Tenant string `json:"tenant" doc:"The tenant."`
 		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Wasm   []byte `json:"wasm" doc:"The WebAssembly module."`
 		Test   string `json:"test" doc:"The body of the test request."`
 	}
-	// Deployed answers it.
+	// Deployed is the reply to [Deploy].
 	Deployed struct {
 		Version uint64 `json:"version" doc:"The version of the release."`
 	}
-	// Invoke has a tenant's module answer a body.
+	// Invoke runs a tenant's module with Body as its input.
 	Invoke struct {
 		Tenant string `json:"tenant" doc:"The tenant."`
 		ID     string `json:"id" doc:"Identifies the request, as CALLER:NUMBER. A caller's numbers rise."`
 		Body   string `json:"body" doc:"The input of the module."`
 	}
-	// Returned answers it.
+	// Returned is the reply to [Invoke].
 	Returned struct {
 		Pop     string `json:"pop" doc:"The PoP that ran the module."`
 		Version uint64 `json:"version" doc:"The version that ran."`
 		Steps   uint64 `json:"steps" doc:"The number of steps that the module took."`
 		Body    string `json:"body" doc:"The output of the module."`
 	}
-	// KVPut writes a value, everywhere in a while.
+	// KVPut writes a value to the key-value store. The value eventually reaches every PoP.
 	KVPut struct {
 		Tenant string `json:"tenant" doc:"The tenant."`
 		Key    string `json:"key" doc:"The key."`
 		Value  string `json:"value" doc:"The value."`
 	}
-	// Put answers it.
+	// Put is the reply to [KVPut].
 	Put struct {
 		Index uint64 `json:"index" doc:"The position of the write among all changes in the control nodes' log."`
 	}
-	// KVGet reads what the PoP that is asked has.
+	// KVGet reads a value from the copy of the PoP that receives the request.
 	KVGet struct {
 		Tenant string `json:"tenant" doc:"The tenant."`
 		Key    string `json:"key" doc:"The key."`
 	}
-	// Got answers it. An index of 0 says that there is no such key.
+	// Got is the reply to [KVGet]. Index is 0 if the key does not exist.
 	Got struct {
 		Pop   string `json:"pop" doc:"The PoP that replies."`
 		Value string `json:"value" doc:"The value."`
 		Index uint64 `json:"index" doc:"The index of the write that set the value. 0 means that the key does not exist."`
 	}
-	// Call has an object do something, once for each ID: see Invoke.
+	// Call runs a method of an object, at most once for each ID. The ID has the same form as that of [Invoke].
 	Call struct {
 		Tenant string `json:"tenant" doc:"The tenant."`
 		Object string `json:"object" doc:"The object."`
@@ -62,37 +62,38 @@ type (
 		Arg    int64  `json:"arg" doc:"The argument."`
 		Depth  int    `json:"depth,omitempty" doc:"The number of nested calls that led to this one."`
 	}
-	// Answered answers it.
+	// Answered is the reply to [Call].
 	Answered struct {
 		Result int64 `json:"result" doc:"The result of the method."`
 	}
 )
 
-// What an administrator may ask. Each says what is to be, and is answered with replicated.Done.
+// Admin requests. Each states a desired result, and gets the reply [replicated.Done] once that result is reached.
 type (
-	// Move has an object live in another region.
+	// Move moves an object to another region.
 	Move struct {
 		Tenant string `json:"tenant" doc:"The tenant."`
 		Object string `json:"object" doc:"The object."`
 		To     string `json:"to" doc:"The destination region."`
 	}
-	// Drain has a PoP withdraw: it is silent to users, who go to the next one. Off takes that back.
+	// Drain makes a PoP ignore users, who then try the next PoP. If Off is set, it ends the drain.
 	//
-	// After is the last order to that PoP that the asker knows of, as in [replicated.Reseat]: 1 at first, and then what
-	// [replicated.NotYet] says. So what comes late undoes nothing that was asked for since. With 0 it is done whenever it comes.
+	// After is the index of the PoP's last drain change that the sender knows of, as in [replicated.Reseat]. The sender
+	// starts with 1, and then uses the value from [replicated.NotYet]. A delayed request therefore cannot undo a later
+	// one. If After is 0, the request is always applied.
 	Drain struct {
 		Pop   nodes.ID `json:"pop" doc:"The PoP."`
 		Off   bool     `json:"off,omitempty" doc:"Ends the drain."`
 		After uint64   `json:"after,omitempty" doc:"Guards against delayed requests: the request does nothing if the PoP's drain state was set after this index. Send 1 at first, then the value of the field changed in the not_yet reply. 0 disables the guard."`
 	}
-	// Rollback puts a tenant's former release in force again, once for each ID.
+	// Rollback activates a tenant's previous release again, at most once for each ID.
 	Rollback struct {
 		ID     string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Tenant string `json:"tenant" doc:"The tenant."`
 	}
 )
 
-// Again returns what to ask for next, after an answer.
+// Again returns the request to send next, given the reply to this one.
 func (d Drain) Again(answer any) any {
 	if a, is := answer.(replicated.NotYet); is {
 		d.After = max(d.After, a.Changed)
@@ -100,39 +101,40 @@ func (d Drain) Again(answer any) any {
 	return d
 }
 
-// What core is asked by other nodes.
+// Messages between core and the PoPs, and entries of core's log.
 type (
-	// Follow asks for what has changed after an index; for everything if that is 0. It is answered with a World.
+	// Follow requests the changes after the index After, or the whole state if After is 0. The reply is a [World].
 	Follow struct {
 		After uint64 `json:"after"`
 	}
-	// Try has a PoP prepare a release.
+	// Try makes a PoP compile a release and run its test request.
 	Try struct {
 		Tenant string `json:"tenant"`
 		Release
 	}
-	// Tried answers it.
+	// Tried is the reply to [Try].
 	Tried struct {
 		Version uint64   `json:"version"`
 		Pop     nodes.ID `json:"pop"`
-		Why     string   `json:"why"` // it does not answer its test request
+		Why     string   `json:"why"` // why the release failed its test; "" if it passed
 	}
-	// Decide ends a deployment.
+	// Decide records the result of a deployment. Why is empty if the release is accepted.
 	Decide struct {
 		ID  string `json:"id"`
 		Why string `json:"why"`
 	}
-	// Write is what a guest has written, once for its request.
+	// Write commits a guest's writes to the key-value store, at most once for each request.
 	Write struct {
 		replicated.Once
 		Puts   []KVPut `json:"puts"`
-		Digest uint64  `json:"digest,omitempty"` // of the invocation; 0 for a call
+		Digest uint64  `json:"digest,omitempty"` // the digest of the invocation; 0 for a call
 	}
-	// wrote answers a Write that has a digest. A retry gets the digest of the first Write with its name.
+	// wrote is the reply to a Write that has a digest. A retry gets the digest of the first Write with its session and
+	// number.
 	wrote struct {
 		Digest uint64 `json:"digest"`
 	}
-	// findRelease is refused if a tenant has no release, and otherwise answered with Entered.
+	// findRelease checks whether a tenant has a release. The reply is Entered if it has one, and a refusal otherwise.
 	findRelease struct {
 		Tenant string `json:"tenant"`
 	}
@@ -141,18 +143,19 @@ type (
 		Deploy   *Deploy   `json:"deploy,omitempty"`
 		Rollback *Rollback `json:"rollback,omitempty"`
 	}
-	// Settle says where an object lives.
+	// Settle records the region to which an object has moved.
 	Settle struct {
 		Object string `json:"object"`
 		Place
 	}
-	// Entered answers what nobody waits for.
+	// Entered is the reply to a request that has no other result.
 	Entered struct{}
 )
 
-// What the leader of a region enters in its log, and what that says.
+// Entries of a region's log, and the replies of a region.
 type (
-	// Act is what a call has done to an object. It is void if the object has changed since it was Seen.
+	// Act commits the effects and the result of a call. It has no effect unless the object is still in this region, in
+	// the same Epoch, and its number of changes still equals Seen.
 	Act struct {
 		Object string            `json:"object"`
 		Epoch  uint64            `json:"epoch"`
@@ -163,26 +166,28 @@ type (
 		Puts   []KVPut           `json:"puts,omitempty"`
 		Scope  string            `json:"scope,omitempty"` // see Said.Scope
 		Result int64             `json:"result"`
-		Why    string            `json:"why,omitempty"` // it was refused
+		Why    string            `json:"why,omitempty"` // the reason why the call was refused; "" if it succeeded
 	}
-	// Void says that an Act was.
+	// Void is the reply to an [Act] that had no effect.
 	Void struct{}
-	// Lives says where an object lives now; "": it is on its way.
+	// Lives redirects a request to the region that should hold the object. Region is "" while the object is being
+	// handed over.
 	Lives struct {
 		Region string `json:"region"`
 	}
-	// Seal ends the life of an object in a region, for it is to live in another.
+	// Seal starts a move: the region stops accepting calls to the object.
 	Seal struct {
 		Object string `json:"object"`
 		To     string `json:"to"`
 	}
-	// Adopt brings a sealed object.
+	// Adopt transfers the state of a sealed object to its new region.
 	Adopt struct {
 		Object string `json:"object"`
 		State  Object `json:"state"`
 	}
-	// Leave says that a sealed object was adopted, and Known that core knows where it lives. It may come late: the Epoch is that
-	// in which the object was sealed.
+	// Leave records in the old region that a sealed object was adopted and, if Known is set, that core has its new
+	// location. Epoch is the epoch in which the object was sealed, so a delayed Leave has no effect on an object that
+	// has returned.
 	Leave struct {
 		Object string `json:"object"`
 		Epoch  uint64 `json:"epoch"`
@@ -190,17 +195,19 @@ type (
 	}
 )
 
-// What PoPs of a region tell each other.
+// Messages between the PoPs of a region.
 type (
-	// Load is how many slots of a PoP are taken.
+	// Load reports how many of a PoP's slots are in use.
 	Load struct {
 		Busy int `json:"busy"`
 	}
-	// Over passes a request on, and Back returns the answer: Why says why there is none.
+	// Over forwards an invocation from a full PoP to another PoP.
 	Over struct {
 		Number uint64 `json:"number"`
 		Invoke
 	}
+	// Back is the reply to [Over]. If the invocation failed, Why gives the reason, and Refused reports whether the
+	// failure is permanent.
 	Back struct {
 		Number uint64 `json:"number"`
 		Returned
@@ -209,24 +216,25 @@ type (
 	}
 )
 
-// What nodes say of themselves.
+// Events that nodes emit.
 type (
-	// Acted is a call that an object did, as each member of its group tells of it.
+	// Acted reports that a call took effect on an object. Each replica of the region emits it.
 	Acted struct {
 		Object string `json:"object"`
-		Change uint64 `json:"change"` // of the object; rises by one
+		Change uint64 `json:"change"` // the object's number of changes, including this one
 		ID     string `json:"id"`
 	}
-	// Moving is an object that was sealed, and Moved one whose new place core knows.
+	// Moving reports that an object was sealed for a move.
 	Moving struct {
 		Object string `json:"object"`
-		Epoch  uint64 `json:"epoch"` // that ends
+		Epoch  uint64 `json:"epoch"` // the epoch that the move ends
 	}
+	// Moved reports that core has recorded an object's new location.
 	Moved struct {
 		Object string `json:"object"`
 		Place
 	}
-	// Failed is a release that did not answer its test request at a PoP.
+	// Failed reports that a release failed its test request on a PoP.
 	Failed struct {
 		Version uint64 `json:"version"`
 		Why     string `json:"why"`
@@ -238,7 +246,7 @@ var bodies = []any{
 	Load{}, Over{}, Back{}, Acted{}, Moving{}, Moved{}, Failed{}, wrote{}, findRelease{}, releaseEntry{},
 }
 
-// requests are all that is asked of groups.
+// requests lists the requests that are sent to Raft groups: see [replicated.Design.Requests].
 var requests = []any{
 	Deploy{}, KVPut{}, Call{}, Move{}, Drain{}, Rollback{}, Follow{}, Decide{}, Write{}, Settle{}, Act{}, Seal{}, Adopt{}, Leave{},
 }

@@ -10,38 +10,40 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A region is what the PoPs of one replicate: the objects that live there.
+// A region is the replicated state of a region's PoPs. It holds the objects that live in the region.
 type region struct {
-	Objects map[string]Object // by tenant and name
+	Objects map[string]Object // by "tenant/name"
 
 	name string
 	home func(object string) string
 	bug  string
-	lead *keeper // while this member leads
+	lead *keeper // set only while this node is the leader
 }
 
 type (
-	// An Object is one, with what it remembers of its callers. Its maps are never changed, but replaced.
+	// An Object is the state of one object, including the records that deduplicate calls. Its maps are replaced and
+	// never modified, so a copy of an Object is a stable snapshot.
 	Object struct {
 		Values  map[string][]byte `json:"values,omitempty"`
-		Changes uint64            `json:"changes"` // calls that it has done
-		Epoch   uint64            `json:"epoch"`   // how often it has moved
+		Changes uint64            `json:"changes"` // number of successful calls
+		Epoch   uint64            `json:"epoch"`   // number of times that the object has moved
 		Callers map[string]Caller `json:"callers,omitempty"`
-		To      string            `json:"to,omitempty"`   // the region where it is to live; "": here
-		Left    bool              `json:"left,omitempty"` // it lives there
+		To      string            `json:"to,omitempty"`   // the destination of a move; "" if the object lives here
+		Left    bool              `json:"left,omitempty"` // the region To has adopted the object
 		Known   bool              `json:"known,omitempty"`
 	}
-	// A Caller is the last request of one, with the calls that it has made.
+	// A Caller records the last request of one caller, with each call to this object that the request has made.
 	Caller struct {
 		Number uint64          `json:"number"`
 		Calls  map[string]Said `json:"calls"`
 	}
-	// Said is what a call was, and what it was answered.
+	// Said records a call's method and argument, and its result.
 	Said struct {
 		Asked  string `json:"asked"`
 		Result int64  `json:"result"`
 		Why    string `json:"why,omitempty"`
-		// Puts are what it has written to the store. Core is told before anybody is told the result.
+		// Puts are the call's writes to the key-value store. They are committed in core before the caller gets the
+		// result.
 		Puts []KVPut `json:"puts,omitempty"`
 		// Scope is appended to the session under which core applies Puts. Each object orders a caller's numbers by
 		// itself, so each needs its own session. Scope is empty in old records.
@@ -49,7 +51,8 @@ type (
 	}
 )
 
-// A name is the id of a call, read: c3:9/1 is the second call that request 9 of c3 has led to.
+// A name is the parsed ID of a call. For example, c3:9/1 identifies the first nested call of request 9 of the caller
+// c3.
 type name struct {
 	caller string
 	number uint64
@@ -63,7 +66,8 @@ func nameOf(id string) (n name, ok bool) {
 	return name{caller, x, which}, err == nil && caller != ""
 }
 
-// written are the writes of a request or a call, with the name under which core takes them once.
+// written returns the [Write] for the puts of an invocation or a call. Its session and number are derived from id, so
+// that core applies the puts once.
 func written(id string, puts []KVPut) Write {
 	n, _ := nameOf(id)
 	return Write{Once: replicated.Once{Session: n.caller + "/" + n.which, Number: n.number}, Puts: puts}
@@ -71,7 +75,8 @@ func written(id string, puts []KVPut) Write {
 
 func (c Call) asked() string { return fmt.Sprint(c.Method, " ", c.Arg) }
 
-// said returns what a call is to be answered that was heard of before; nil if it is new.
+// said returns the reply to a call that must not run: the recorded result for a retry, or a refusal for an outdated or
+// reused ID. It returns nil for a new call.
 func (o *Object) said(id, asked string) any {
 	n, _ := nameOf(id)
 	last := o.Callers[n.caller]
@@ -95,7 +100,8 @@ func (o *Object) record(id string) Said {
 	return o.Callers[n.caller].Calls[n.which]
 }
 
-// lives says where an object is, if not here.
+// lives returns a [Lives] redirect for an object that has been sealed or lives in another region. It returns nil if
+// this region serves the object.
 func (s *region) lives(object string) (elsewhere any) {
 	o, known := s.Objects[object]
 	switch {
@@ -109,7 +115,7 @@ func (s *region) lives(object string) (elsewhere any) {
 	return nil
 }
 
-// Do does a request of the log.
+// Do applies a request from the region's log, and returns the reply.
 func (s *region) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Act:
@@ -134,7 +140,8 @@ func (s *region) Do(env nodes.Env, request any) any {
 	return Entered{}
 }
 
-// act does what a call has come to.
+// act applies the effects of a call, records its result, and returns the reply. It returns [Void] if the object has
+// changed or has been sealed since the method ran.
 func (s *region) act(env nodes.Env, b Act) any {
 	o := s.Objects[b.Object]
 	if s.lives(b.Object) != nil {
@@ -171,5 +178,5 @@ func clone[K comparable, V any](m map[K]V) map[K]V {
 	return maps.Clone(m)
 }
 
-// Read answers nothing: a call may change an object, whatever it is called.
+// Read reports that no request is read-only. Any method may change its object, whatever its name is.
 func (s *region) Read(any) (answer any, reads bool) { return nil, false }

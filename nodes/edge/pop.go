@@ -18,48 +18,49 @@ import (
 const (
 	popTick   = 100 * time.Millisecond
 	ticking   = "tick"
-	sureEach  = 400 * time.Millisecond // a control node asks whether it still hears what core decides
+	sureEach  = 400 * time.Millisecond // interval at which a control node checks that it keeps up with core
 	sureTimer = "sure"
 	slotsMost = 4
-	lateMost  = 20 // ticks for which a request is awaited that went on to another PoP
-	warmFor   = 50 // ticks for which a PoP keeps a key, by mistake
+	lateMost  = 20 // ticks for which a PoP waits for the reply to a forwarded request
+	warmFor   = 50 // bug cold-read-asks-core only: ticks for which a key stays cached
 
-	unsureMost = 3 // questions without an answer, after which a control node may lag far behind
+	unsureMost = 3 // failed checks after which a control node may be far behind, and so ignores polls
 )
 
-// A pop is what a node does beside its part in a log. A control node only tells others what core has decided.
+// A pop is the unreplicated part of a node. On a PoP, it serves users. On a control node, it serves the PoPs' polls for
+// changes.
 type pop struct {
 	bug     string
 	n       *replicated.Node
 	control bool
-	unsure  int    // questions of a control node to core's leader since that has last answered one
-	due     uint64 // the index in that answer, which a control node must reach before the next answer
-	region  string // its own
+	unsure  int    // on a control node: checks started since the last one that showed it keeping up
+	due     uint64 // the index in the leader's last reply, which a control node must reach by the next reply
+	region  string // this node's region
 	regions []string
 	ticks   int
 	follower
-	serves   map[string]served // by tenant
-	prepared map[uint64]served // by version
+	serves   map[string]served // the release that this PoP serves, by tenant
+	prepared map[uint64]served // releases that passed their test on this PoP, by version
 	memory   wasm.Memory
 
-	slots   [slotsMost]func(nodes.Env) // what follows when a slot is free again; nil: it is
+	slots   [slotsMost]func(nodes.Env) // for each busy slot: the callback to run when it becomes free; nil for a free slot
 	waiting []job
-	peers   map[nodes.ID]int // slots that are taken at the other PoPs of the region
+	peers   map[nodes.ID]int // the number of busy slots that each other PoP of the region last reported
 	told    int
 	over    map[uint64]passed
 	next    uint64
 
-	led  bool           // it has led its region
-	warm map[string]int // when keys were last read, by mistake
+	led  bool           // this node has led its region at some time since it started
+	warm map[string]int // bug cold-read-asks-core only: the tick at which each key was last read
 }
 
-// A job is computing that waits for a slot.
+// A job is a guest's run that is waiting for a free slot.
 type job struct {
 	run  func() time.Duration
 	then func(nodes.Env)
 }
 
-// passed is a request that went on to another PoP.
+// A passed is a request that was forwarded to another PoP and has no reply yet.
 type passed struct {
 	answer func(nodes.Env, any)
 	since  int
@@ -74,7 +75,8 @@ func newPop(bug string, n *replicated.Node) *pop {
 
 func popOf(n *replicated.Node) *pop { return n.Beside().(*pop) }
 
-// Start reads the copy and begins to tick.
+// Start loads a PoP's copy and starts its tick timer. On a control node, it starts the periodic check of makeSure
+// instead.
 func (p *pop) Start(env nodes.Env) {
 	t := env.Topology()
 	me, _ := t.Member(env.ID())
@@ -98,7 +100,8 @@ func (p *pop) Start(env nodes.Env) {
 	env.After(popTick, ticking)
 }
 
-// makeSure has a control node ask core's leader whether it keeps up. One that is cut off from the others may well be in reach of PoPs.
+// makeSure checks that this control node keeps up with core's leader. PoPs may still reach a control node that is cut
+// off from the other control nodes, so such a node must stop serving its outdated state.
 func (p *pop) makeSure(env nodes.Env) {
 	env.After(sureEach, sureTimer)
 	p.unsure++
@@ -115,7 +118,8 @@ func (p *pop) makeSure(env nodes.Env) {
 	})
 }
 
-// Wake follows core and tells the region how busy this PoP is, or frees a slot.
+// Wake handles a timer. On a tick, a PoP polls for changes when that is due, and reports a changed load to its region.
+// Any other timer of a PoP frees a slot. A control node runs makeSure.
 func (p *pop) Wake(env nodes.Env, timer string) {
 	if p.control {
 		p.makeSure(env)
@@ -139,7 +143,7 @@ func (p *pop) Wake(env nodes.Env, timer string) {
 	p.check()
 }
 
-// Receive handles a message.
+// Receive handles a message. All nodes accept admin requests, but only a PoP that is not drained serves users.
 func (p *pop) Receive(env nodes.Env, m nodes.Message) {
 	if _, member := env.Topology().Member(m.From); member {
 		p.hear(env, m)
@@ -160,7 +164,8 @@ func (p *pop) Receive(env nodes.Env, m nodes.Message) {
 		return
 	case Rollback:
 		p.n.Ask(env, coreGroup, b, func(env nodes.Env, said any) {
-			if no, impossible := said.(replicated.NotYet); impossible { // only another deployment can change that
+			// A retry cannot succeed until the tenant deploys again, so the client gets a definite error.
+			if no, impossible := said.(replicated.NotYet); impossible {
 				said = wire.Error{Code: wire.Precondition, Text: no.Why}
 			}
 			answer(env, said)
@@ -175,7 +180,7 @@ func (p *pop) Receive(env nodes.Env, m nodes.Message) {
 		return
 	}
 	if p.world.Drained[string(env.ID())].Off {
-		return // users are to go to the next one
+		return // without a reply, the user tries the next PoP
 	}
 	switch b := m.Body.(type) {
 	case Deploy, KVPut:
@@ -190,11 +195,12 @@ func (p *pop) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// hear handles what another node says.
+// hear handles a message from another node.
 func (p *pop) hear(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
 	case Follow:
-		if s, there := p.n.State(coreGroup).(*core); there && p.unsure < unsureMost { // or it is silent, and the PoP asks another one
+		// A control node that may be behind does not reply, so the PoP switches to another control node.
+		if s, there := p.n.State(coreGroup).(*core); there && p.unsure < unsureMost {
 			env.Send(m.From, s.since(p.bug, b.After))
 		}
 	case World:
@@ -235,7 +241,7 @@ func (p *pop) hear(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// get reads a value from the copy.
+// get reads a value from the copy. It replies NotNow if this PoP has no copy yet, unless core is known to be empty.
 func (p *pop) get(env nodes.Env, b KVGet, answer func(nodes.Env, any)) {
 	if !p.known && !p.coreEmpty {
 		answer(env, replicated.NotNow{Why: "this PoP has not heard of core yet"})
@@ -260,7 +266,9 @@ func (p *pop) get(env nodes.Env, b KVGet, answer func(nodes.Env, any)) {
 	show(env)
 }
 
-// invoke has a tenant's guest answer a request.
+// invoke runs a tenant's module for a request, and commits the module's writes in core before it replies. If all slots
+// are busy, it forwards the request to the least loaded PoP of the region. passedOn marks a request that was already
+// forwarded, which is not forwarded again.
 func (p *pop) invoke(env nodes.Env, b Invoke, passedOn bool, answer func(nodes.Env, any)) {
 	if _, ok := nameOf(b.ID); !ok || strings.Contains(b.ID, "/") {
 		answer(env, replicated.Refused{Why: "invalid"})
@@ -301,7 +309,7 @@ func (p *pop) invoke(env nodes.Env, b Invoke, passedOn bool, answer func(nodes.E
 	})
 }
 
-// idlest is the PoP of the region with the most free slots, "" if none has any.
+// idlest returns the other PoP of the region that has the most free slots, or "" if all are full.
 func (p *pop) idlest() (id nodes.ID) {
 	least := slotsMost
 	for _, peer := range slices.Sorted(maps.Keys(p.peers)) {
@@ -312,7 +320,7 @@ func (p *pop) idlest() (id nodes.ID) {
 	return id
 }
 
-// busy is how many slots are taken; all, if this PoP has withdrawn.
+// busy returns the number of slots in use. A drained PoP counts as full, so that it gets no forwarded requests.
 func (p *pop) busy(env nodes.Env) (n int) {
 	if p.world.Drained[string(env.ID())].Off {
 		return slotsMost
@@ -325,7 +333,8 @@ func (p *pop) busy(env nodes.Env) (n int) {
 	return n
 }
 
-// compute runs something once there is a slot for it, and then goes on when the time is over that it takes.
+// compute calls run as soon as a slot is free. The slot stays busy for the duration that run returns, after which then
+// is called.
 func (p *pop) compute(env nodes.Env, run func() time.Duration, then func(nodes.Env)) {
 	for i := range p.slots {
 		if p.slots[i] == nil {
@@ -337,7 +346,7 @@ func (p *pop) compute(env nodes.Env, run func() time.Duration, then func(nodes.E
 	p.waiting = append(p.waiting, job{run, then})
 }
 
-// free ends the time of a slot.
+// free releases slot i, calls its callback, and starts queued jobs.
 func (p *pop) free(env nodes.Env, i int) {
 	then := p.slots[i]
 	p.slots[i] = nil

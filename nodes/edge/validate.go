@@ -16,8 +16,8 @@ var limits = intake.Limits{"value": valueBytesMax, "test": valueBytesMax}
 
 const reusedID = "another request had this id"
 
-// validate is [replicated.Design.Validate]. Reads, invocations and calls may name any tenant, key and object, so all
-// stored data is reachable.
+// validate implements [replicated.Design.Validate]. Reads, invocations and calls may name any tenant, key and object,
+// so all stored data is reachable.
 func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Deploy:

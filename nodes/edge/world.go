@@ -7,37 +7,39 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// A World is what core decides and every PoP knows: the whole of it, or what has changed after an index.
+// A World is the global state that core maintains and every PoP copies. It holds either the whole state or a page of
+// changes.
 type World struct {
-	Index    uint64              `json:"index"`         // of the last change that is in it
-	Of       uint64              `json:"of,omitempty"`  // the last change of the whole that it was taken from
-	Sum      uint64              `json:"sum,omitempty"` // of all there is, if there is no more: see sum
+	Index    uint64              `json:"index"`         // the index of the last change that this World includes
+	Of       uint64              `json:"of,omitempty"`  // the last index of the state from which this World was taken
+	Sum      uint64              `json:"sum,omitempty"` // the checksum of that whole state; set only on the last page
 	Values   map[string]Value    `json:"values,omitempty"`
-	Releases map[string]Release  `json:"releases,omitempty"` // in force, by tenant
-	Places   map[string]Place    `json:"places,omitempty"`   // of objects that have moved
+	Releases map[string]Release  `json:"releases,omitempty"` // the active release, by tenant
+	Places   map[string]Place    `json:"places,omitempty"`   // the location of each object that has moved
 	Drained  map[string]Withdraw `json:"drained,omitempty"`
 }
 
 type (
-	// Value is one of the store, by tenant and key.
+	// A Value is an entry of the key-value store. At is the index of the change that wrote it.
 	Value struct {
 		Text string `json:"text"`
 		At   uint64 `json:"at"`
 	}
-	// Release is a tenant's module.
+	// A Release is one version of a tenant's module, with its test request.
 	Release struct {
 		Version uint64 `json:"version"`
 		Wasm    []byte `json:"wasm"`
 		Test    string `json:"test"`
 		At      uint64 `json:"at"`
 	}
-	// Place is where an object lives, and how often it had moved by then.
+	// A Place is the region in which an object lives. Epoch is the number of times that the object has moved.
 	Place struct {
 		Region string `json:"region"`
 		Epoch  uint64 `json:"epoch"`
 		At     uint64 `json:"at"`
 	}
-	// Withdraw says whether a PoP takes no users.
+	// A Withdraw is a PoP's drain state. Off is true while the PoP is drained, which is the opposite of its meaning in
+	// [Drain].
 	Withdraw struct {
 		Off bool   `json:"off"`
 		At  uint64 `json:"at"`
@@ -53,13 +55,14 @@ func (r Release) at() uint64  { return r.At }
 func (p Place) at() uint64    { return p.At }
 func (w Withdraw) at() uint64 { return w.At }
 
-// pageMost is how many changes a PoP is told of at a time.
+// pageMost is the maximum number of changes in one page.
 const pageMost = 8
 
-// more says whether the whole that it was taken from has later changes.
+// more reports whether the state from which w was taken has changes after w.Index.
 func (w *World) more() bool { return w.Index < w.Of }
 
-// since is what has changed after an index, the oldest changes first if they are many. All of it if that is 0.
+// since returns a page with the oldest changes after the given index, at most pageMost of them. If after is 0, it
+// returns the whole state.
 func (w *World) since(bug string, after uint64) World {
 	if after >= w.Index {
 		return World{Index: w.Index, Of: w.Index, Sum: w.sum()}
@@ -83,7 +86,7 @@ func (w *World) since(bug string, after uint64) World {
 	return part
 }
 
-// take adds what has changed. Nobody may hold on to the maps of w.
+// take merges the changes in part into w. It modifies the maps of w in place, so they must not be shared.
 func (w *World) take(part World) {
 	merge(w.Values, part.Values)
 	merge(w.Releases, part.Releases)
@@ -119,7 +122,7 @@ func merge[T dated](into, from map[string]T) {
 	}
 }
 
-// each calls do with all that is in a World, and the number of its last change.
+// each calls do for every entry of w, with a description of the entry and the index of its last change.
 func each(w *World, do func(what string, at uint64)) {
 	for name, v := range w.Values {
 		do("value "+name, v.At)
@@ -135,7 +138,8 @@ func each(w *World, do func(what string, at uint64)) {
 	}
 }
 
-// sum is what a World adds up to. Whoever has all changes up to the same one has the same sum.
+// sum returns a checksum of the entries' names and indexes. Two Worlds that have all changes up to the same index have
+// the same checksum.
 func (w *World) sum() (sum uint64) {
 	each(w, func(what string, at uint64) { sum += pack.Hash(fmt.Sprint(what, " ", at)) })
 	return sum
