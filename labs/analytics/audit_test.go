@@ -29,7 +29,7 @@ func TestDisksAreAudited(t *testing.T) {
 		{"nothing", []labs.Disk{disk("a1", "", "")}, history.Undetermined},
 	} {
 		if r := audit(&labs.Run{History: w.History}, x.disks); r.Verdict != x.want {
-			t.Errorf("%s: %v: %s", x.what, r.Verdict, r.Reason)
+			t.Errorf("%s: got the unexpected verdict %v: %s", x.what, r.Verdict, r.Reason)
 		}
 	}
 }

@@ -206,12 +206,12 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 		if x.holds != nil {
 			x.holds(w)
 			if r := x.judge(factsOf(w.History)); r.Verdict != history.Pass {
-				t.Errorf("%s: %v, and it holds: %s", x.name, r.Verdict, r.Reason)
+				t.Errorf("%s: got %v for a correct history, want pass: %s", x.name, r.Verdict, r.Reason)
 			}
 		}
 		x.breaks(w)
 		if r := x.judge(factsOf(w.History)); r.Verdict != history.Fail {
-			t.Errorf("%s: %v, and it is broken: %s", x.name, r.Verdict, r.Reason)
+			t.Errorf("%s: got %v for a history with a violation, want fail: %s", x.name, r.Verdict, r.Reason)
 		} else {
 			t.Log(r.Reason)
 		}
@@ -228,7 +228,7 @@ func TestCountsAreJudgedWithoutEvents(t *testing.T) {
 		w.add("A", "a1", ask("x", "k", visits), a.Answer{Counts: w.noisy(400)})
 		w.Events = nil
 		if r := peoplePlusNoise(factsOf(w.History)); r.Verdict != want {
-			t.Errorf("with an unknown batch %t: %v, want %v: %s", unknown, r.Verdict, want, r.Reason)
+			t.Errorf("with an unknown batch %t: got %v, want %v: %s", unknown, r.Verdict, want, r.Reason)
 		}
 	}
 }
@@ -259,7 +259,7 @@ func TestReportedCountsAreRecoveredFromEstimates(t *testing.T) {
 			counts[i] = r.IntN(200) - 5
 		}
 		if got := reported(a.Correct(counts)); !slices.Equal(got, counts) {
-			t.Fatalf("%v was reported, and it looks like %v", counts, got)
+			t.Fatalf("the counts %v were recovered from their estimates as %v", counts, got)
 		}
 	}
 }
@@ -283,7 +283,7 @@ func TestIsolatedNodeMayAnnounceItsKeyAfterTheHeal(t *testing.T) {
 		}}
 		upload := &history.Op{Region: "A", In: a.Shared{}, Call: 2 * time.Minute, Return: 2 * time.Minute}
 		if got := f.rekeyed(upload); got != c.want {
-			t.Errorf("%+v: rekeyed is %v", c, got)
+			t.Errorf("%+v: rekeyed returned %v, want the opposite", c, got)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 func TestNoisyThresholdHasDocumentedDelta(t *testing.T) {
 	delta := float64(tables[cheapest]()[floorMost-1]) / (1 << 64) / 2 // P(noise >= floorMost)
 	if delta < 2.3e-6 || delta > 2.4e-6 || Budget/cheapest*delta > 2.4e-5 {
-		t.Errorf("δ is %g per answer", delta)
+		t.Errorf("δ per answer is %g, want 2.3e-6 to 2.4e-6, and at most 2.4e-5 per budget", delta)
 	}
 }
 
@@ -22,7 +22,7 @@ func TestTablesAreDiscreteLaplace(t *testing.T) {
 		for i, p := range tables[epsilon]() {
 			want := 2 * math.Exp(-left*float64(i+1)) / (1 + math.Exp(-left))
 			if got := float64(p) / (1 << 64); math.Abs(got-want) > 1e-15 {
-				t.Errorf("ε %d: noise is %d or more away from 0 with a chance of %g, and should be with %g", epsilon, i+1, got, want)
+				t.Errorf("ε %d: P(|noise| >= %d) is %g, want %g", epsilon, i+1, got, want)
 			}
 		}
 	}
@@ -37,7 +37,7 @@ func TestNoiseHasDocumentedScale(t *testing.T) {
 			}
 		}
 		if got := math.Sqrt(float64(squares) / float64(n)); math.Abs(got-want) > 0.03*want+0.01 {
-			t.Errorf("ε %d: the standard error is %.3f, and should be %.2f", epsilon, got, want)
+			t.Errorf("ε %d: the standard error is %.3f, want %.2f", epsilon, got, want)
 		}
 	}
 }
@@ -47,10 +47,10 @@ func TestSameQueryGetsSameNoise(t *testing.T) {
 		return fmt.Sprint(newSource("", []byte(secret), question).counts(make([]int, 40), 1))
 	}
 	if first, again := draw("x", "c1:1"), draw("x", "c1:1"); first != again {
-		t.Error("a question that is asked twice has two sorts of noise")
+		t.Error("a repeated query got different noise, want the same noise")
 	}
 	if draw("x", "c1:1") == draw("x", "c1:2") || draw("x", "c1:1") == draw("y", "c1:1") {
-		t.Error("another question, or another secret, has the same noise")
+		t.Error("a different query or secret got the same noise, want different noise")
 	}
 }
 
@@ -59,14 +59,14 @@ func TestNoisyThresholdIsRandomOnlyNearCutoff(t *testing.T) {
 	for i := range 20_000 {
 		s := func() source { return newSource("", []byte("secret"), fmt.Sprint(i)) }
 		if s().enough(19) || !s().enough(70) {
-			t.Fatalf("question %d: 19 people are enough, or 70 are not", i)
+			t.Fatalf("query %d: got 19 people accepted or 70 refused, want 19 refused and 70 accepted", i)
 		}
 		if !s().enough(45) {
 			refused++
 		}
 	}
 	if refused < 5_000 || refused > 10_000 {
-		t.Errorf("45 people are refused %d times of 20000: where the floor is, noise is to decide", refused)
+		t.Errorf("a cohort of 45 people was refused in %d of 20000 queries, want 5000 to 10000", refused)
 	}
 }
 
@@ -81,7 +81,7 @@ func TestCorrectionEstimatesCountsUnderLocalNoise(t *testing.T) {
 			want = 0
 		}
 		if math.Abs(float64(n-want)) > 1500 {
-			t.Errorf("bucket %d is estimated at %d people, and has %d", i, n, want)
+			t.Errorf("bucket %d: got an estimate of %d people, want about %d", i, n, want)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func TestAnyNodePairCountsValidReports(t *testing.T) {
 			pair, as[side] = pairOf(me, x[1-side])
 			shares, fits := sealed.open(me, own[me])
 			if !fits || len(shares) != 8 {
-				t.Fatalf("node %d opens %d shares of 4 reports", me, len(shares))
+				t.Fatalf("node %d opened %d shares of 4 reports, want 8", me, len(shares))
 			}
 			for i := range 4 {
 				ready[side] = append(ready[side], prepare(prio, verify, sealed.nonce(i, pair), as[side], sealed.Public[3*i+pair], shares[2*i+order(me, pair)]))
@@ -73,14 +73,14 @@ func TestAnyNodePairCountsValidReports(t *testing.T) {
 				}
 			}
 			if valid != 3 {
-				t.Errorf("pair %v: %d reports are valid, and 3 are", x, valid)
+				t.Errorf("pair %v: got %d valid reports, want 3", x, valid)
 			}
 			data, err := sum.MarshalBinary()
 			must(err)
 			sums[side] = vector(data, []int{0, -2, 0, 0, 0, 0, 0, 1})
 		}
 		if got := join(sums[0], sums[1]); !slices.Equal(got, []int{0, -4, 0, 2, 0, 0, 0, 3}) {
-			t.Errorf("pair %v counts %v", x, got)
+			t.Errorf("pair %v: got the counts %v, want [0 -4 0 2 0 0 0 3]", x, got)
 		}
 	}
 }
@@ -90,15 +90,15 @@ func TestSealedBoxOpensOnlyForItsNodeAndBatch(t *testing.T) {
 	keys, own := ring(r)
 	sealed := batch(r, keys, []int{3})
 	if _, fits := sealed.open(0, own[1]); fits {
-		t.Error("a2 opens what was sealed to a1")
+		t.Error("the key of a2 fits a box that was sealed to a1")
 	}
 	replayed := reports{ID: "c2:9", Sealed: sealed.Sealed}
 	if shares, _ := replayed.open(0, own[0]); shares != nil {
-		t.Error("a box opens in another batch")
+		t.Error("a box opened under the id of another batch")
 	}
 	sealed.Boxes[0][40] ^= 1
 	if shares, fits := sealed.open(0, own[0]); !fits || shares != nil {
-		t.Error("a box that was changed opens, or counts as sealed to another key")
+		t.Error("a corrupted box opened or did not fit its key, want a fitting key and no shares")
 	}
 }
 
@@ -130,7 +130,7 @@ func BenchmarkReport(b *testing.B) {
 			}
 			for me := range 2 {
 				if ready[me].finish(prio, uint8(me), ready[1-me].show()) == nil {
-					b.Fatal("it is valid")
+					b.Fatal("a valid report failed verification")
 				}
 			}
 		}

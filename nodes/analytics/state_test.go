@@ -33,15 +33,15 @@ func TestAPersonCountsOnceInAWindow(t *testing.T) {
 	s.Do(quiet{}, visit("c1:1", 1, 2))
 	s.Do(quiet{}, visit("c1:2", 2, 3))
 	if n := len(s.open().Metrics["visits/p1"].Seen); n != 3 {
-		t.Errorf("%d people count, and 3 were there", n)
+		t.Errorf("the window counts %d people, want 3", n)
 	}
 	s.Do(quiet{}, Close{Window: 1})
 	s.Do(quiet{}, Close{Window: 1})
 	if got := s.Do(quiet{}, visit("c1:1", 1, 2)); got != (Taken{1}) {
-		t.Errorf("a batch that comes again after its window is answered with %+v", got)
+		t.Errorf("retry of a batch after its window closed: got %+v, want window 1", got)
 	}
 	if got := s.Do(quiet{}, visit("c1:3", 1)); got != (Taken{2}) {
-		t.Errorf("a batch after the window is answered with %+v", got)
+		t.Errorf("new batch after window 1 closed: got %+v, want window 2", got)
 	}
 	s.Holds()
 }
@@ -54,18 +54,18 @@ func TestQueryHasStableAnswerWithProof(t *testing.T) {
 	}
 	ask := Count{Ask: Ask{ID: "q", Consumer: "k", Metric: "visits/p1", Window: 1, Regions: []string{"A"}, Epsilon: 1}}
 	if _, open := s.Do(quiet{}, ask).(replicated.NotNow); !open {
-		t.Error("an open window is told of")
+		t.Error("a query about an open window did not get NotNow")
 	}
 	s.Do(quiet{}, Close{Window: 1})
 	first := s.Do(quiet{}, ask).(Part)
 	old := s.Trail.Size
 	root := merkle.Hash(s.Trail.prove("", 0, 0).Root)
 	if again := s.Do(quiet{}, ask).(Part); len(first.Counts) != Buckets || again.Counts[0] != first.Counts[0] || s.Trail.Size != old {
-		t.Errorf("80 people are told of with %+v, and then with %+v", first, again)
+		t.Errorf("query about 80 people: got %+v and then %+v, want the same counts and no new audit entry", first, again)
 	}
 	ask.ID, ask.Metric = "r", "visits/p2"
 	if got := s.Do(quiet{}, ask).(Part); got.Why != WhyTooFew {
-		t.Errorf("nobody is told of with %+v", got)
+		t.Errorf("query about an empty metric: got %+v, want too_few", got)
 	}
 	answer, _ := s.Read(Proof{ID: "q", Since: old})
 	p := answer.(Proven)
@@ -78,7 +78,7 @@ func TestQueryHasStableAnswerWithProof(t *testing.T) {
 	}
 	if !merkle.Included(merkle.Leaf([]byte(p.Entry)), uint64(p.Index), uint64(p.Size), path, merkle.Hash(p.Root)) ||
 		!merkle.Consistent(uint64(old), root, uint64(p.Size), merkle.Hash(p.Root), consistent) {
-		t.Errorf("%+v proves nothing", p)
+		t.Errorf("the inclusion or consistency proof does not verify: %+v", p)
 	}
 }
 
@@ -94,11 +94,11 @@ func TestSnapshotHoldsCompleteRegionState(t *testing.T) {
 	back := newRegion("", "A")
 	must(cbor.Unmarshal(data, back))
 	if back.Sum() != s.Sum() {
-		t.Error("it adds up to something else")
+		t.Error("the checksum of the restored state differs from that of the original")
 	}
 	back.Do(quiet{}, visit("c1:3", 2, 3))
 	if n := len(back.open().Metrics["visits/p1"].Seen); n != 3 {
-		t.Errorf("after a restart %d people count, and 3 were there", n)
+		t.Errorf("the restored window counts %d people, want 3", n)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestABudgetIsSpentOnce(t *testing.T) {
 		{"3", 4, replicated.Refused{Why: WhyBudget}}, {"4", 2, Paid{0}}, {"3", 4, replicated.Refused{Why: WhyBudget}}, {"5", 1, replicated.Refused{Why: WhyBudget}},
 	} {
 		if got := pay(x.id, x.epsilon); got != x.want {
-			t.Errorf("question %s is answered with %+v, and should be with %+v", x.id, got, x.want)
+			t.Errorf("query %s: got %+v, want %+v", x.id, got, x.want)
 		}
 	}
 	s.Holds()
@@ -138,18 +138,18 @@ func TestAWindowIsLostWithTheKeysOfTwoNodes(t *testing.T) {
 	}
 	s.Do(quiet{}, Announce{Node: "a1", Keys: [][]byte{[]byte("new")}})
 	if _, waits := ask("q").(replicated.NotNow); !waits {
-		t.Error("two nodes have their keys, and nobody waits for them to add up")
+		t.Error("query while two nodes have their keys did not get NotNow")
 	}
 	s.Do(quiet{}, Announce{Node: "a2", Keys: [][]byte{[]byte("a2"), []byte("new")}}) // a2 keeps its old key
 	if _, waits := ask("q").(replicated.NotNow); !waits {
-		t.Error("a node that has a new key and the old one is left out")
+		t.Error("query after a rekey that kept the old key did not get NotNow")
 	}
 	s.Do(quiet{}, Announce{Node: "a3", Keys: [][]byte{[]byte("new")}})
 	if p, _ := ask("q").(Part); p.Why != WhyLost {
-		t.Errorf("two nodes have lost their keys, and the answer is %+v", p)
+		t.Errorf("query after two nodes lost their keys: got %+v, want lost", p)
 	}
 	if b.ID = "c1:2"; s.Do(quiet{}, b) != (replicated.Refused{Why: WhyOldKey}) {
-		t.Error("a report is taken that was sealed to a key that is gone")
+		t.Error("a report sealed to an old key was not refused as old_key")
 	}
 }
 
@@ -170,7 +170,7 @@ func TestBatchIsRecognizedAfterItsWindowIsDeleted(t *testing.T) {
 
 func TestBudgetSkipsRegionRequestInOldLog(t *testing.T) {
 	if got := new(budget).Do(quiet{}, Close{Region: budgetGroup}); got != (replicated.Refused{Why: WhyInvalid}) {
-		t.Errorf("the reply is %+v", got)
+		t.Errorf("Close in the budget group: got %+v, want a refusal as invalid", got)
 	}
 }
 
@@ -180,7 +180,7 @@ func TestSnapshotWithoutDigestsAgreesWithReplay(t *testing.T) {
 		replayed.Do(quiet{}, b)
 		clear(loaded.Digests)
 		if got := loaded.Do(quiet{}, b); got != (Taken{1}) || loaded.Sum() != replayed.Sum() {
-			t.Errorf("%+v got %+v, and the checksums are %x and %x", b, got, loaded.Sum(), replayed.Sum())
+			t.Errorf("%+v: got %+v and checksum %x, want window 1 and %x", b, got, loaded.Sum(), replayed.Sum())
 		}
 	}
 }
@@ -194,7 +194,7 @@ func TestRepeatedAttemptsOfAnEarlyCloseEndOneWindow(t *testing.T) {
 	s.Do(quiet{}, visit("c1:2", 1))
 	late := s.Do(quiet{}, lookup)
 	if reply := s.Do(quiet{}, request.Again(late)); reply != (replicated.Done{}) || s.open().Number != 2 {
-		t.Errorf("the retry got %+v, and window %d is open", reply, s.open().Number)
+		t.Errorf("retry of Close: got %+v with window %d open, want Done with window 2 open", reply, s.open().Number)
 	}
 }
 
@@ -218,7 +218,7 @@ func TestTimerThatCannotExpireViolatesInvariant(t *testing.T) {
 			q.silent, q.ticks = test.silent, test.ticks
 			defer func() {
 				if got := recover(); (got != nil) != test.violates {
-					t.Errorf("the panic is %v, want a panic: %t", got, test.violates)
+					t.Errorf("got panic %v, want a panic: %t", got, test.violates)
 				}
 			}()
 			c.checkTimers()
