@@ -24,7 +24,7 @@ func TestAPublishOutsideACutMayBeLateOnlyWhileMessagesAreDelayed(t *testing.T) {
 			Windows: []history.Window{cut, {Kind: kind, Start: 10 * time.Second, End: 18 * time.Second, Took: true}},
 		}
 		if r := publishesAroundCut(factsOf(nodes.Topology{}, h)); r.Verdict != want {
-			t.Errorf("under %s, a publish that takes 6.1 s is %v: %s", kind, r.Verdict, r.Reason)
+			t.Errorf("under %s, a publish that takes 6.1 s got the unexpected verdict %v: %s", kind, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -43,7 +43,7 @@ func TestEdgesMustServeTheirCopiesWithoutTheCore(t *testing.T) {
 			f := factsFrom(ops...)
 			f.h.Members, f.h.Windows = members, []history.Window{w}
 			if r := servesCopies(f, w.Kind == cut.Kind); r.Verdict != want {
-				t.Errorf("under %s, gets that are %s give %v: %s", w.Kind, outcome, r.Verdict, r.Reason)
+				t.Errorf("under %s, gets with the outcome %s got the unexpected verdict %v: %s", w.Kind, outcome, r.Verdict, r.Reason)
 			}
 		}
 	}

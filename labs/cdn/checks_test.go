@@ -80,7 +80,7 @@ func TestChecksJudgeMinimalHistories(t *testing.T) {
 		{"an empty publish succeeds", rejections, true, ops{publish(1, 0, cdn.Published{Version: 2})}},
 	} {
 		if r := c.check(factsFrom(c.ops...)); (r.Verdict == history.Fail) != c.fails {
-			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
+			t.Errorf("%s: got the unexpected verdict %v: %s", c.name, r.Verdict, r.Reason)
 		} else if c.fails {
 			t.Log(r.Reason)
 		}
@@ -96,7 +96,7 @@ func TestMoreConcurrentFetchesThanClustersAreThunderingHerd(t *testing.T) {
 	for _, want := range []history.Verdict{history.Pass, history.Pass, history.Pass, history.Fail} {
 		h.Events = append(h.Events, history.Event{At: time.Second, Event: cdn.Served{Want: cdn.Want{Name: page}}})
 		if r := noHerd(factsOf(top, h)); r.Verdict != want {
-			t.Errorf("%d fetches give %v: %s", len(h.Events), r.Verdict, r.Reason)
+			t.Errorf("%d concurrent fetches got the unexpected verdict %v: %s", len(h.Events), r.Verdict, r.Reason)
 		}
 	}
 }
@@ -117,7 +117,7 @@ func TestBacklogAfterFaultIsThunderingHerdExceptInOlderRuns(t *testing.T) {
 		for edition, fails := range map[int]bool{1: name == "no backlog", Lab().Edition: true} {
 			h.Edition = edition
 			if r := noHerd(factsOf(top, &h)); (r.Verdict == history.Fail) != fails {
-				t.Errorf("%s, edition %d: %v: %s", name, edition, r.Verdict, r.Reason)
+				t.Errorf("%s, edition %d: got the unexpected verdict %v: %s", name, edition, r.Verdict, r.Reason)
 			}
 		}
 	}
@@ -145,7 +145,7 @@ func TestOnlyColdCachesExcuseLowHitRates(t *testing.T) {
 			h.Ops = append(h.Ops, miss)
 		}
 		if r := hitRates(h); r.Verdict != c.want {
-			t.Errorf("%+v: %v: %s", c, r.Verdict, r.Reason)
+			t.Errorf("%+v: got the unexpected verdict %v: %s", c, r.Verdict, r.Reason)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func TestAForgottenLeaseViolatesLinearizability(t *testing.T) {
 			return
 		}
 	}
-	t.Error("N1 failed in none of 3 seeds")
+	t.Error("N1 failed in none of 3 seeds, want at least one failure")
 }
 
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
@@ -50,7 +50,7 @@ func TestEdgesServeWithoutTheCore(t *testing.T) {
 	run := trial.Do(t, labs.Options{Seed: 1, Plan: labstest.Plan(t, "no-core"), Time: 25 * time.Second})
 	for _, j := range run.Judged {
 		if j.Verdict == history.Fail || slices.Contains([]string{"A3", "N6"}, j.ID) && j.Verdict != history.Pass {
-			t.Errorf("%s %v: %s", j.ID, j.Verdict, j.Reason)
+			t.Errorf("%s got the unexpected verdict %v: %s", j.ID, j.Verdict, j.Reason)
 		}
 	}
 }
@@ -64,7 +64,7 @@ func TestOriginServesQueuedDuplicateFetchesOnce(t *testing.T) {
 			run := trial.Do(t, o)
 			j := run.Judged[slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == "N16" })]
 			if dropped := run.Reached["cdn: the core dropped a duplicate fetch"]; j.Verdict != history.Pass || dropped == 0 {
-				t.Errorf("pause of %v, seed %d: %d duplicates were dropped, and N16 is %v: %s",
+				t.Errorf("pause of %v, seed %d: got %d dropped duplicates and N16 %v, want at least 1 and pass: %s",
 					paused, o.Seed, dropped, j.Verdict, j.Reason)
 			}
 		}
@@ -85,7 +85,7 @@ func TestGuaranteesHoldWhenWritesShareAnEntry(t *testing.T) {
 	}}
 	run := trial.Do(t, o)
 	if run.Verdict != history.Pass {
-		t.Errorf("the run is %v: %s %v", run.Verdict, run.Reason, run.Violations())
+		t.Errorf("the run's verdict is %v, want pass: %s %v", run.Verdict, run.Reason, run.Violations())
 	}
 	if run.Reached[sharedEntry] == 0 {
 		t.Errorf("the run did not reach %q", sharedEntry)

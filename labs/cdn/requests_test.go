@@ -34,7 +34,7 @@ func TestGetHandlesExtremeNumbersAndMultibyteNames(t *testing.T) {
 		get := cdn.Get{Name: name, Range: []int{from, math.MaxInt}, Wait: math.MaxInt}
 		body := requesttest.Want[cdn.Object](c, get).Body
 		if want := requested(get, cdn.Header{Version: 1, Size: cdn.MostSize}); body != want {
-			t.Errorf("from byte %d: %s", from, difference(body, want))
+			t.Errorf("get from byte %d returned the wrong body: %s", from, difference(body, want))
 		}
 	}
 }

@@ -19,6 +19,6 @@ func TestOldEntriesStoreNoDigest(t *testing.T) {
 	s.Do(noEvents{}, Publish{ID: "a", Name: "x", Size: 1})
 	s.Do(noEvents{}, Purge{ID: "b", Name: "x"})
 	if data, err := cbor.Marshal(s); err != nil || bytes.Contains(data, []byte("Digest")) {
-		t.Errorf("the state is %q, with the error %v", data, err)
+		t.Errorf("got the encoded state %q and error %v, want no Digest field and no error", data, err)
 	}
 }
