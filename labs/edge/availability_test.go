@@ -22,7 +22,7 @@ func TestOnlyAPoPThatLostItsDiskInsideTheCutLacksACopy(t *testing.T) {
 	} {
 		h := &history.History{Windows: []history.Window{c.fault, cut}}
 		if lacksCopy(h, &history.Op{Node: "b1", Call: 20}, c.away, checker.Faults{Active: h.Windows[1:]}) != c.want {
-			t.Errorf("%+v with region %s cut off: want %t", c.fault, c.away, c.want)
+			t.Errorf("%+v with region %s cut off: lacksCopy returned the wrong result, want %t", c.fault, c.away, c.want)
 		}
 	}
 }

@@ -23,13 +23,13 @@ func TestCallsAreOrderedByObjectLog(t *testing.T) {
 	}
 	placed := f.placed(f.views())
 	if a, b, c := placed[1][0], placed[0][0], placed[3][0]; a.Return >= b.Call || b.Return >= c.Call || a.Call < 20 || c.Outcome != history.OK {
-		t.Errorf("%+v, %+v, %+v", a, b, c)
+		t.Errorf("got the calls %+v, %+v, %+v, want them successful and in log order", a, b, c)
 	}
 	if lost := placed[2][0]; lost.Outcome != history.Failed {
-		t.Errorf("it is in no log: %+v", lost)
+		t.Errorf("call that is in no log: got %+v, want the outcome Failed", lost)
 	}
 	f.h.Ops[1].Call = 55 // now starts after the end of the call that follows it in the log
 	if placed = f.placed(f.views()); placed[0][0].Return != 50 {
-		t.Errorf("the log cannot be true: %+v", placed[0])
+		t.Errorf("log that contradicts real time: got %+v, want the call unchanged", placed[0])
 	}
 }

@@ -39,7 +39,7 @@ func newUser(t *testing.T) *user {
 	u := &user{t, c, nodes.Member{ID: "u", Region: "A", Zone: "A1"}}
 	u.run(3 * time.Second)
 	if out, _ := u.ask("a1", p.Deploy{Tenant: "t1", ID: "u:1", Wasm: module(fails), Test: "test"}); out != (p.Deployed{Version: 1}) {
-		t.Fatalf("the deployment is answered with %v", out)
+		t.Fatalf("deployment: got %v, want version 1", out)
 	}
 	u.run(time.Second)
 	return u
@@ -70,7 +70,7 @@ func TestFullPoPForwardsRequest(t *testing.T) {
 	}
 	u.run(time.Millisecond)
 	if out, took := u.ask("a1", p.Invoke{Tenant: "t1", ID: "u:3", Body: "hi"}); out.(p.Returned).Pop == "a1" || took > 5*time.Millisecond {
-		t.Errorf("a1, which was busy, had it answered by %v after %s", out, took)
+		t.Errorf("request to the full PoP a1: got %v after %s, want a reply from another PoP within 5ms", out, took)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestARollbackAndADeploymentMayHaveTheSameID(t *testing.T) {
 			p.Deploy{Tenant: "t1", ID: "u:2", Wasm: module(fails), Test: "test"},
 		}[i]
 		if out, _ := u.ask("a1", body); out != want {
-			t.Errorf("request %d is answered with %+v, and not %+v", i+1, out, want)
+			t.Errorf("request %d: got %+v, want %+v", i+1, out, want)
 		}
 	}
 }

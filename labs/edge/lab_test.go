@@ -30,7 +30,7 @@ func TestBusyMachineDoesNotExcuseABrokenRelease(t *testing.T) {
 			continue
 		}
 		if r := g.Checker.Check(&h); r.Verdict != history.Fail {
-			t.Errorf("E7 is %s: %s", r.Verdict, r.Reason)
+			t.Errorf("E7 is %s, want fail: %s", r.Verdict, r.Reason)
 		}
 	}
 }
@@ -39,7 +39,7 @@ func TestShortRecoveryIsNoViolation(t *testing.T) {
 	for seed := range uint64(4) {
 		run := trial.Do(t, labs.Options{Seed: seed, Time: 2 * time.Second, Calm: time.Second, Nemesis: []string{"none"}})
 		if run.Verdict == history.Fail {
-			t.Errorf("seed %d: %s", seed, run.Reason)
+			t.Errorf("seed %d: the run failed: %s", seed, run.Reason)
 		}
 	}
 }
@@ -68,7 +68,7 @@ func TestWriteFromPausedEdgeServerIsRefusedAsStraggler(t *testing.T) {
 	}
 	run := trial.Do(t, labs.Options{Seed: 1, Time: 62 * time.Second, Plan: plan})
 	if failed := run.Violations(); len(failed) > 0 || run.Reached[stragglerRefused] == 0 {
-		t.Errorf("%d stragglers were refused; violations: %v", run.Reached[stragglerRefused], failed)
+		t.Errorf("got %d refused stragglers and the violations %v, want at least 1 and no violations", run.Reached[stragglerRefused], failed)
 	}
 }
 

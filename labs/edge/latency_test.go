@@ -21,7 +21,7 @@ func TestARollbackMayTimeOutOnlyWhileMessagesAreLostOrDelayed(t *testing.T) {
 			End:     30 * time.Second,
 		}
 		if r := ordersDone(factsOf(nodes.Topology{}, h)); (r.Verdict == history.Fail) != fails {
-			t.Errorf("under %s, E13 is %v: %s", kind, r.Verdict, r.Reason)
+			t.Errorf("under %s, E13 got the unexpected verdict %v: %s", kind, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -47,7 +47,7 @@ func TestSlowPutsViolateTheLatencyBound(t *testing.T) {
 	for took, fails := range map[time.Duration]bool{atCore: false, atCore + time.Millisecond: true} {
 		r := latency(top, factsOf(nodes.Topology{}, repeated(p.KVPut{Key: unread}, p.Put{}, took)))
 		if (r.Verdict == history.Fail) != fails || fails && !strings.Contains(r.Reason, "writes to the store") {
-			t.Errorf("puts that take %s give %v: %s", took, r.Verdict, r.Reason)
+			t.Errorf("puts that take %s got an unexpected verdict or reason: %v: %s", took, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -60,7 +60,7 @@ func TestRunawayGuestsMustNotSlowDownOtherTenants(t *testing.T) {
 			h.Ops = append(h.Ops, history.Op{Node: "a1", In: p.Invoke{Tenant: runaway}, Call: h.Ops[i].Call, Outcome: history.Failed})
 		}
 		if r := isolated(factsOf(nodes.Topology{}, h)); r.Verdict != want {
-			t.Errorf("%s more give %v: %s", extra, r.Verdict, r.Reason)
+			t.Errorf("a slowdown of %s got the unexpected verdict %v: %s", extra, r.Verdict, r.Reason)
 		}
 	}
 }
@@ -72,7 +72,7 @@ func TestAPutMustNotSucceedInsideACut(t *testing.T) {
 		Cuts: []history.Link{{From: "a1", To: "b1"}, {From: "b1", To: "a1"}},
 	}}
 	if r := noWritesInCut(nodes.Topology{}).Checker.Check(h); r.Verdict != history.Fail {
-		t.Errorf("%v: %s", r.Verdict, r.Reason)
+		t.Errorf("E19 is %v, want fail: %s", r.Verdict, r.Reason)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestADrainCountsFromWhenItWasDefinitelyAcknowledged(t *testing.T) {
 		h := repeated(p.KVGet{}, p.Got{}, time.Millisecond)
 		h.Windows = windows
 		if r := withdrawn(factsOf(nodes.Topology{}, h)); r.Verdict != want {
-			t.Errorf("with %d faults, E11 is %v: %s", len(windows), r.Verdict, r.Reason)
+			t.Errorf("with %d faults, E11 got the unexpected verdict %v: %s", len(windows), r.Verdict, r.Reason)
 		}
 	}
 }

@@ -43,13 +43,13 @@ func TestGuestDispatchesOnFirstLetter(t *testing.T) {
 	} {
 		got, steps, err := run(t, m, memory, tc.body)
 		if got != tc.want || !errors.Is(err, tc.err) || steps > 1_000_000 {
-			t.Errorf("%s: %q, %v after %d steps; want %q, %v", tc.body, got, err, steps, tc.want, tc.err)
+			t.Errorf("body %s: got %q, %v after %d steps; want %q, %v", tc.body, got, err, steps, tc.want, tc.err)
 		}
 	}
 	memory.Unwiped = true
 	run(t, m, memory, "secret")
 	if got, _, _ := run(t, m, memory, "hello"); !strings.HasPrefix(got, leak+"secret") {
-		t.Errorf("a guest that finds another's memory says %q", got)
+		t.Errorf("guest with reused memory: got %q, want the leaked data", got)
 	}
 }
 
@@ -82,7 +82,7 @@ func TestCompilerRejectsCodeThatEscapesLimits(t *testing.T) {
 		{join(head, section(1, vector(join(0x60, vector(), vector()))), section(2, vector(join(text("edge"), text("exec"), 0, 0)))), "it imports edge.exec, which nobody offers"},
 	} {
 		if _, err := host.Compile(tc.module); err == nil || !strings.HasPrefix(err.Error(), tc.want) {
-			t.Errorf("%v; want %s", err, tc.want)
+			t.Errorf("Compile: got the error %v, want %s", err, tc.want)
 		}
 	}
 }

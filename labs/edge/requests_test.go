@@ -38,7 +38,7 @@ func TestImpossibleRequestsGetDefiniteRefusals(t *testing.T) {
 			edge.KVPut{Tenant: "t", Value: strings.Repeat("x", 256<<10+1)},
 		} {
 			if e := requesttest.Want[wire.Error](c, request); !e.Code.Definite() {
-				t.Errorf("%T got %v", request, e)
+				t.Errorf("%T: got %v, want a definite error", request, e)
 			}
 		}
 		c.Node = "ak"
@@ -60,7 +60,7 @@ func TestEdgeServerStopsFollowingRemovedControlNode(t *testing.T) {
 	requesttest.Want[edge.Put](c, edge.KVPut{Tenant: "t", Key: "k", Value: "v"})
 	c.Wait(4 * time.Second)
 	if got := requesttest.Want[edge.Got](c, edge.KVGet{Tenant: "t", Key: "k"}); got.Value != "v" {
-		t.Errorf("the read returned %+v", got)
+		t.Errorf("read after the removal: got %+v, want the value v", got)
 	}
 }
 
@@ -86,14 +86,14 @@ func TestObjectsDeduplicateCallsIndependently(t *testing.T) {
 	for _, object := range objects[:4] {
 		read := edge.Call{Tenant: "t", Object: object, ID: "c:2", Method: "read"}
 		if got := requesttest.Want[edge.Answered](c, read).Result; got != 7 {
-			t.Errorf("%s has %d, want 7", object, got)
+			t.Errorf("object %s: got %d, want 7", object, got)
 		}
 	}
 	requesttest.Want[edge.Answered](c, edge.Call{Tenant: "t", Object: "o1", ID: "c:9", Method: spreads})
 	requesttest.Want[edge.Answered](c, edge.Call{Tenant: "t", Object: "o2", ID: "c:8", Method: spreads})
 	dive := edge.Call{Tenant: "t", Object: "o5", ID: "a/b:1", Method: dives}
 	if got := requesttest.Want[edge.Answered](c, dive).Result; got != divesTo {
-		t.Errorf("the calls of a caller with a slash nested %d deep", got)
+		t.Errorf("caller with a slash: the calls nested %d deep, want 4", got)
 	}
 }
 
@@ -112,7 +112,7 @@ func TestMalformedAndGreedyModulesAreRefused(t *testing.T) {
 			section(7, vector(join(text("handle"), 0, 1))),
 			section(10, vector(body(code))))
 		if why := requesttest.Want[replicated.Refused](c, edge.Deploy{ID: id, Wasm: wasm}).Why; why != trap {
-			t.Errorf("%s: refused with %q", id, why)
+			t.Errorf("%s: got the refusal %q, want trap", id, why)
 		}
 	}
 }

@@ -13,9 +13,9 @@ func TestOldEntriesStoreNoDigest(t *testing.T) {
 	s.Do(nil, Deploy{ID: "a"})
 	s.Do(nil, releaseEntry{Deploy: &Deploy{ID: "a"}}) // a retry
 	if answer := s.Do(nil, Write{Puts: []KVPut{{}}}); answer != (Put{1}) {
-		t.Errorf("the session stores the reply %#v", answer)
+		t.Errorf("Write without a digest: got the reply %#v, want Put with index 1", answer)
 	}
 	if data, err := cbor.Marshal(s); err != nil || bytes.Contains(data, []byte("Digest")) {
-		t.Errorf("the state is %q, with the error %v", data, err)
+		t.Errorf("got the encoded state %q and error %v, want no Digest field and no error", data, err)
 	}
 }
