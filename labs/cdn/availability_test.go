@@ -43,7 +43,8 @@ func TestEdgesMustServeTheirCopiesWithoutTheCore(t *testing.T) {
 			f := factsFrom(ops...)
 			f.h.Members, f.h.Windows = members, []history.Window{w}
 			if r := servesCopies(f, w.Kind == cut.Kind); r.Verdict != want {
-				t.Errorf("under %s, gets with the outcome %s got the unexpected verdict %v: %s", w.Kind, outcome, r.Verdict, r.Reason)
+				t.Errorf("under %s, gets with the outcome %s got the unexpected verdict %v: %s",
+					w.Kind, outcome, r.Verdict, r.Reason)
 			}
 		}
 	}

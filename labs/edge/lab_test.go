@@ -68,7 +68,8 @@ func TestWriteFromPausedEdgeServerIsRefusedAsStraggler(t *testing.T) {
 	}
 	run := trial.Do(t, labs.Options{Seed: 1, Time: 62 * time.Second, Plan: plan})
 	if failed := run.Violations(); len(failed) > 0 || run.Reached[stragglerRefused] == 0 {
-		t.Errorf("got %d refused stragglers and the violations %v, want at least 1 and no violations", run.Reached[stragglerRefused], failed)
+		t.Errorf("got %d refused stragglers and the violations %v, want at least 1 and no violations",
+			run.Reached[stragglerRefused], failed)
 	}
 }
 

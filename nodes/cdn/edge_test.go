@@ -26,7 +26,8 @@ func TestStaleReplyDoesNotMixVersions(t *testing.T) {
 		}
 		env := &replyRecorder{}
 		if served := c.fromStale(env, j); served != (want == 1) || len(env.sent) != want {
-			t.Errorf("versions 1 and %d: got served = %t with %d replies, want %d replies", second, served, len(env.sent), want)
+			t.Errorf("versions 1 and %d: got served = %t with %d replies, want %d replies",
+				second, served, len(env.sent), want)
 		}
 	}
 }
