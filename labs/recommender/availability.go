@@ -103,7 +103,7 @@ func (f *facts) unreported() (all []string) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(reported)) {
 		if !reported[name] && slices.ContainsFunc(f.requested[name], func(x started) bool { return x.from < f.h.End }) {
-			all = append(all, "the report of experiment"+name)
+			all = append(all, "the report of experiment "+name)
 		}
 	}
 	return all

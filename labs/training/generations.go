@@ -207,7 +207,7 @@ func (f *facts) missingChunks() (all []string) {
 		for _, job := range slices.Sorted(maps.Keys(last)) {
 			for rank, sum := range last[job].sums {
 				if f.stored[training.Stored{Job: job, Step: last[job].step, Rank: rank, Sum: sum}][m.ID] <= wiped {
-					all = append(all, m.ID+" lacks a chunk of the last checkpoint of job"+job)
+					all = append(all, m.ID+" lacks a chunk of the last checkpoint of job "+job)
 					break
 				}
 			}

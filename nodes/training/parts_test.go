@@ -66,14 +66,13 @@ func TestEveryWorkerHasOnePart(t *testing.T) {
 		if len(workers) < Fewest || gone%7 > 0 && len(workers) < 11 {
 			continue
 		}
-		hosts, parts, ranks := place(workers), map[nodes.ID]model.Part{}, map[nodes.ID]int{}
+		hosts, parts := place(workers), map[nodes.ID]model.Part{}
 		for rank, id := range hosts {
 			if p, has := parts[id]; has && p != model.Of(rank) || !slices.Contains(workers, id) {
 				t.Fatalf("place(%v) put rank %d on %s, want a listed worker that hosts no other part; hosts: %v",
 					workers, rank, id, hosts)
 			}
 			parts[id] = model.Of(rank)
-			ranks[id]++
 		}
 		if len(parts) != len(workers) {
 			t.Fatalf("place(%v) used %d workers, want all; hosts: %v", workers, len(parts), hosts)
