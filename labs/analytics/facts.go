@@ -166,7 +166,7 @@ func (f *facts) batchesFromReplies() {
 	}
 }
 
-// openAtLeast returns a lower bound on the window that is open in a region at a time.
+// openAtLeast returns a lower bound on the window that is open in a region at the given time.
 func (f *facts) openAtLeast(region string, at time.Duration) (window int) {
 	for _, s := range f.sent {
 		if s.acked != nil && s.first.Region == region && s.acked.Return < at {
@@ -176,7 +176,7 @@ func (f *facts) openAtLeast(region string, at time.Duration) (window int) {
 	return window
 }
 
-// mayBeGone reports whether a region may have discarded a window by a time.
+// mayBeGone reports whether a region may have discarded a window by the given time.
 func (f *facts) mayBeGone(region string, window int, by time.Duration) bool {
 	for _, s := range f.sent {
 		if s.acked != nil && s.first.Region == region && s.first.Call > by {

@@ -30,14 +30,14 @@ const (
 	hasty    = 5 // percentage of queries, except about income, that name a window that may still be open
 )
 
-// A workload makes each client upload the events of some users and also send queries. Six clients from several regions
-// share each consumer.
+// A workload makes each client upload the events of some users and also send queries. The clients form three groups,
+// and the clients of a group share one consumer.
 type workload struct {
 	t       nodes.Topology
 	clients map[nodes.ID]*app
 	windows map[string]int // by region: the highest window that an acknowledgement has named
 	keys    map[string]map[nodes.ID][]byte
-	names   [3]int           // for each group of six clients: the number of its current consumer
+	names   [3]int           // for each group of clients: the number of its current consumer
 	roots   map[string][]int // by region: the sizes of the audit trail that proofs have shown
 	wrong   int              // number of invalid requests so far
 }

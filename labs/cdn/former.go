@@ -24,7 +24,7 @@ func (f *facts) formerBacklog(e *history.Event, elected time.Duration) bool {
 	return e.At < elected+backlogFor || !undelayed.Between(f.h, e.At, e.At) || f.lackedQuorum(e.Node, e.At)
 }
 
-// lackedQuorum reports whether a core node could not reach a majority of the core shortly before a time.
+// lackedQuorum reports whether a core node could not reach a majority of the core shortly before the given time.
 func (f *facts) lackedQuorum(node string, at time.Duration) bool {
 	voters, reached := cdn.Groups(f.t)[0].Voters, 0
 	for _, id := range voters {

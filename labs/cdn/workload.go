@@ -101,7 +101,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return w.edge(c, get), true
 }
 
-// get returns a user's next read. The read may be part of a burst, continue a film, or name a new object.
+// get returns a user's next read. The read is part of a burst, requests the next chunk of the large object (film) that
+// the user last read, or picks another object.
 func (w *workload) get(c *labs.Client) cdn.Get {
 	if w.asked%burstEvery == 0 {
 		n := w.asked / burstEvery

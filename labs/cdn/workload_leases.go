@@ -32,8 +32,8 @@ const (
 
 const (
 	pagesEach    = 4  // watched pages per publisher
-	publishOneIn = 12 // a publisher publishes in one of this many turns
-	purgeOneIn   = 40 // a purger purges in one of this many turns
+	publishOneIn = 12 // in each turn, a publisher publishes with probability 1/publishOneIn
+	purgeOneIn   = 40 // in each turn, a purger purges with probability 1/purgeOneIn
 
 	monitorWait   = 400 * time.Millisecond    // a monitor's timeout, which allows for a page that is not cached
 	stalledAfter  = 500 * time.Millisecond    // longer than a publish takes without faults

@@ -200,7 +200,7 @@ func (f *facts) wasReady(machine, service string, from, to time.Duration) bool {
 	})
 }
 
-// hasAt returns the replicas and volumes that a machine had last reported at a time.
+// hasAt returns the replicas and volumes that a machine had last reported at the given time.
 func (f *facts) hasAt(machine string, at time.Duration) (last p.Runs) {
 	for _, r := range f.runs[machine] {
 		if r.from <= at {

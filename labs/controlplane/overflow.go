@@ -105,7 +105,7 @@ func (f *facts) needlessHelp(region string) string {
 	return ""
 }
 
-// planAt returns the plan that a service had in a region at a time, or the zero Plan if it had none.
+// planAt returns the plan that a service had in a region at the given time, or the zero Plan if it had none.
 func (f *facts) planAt(region, service string, at time.Duration) (last p.Plan) {
 	for _, x := range f.plans[region+" "+service] {
 		if x.at <= at {
@@ -130,7 +130,7 @@ func (f *facts) roomy(not string, from, to time.Duration, size int) string {
 	return ""
 }
 
-// room returns the free capacity of each machine of a region at a time, according to the plans.
+// room returns the free capacity of each machine of a region at the given time, according to the plans.
 func (f *facts) room(region string, at time.Duration) (left []int) {
 	for range f.layout.Machines[region] {
 		left = append(left, p.Room)

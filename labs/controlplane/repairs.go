@@ -57,7 +57,7 @@ func breakerOpen(failed []time.Duration, at time.Duration) bool {
 	return n >= 3 && failed[n-1]-failed[n-3] <= p.BreakerFor && at-failed[n-1] < p.BreakerFor
 }
 
-// silent returns how many machines of a region the controllers must regard as silent at a time.
+// silent returns how many machines of a region the controllers must regard as silent at the given time.
 func (f *facts) silent(region string, at time.Duration) (n int) {
 	for _, id := range f.layout.Machines[region] {
 		if f.isOn("mute", region, noticed, at) || slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {

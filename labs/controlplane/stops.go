@@ -19,7 +19,7 @@ const (
 	stopsLeast = 10 // stops that a pass needs
 )
 
-// minimum returns how many replicas a service had to have at a time.
+// minimum returns how many replicas a service had to have at the given time.
 func (f *facts) minimum(region, service string, at time.Duration) int {
 	least := 0
 	for _, x := range f.plans[region+" "+service] {

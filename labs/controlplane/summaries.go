@@ -133,7 +133,7 @@ func (f *facts) replanned(region string, from, to time.Duration) bool {
 	return false
 }
 
-// load returns bounds on a region's load at a time, in percent of the capacity of its ready replicas.
+// load returns bounds on a region's load at the given time, in percent of the capacity of its ready replicas.
 func (f *facts) load(region string, at time.Duration) (least, most int) {
 	const span = 2 * time.Second
 	units, able := 0, 0

@@ -88,7 +88,7 @@ func (f *facts) lost() (all []string) {
 	return all
 }
 
-// mayHaveMoved reports whether a client or an administrator may have requested a move of an object by a time.
+// mayHaveMoved reports whether a client or an administrator may have requested a move of an object by the given time.
 func (f *facts) mayHaveMoved(object string, by time.Duration) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Form == "move" && w.Start <= by }) ||
 		slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
@@ -97,8 +97,8 @@ func (f *facts) mayHaveMoved(object string, by time.Duration) bool {
 		})
 }
 
-// region returns the region in which an object lives at a time, or "" if the object is about to move, is moving or has
-// just moved. Without events, the region is known only until the first request to move the object.
+// region returns the region in which an object lives at the given time, or "" if the object is about to move, is moving
+// or has just moved. Without events, the region is known only until the first request to move the object.
 func (f *facts) region(object string, at time.Duration) string {
 	if len(f.h.Events) == 0 && f.mayHaveMoved(object, at+patience) {
 		return ""

@@ -292,8 +292,8 @@ func (f *facts) puts() map[string][]change {
 	return puts
 }
 
-// above returns a function that gives the highest number in any reply before a time. That function must be called with
-// non-decreasing times.
+// above returns a function that gives the highest number in any reply before the given time. That function must be
+// called with non-decreasing times.
 func (f *facts) above(number func(*history.Op) uint64) func(by time.Duration) uint64 {
 	var shown []change
 	for i := range f.h.Ops {

@@ -89,7 +89,8 @@ func latency(t nodes.Topology, f *facts) history.Result {
 	return checker.All{checker.Func(func(*history.History) history.Result { return f.inTime() }), local, calls, puts}.Check(f.h)
 }
 
-// isolated judges E18 by comparing requests that follow a runaway guest at their PoP with the other requests.
+// isolated judges E18. It compares the p99 latency of two groups of fault-free requests: those that started less than
+// besideFor after a call to a runaway program at the same PoP, and all others.
 func isolated(f *facts) history.Result {
 	ran := map[string][]time.Duration{} // by PoP: when runaway guests were called
 	for i := range f.h.Ops {

@@ -134,8 +134,8 @@ func right(f *facts) history.Result {
 			}
 		}
 		no, isNo := op.Out.(replicated.Refused)
-		// A PoP keeps its copy on disk. Once it has learnt of a release, only a loss of data can justify a reply that
-		// it knows none.
+		// A PoP keeps its copy on disk. Once a PoP has received a release, only a loss of data can justify a reply that
+		// it has no release.
 		if later, wait := op.Out.(replicated.NotNow); wait && op.Phase != history.WarmUp && slices.Contains(unknowing, later.Why) && f.hadRelease(op) && !f.forgot(op) {
 			return history.Refuted([]int{i}, "%s was rejected with %q, although no node had lost data", describe(op), later.Why)
 		}

@@ -148,8 +148,8 @@ func (f *facts) stuckJobs() (left []string) {
 	return left
 }
 
-// backlog returns a message for the first shard whose outbox, after recovery, holds more edge copies than recent writes
-// explain.
+// backlog returns a message for the first shard whose outbox, after recovery, holds more edge updates than recent
+// writes explain.
 func backlog(h *history.History) []string {
 	const recently, spare = 2 * time.Second, 20
 	for _, e := range h.Events {

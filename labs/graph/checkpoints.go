@@ -113,8 +113,8 @@ func (l limits) redone(f *facts) history.Result {
 	return judging.EnoughInFault(r, failures, 1, "jobs lost a node while no other fault was active")
 }
 
-// progressBefore returns the highest step of the attempts before the given one, and the time at which a later attempt
-// reached that step again. The time is math.MaxInt64 if no attempt did.
+// progressBefore returns the highest step that the job reached before the given attempt, and the time at which the
+// given attempt or a later one reached that step again. The time is math.MaxInt64 if the job never did.
 func (j *job) progressBefore(attempt int) (reached int, regained time.Duration) {
 	regained = math.MaxInt64
 	for _, s := range j.steps {

@@ -85,7 +85,7 @@ func rejections(f *facts) history.Result {
 	return judging.Enough(r, no, 10, "requests were invalid")
 }
 
-// mayHaveExpired reports whether enough later jobs may have run by a time for a job's result to be discarded.
+// mayHaveExpired reports whether enough later jobs may have run by the given time for a job's result to be discarded.
 func (f *facts) mayHaveExpired(job string, by time.Duration) bool {
 	runs := f.runs()
 	i := slices.IndexFunc(runs, func(op *history.Op) bool { return op.Out.(graph.Running).Job == job })

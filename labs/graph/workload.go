@@ -25,7 +25,7 @@ const (
 	poolDrops = 13
 
 	analysts = 3  // the number of clients that run jobs: the first one of each region
-	idle     = 12 // while no job runs, one in idle requests of an analyst starts a job
+	idle     = 12 // while no job runs, an analyst's request starts a job with probability 1/idle
 
 	sampled    = 40 // vertices whose values a client reads from each result
 	earlyDrops = 8  // vertices that are dropped at a higher rate, so that a short run has enough drops

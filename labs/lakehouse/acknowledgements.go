@@ -53,7 +53,7 @@ func acknowledged(f *facts) history.Result {
 	return judging.Enough(r, commits+operations, 20, "commits and admin operations were acknowledged")
 }
 
-// onlyAttempt reports whether op is the only request for its commit that any engine got before a time.
+// onlyAttempt reports whether op is the only request for its commit that any engine got before the given time.
 func (f *facts) onlyAttempt(op *history.Op, before time.Duration) bool {
 	other := slices.ContainsFunc(f.commits[commitOf(op.In)], func(o *history.Op) bool { return o != op && o.Call <= before })
 	return !other && op.Return-op.Call < commitWait && judging.FaultFree{Of: judging.Repeats}.During(f.h, op)

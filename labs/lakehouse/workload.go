@@ -29,8 +29,8 @@ const (
 	together = 10
 	aDay     = 6 * together // sale numbers per day
 	recent   = 12           // number of recent queries that are kept for repetition
-	// aged is the minimum age of an old query that is repeated. The maximum is 2.25 times that, so some of their
-	// snapshots have expired.
+	// aged sets the age of the old queries that are repeated. The target age is random, from aged to 2.25 times aged,
+	// so some of their snapshots have expired.
 	aged = l.Kept * 2 / 3
 	// over is the delay before a commit with an unknown outcome is retried. By then it has been applied or aborted.
 	over = l.Open + 3*time.Second
@@ -128,7 +128,8 @@ func (w *workload) again(c *labs.Client) any {
 	return x.ask()
 }
 
-// old returns a repetition of a query that was answered at least aged ago, if there is one that old.
+// old picks a random target age of at least aged, and returns a repetition of the oldest answered query that does not
+// exceed that age. Ages count back from the last answered query.
 func (w *workload) old(c *labs.Client) any {
 	from := w.past[len(w.past)-1].when - aged - time.Duration(c.Rand.Int64N(int64(aged*5/4)))
 	i, _ := slices.BinarySearchFunc(w.past, from, func(x pinned, at time.Duration) int { return cmp.Compare(x.when, at) })

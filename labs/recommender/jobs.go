@@ -112,7 +112,7 @@ func (f *facts) handed() history.Result {
 	return history.Passed("training jobs were reassigned only during faults")
 }
 
-// silenced reports whether a fault may have kept a trainer's messages from the registry shortly before a time.
+// silenced reports whether a fault may have kept a trainer's messages from the registry shortly before the given time.
 func (f *facts) silenced(trainer nodes.ID, at time.Duration) bool {
 	concerns := func(id string) bool { return nodes.ID(id) == trainer || core.Has(nodes.ID(id)) }
 	hits := func(w history.Window) bool {

@@ -113,7 +113,8 @@ func rollbackHolds(f *facts) history.Result {
 	return judging.Enough(res, served, 100, "recommendations were made while no fault was active")
 }
 
-// modelOf returns the model that an experiment assigns to a user at a time, or "" if the user gets the default model.
+// modelOf returns the model that an experiment assigns to a user at the given time, or "" if the user gets the default
+// model.
 func (f *facts) modelOf(user string, at time.Duration) string {
 	for _, x := range f.started {
 		if v, in := x.variantOf(user); in && x.from <= at && at <= x.to {

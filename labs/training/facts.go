@@ -211,7 +211,7 @@ func (f *facts) generation(number int) *generation {
 	return f.generations[number-1]
 }
 
-// savedBy returns the step of a job's last checkpoint that was complete at a time, or 0.
+// savedBy returns the step of a job's last checkpoint that was complete at the given time, or 0.
 func (f *facts) savedBy(job string, at time.Duration) (step int) {
 	for _, c := range f.kept {
 		if c.job == job && c.at <= at {
@@ -221,7 +221,7 @@ func (f *facts) savedBy(job string, at time.Duration) (step int) {
 	return step
 }
 
-// during returns the generation that was current at a time, or nil.
+// during returns the generation that was current at the given time, or nil.
 func (f *facts) during(at time.Duration) (last *generation) {
 	for _, g := range f.generations {
 		if g.at <= at {
@@ -231,7 +231,7 @@ func (f *facts) during(at time.Duration) (last *generation) {
 	return last
 }
 
-// by returns the last step that all ranks of the generation had done by a time.
+// by returns the last step that all ranks of the generation had done by the given time.
 func (g *generation) by(at time.Duration) int {
 	n, _ := slices.BinarySearch(g.done, at+1)
 	return g.From + n

@@ -84,8 +84,8 @@ func (f *facts) connected() (all []span) {
 	return all
 }
 
-// connectedAt reports whether four workers, two stores and two coordinators can reach each other at a time. It is false
-// while any fault delays or loses messages.
+// connectedAt reports whether four workers, two stores and two coordinators can reach each other at the given time. It
+// is false while any fault delays or loses messages.
 func (f *facts) connectedAt(at time.Duration) bool {
 	gone, cuts := map[string]bool{}, map[history.Link]bool{}
 	for _, w := range f.h.Windows {
@@ -139,8 +139,8 @@ func (f *facts) connectedAt(at time.Duration) bool {
 	return workers >= training.Fewest && others[coordinator] >= 2 && others[store] >= 2
 }
 
-// leaderless reports whether a coordinator failed, or was cut off from another, shortly before a time. If it was the
-// leader, no checkpoint completed for a while, so a worker's failure loses more steps.
+// leaderless reports whether a coordinator failed, or was cut off from another, within f.resumes before the given time.
+// If that coordinator was the leader, no checkpoint completed for a while, so a worker's failure loses more steps.
 func (f *facts) leaderless(at time.Duration) bool {
 	leads := func(id string) bool { return id[0] == coordinator }
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
@@ -168,7 +168,7 @@ func (f *facts) waits() (all []span) {
 	return all
 }
 
-// open reports whether any accepted job was unfinished at a time.
+// open reports whether any accepted job was unfinished at the given time.
 func (f *facts) open(at time.Duration) bool {
 	queued, _ := slices.BinarySearch(f.queued, at+1)
 	over, _ := slices.BinarySearch(f.over, at+1)

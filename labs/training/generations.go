@@ -88,7 +88,7 @@ func inTurn(f *facts) history.Result {
 		"jobs preempted a job of lower priority")
 }
 
-// limitAt returns the limit on workers that was in force at a time.
+// limitAt returns the limit on workers that was in force at the given time.
 func (f *facts) limitAt(at time.Duration) limit {
 	last := limit{workers: training.Most}
 	for _, l := range f.limits {
@@ -182,7 +182,8 @@ func (f *facts) idle() []string {
 	return nil
 }
 
-// missingChunks names the stores that lack a part of a job's last checkpoint at the end of the run.
+// missingChunks names the stores that lack a chunk of a job's last checkpoint at the end of the run. It ignores
+// checkpoints from the last 4 s, and returns nil unless the network, stores and coordinators were fault-free then.
 func (f *facts) missingChunks() (all []string) {
 	due := f.h.End - 4*time.Second
 	if !f.faultFree(due, f.h.End, isServer) {

@@ -27,7 +27,7 @@ func (f *facts) steady(from, to time.Duration) *generation {
 	return g
 }
 
-// endedBy reports whether the generation had done the last step of its job by a time.
+// endedBy reports whether the generation had done the last step of its job by the given time.
 func (g *generation) endedBy(at time.Duration) bool { return g.over > 0 && g.over <= at }
 
 func upToDate(f *facts) history.Result {

@@ -58,7 +58,7 @@ func System() nodes.System {
 			return ""
 		},
 
-		DigestEvery: 4, // few requests are asked of a region
+		DigestEvery: 4, // a region's log gets few entries
 
 		Requests: []any{Batch{}, Secret{}, Announce{}, Pay{}, Count{}, Pair{}, Close{}, Keys{}, Proof{}},
 		Bodies: []any{

@@ -95,7 +95,7 @@ func Split(r *rand.Rand, id string, keys map[nodes.ID][]byte, buckets []int) (s 
 				data, err := split[j].MarshalBinary()
 				must(err)
 				if bucket < 0 && j == 0 {
-					data[0] ^= 1 // one more in the first bucket, or one fewer
+					data[0] ^= 1 // changes the first bucket's count by 1
 				}
 				shares[at] = append(shares[at], data)
 			}

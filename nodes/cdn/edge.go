@@ -63,8 +63,8 @@ func (c *cache) get(env nodes.Env, client nodes.ID, b Get) {
 	c.foresee(env, j)
 }
 
-// begin starts a round of gathering the parts of a body. It requests only the first part, whose header gives the size
-// of the body. After roundsMost rounds, it replies NotNow instead.
+// begin starts a round of gathering the parts of a body. It requests only the first part of the requested range, whose
+// header gives the size of the body. After roundsMost rounds, it replies NotNow instead.
 func (c *cache) begin(env nodes.Env, j *job) {
 	j.round++
 	j.parts, j.source, j.asked = map[int]*Part{}, "edge", 1

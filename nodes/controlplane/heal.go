@@ -161,7 +161,7 @@ func (c *controller) learn(env nodes.Env, id nodes.ID) {
 // and drills come last.
 func (c *controller) mend(env nodes.Env, s *state) {
 	now := c.clock + int64(c.ticks-c.leadFrom)*controllerTick.Milliseconds()
-	if behind := s.Clock - now; behind > 0 { // it took the lead before it had all of the log
+	if behind := s.Clock - now; behind > 0 { // this node became leader before it had applied the whole log
 		c.clock, now = c.clock+behind, s.Clock
 	}
 	if len(s.Repairs) > 0 && c.bug != silenceIsDeath {

@@ -55,7 +55,8 @@ func (s *shard) drop(env nodes.Env, n int, stamp uint64) {
 	}
 }
 
-// post applies a copy at once if its community is in this shard. Otherwise it appends the copy to the outbox.
+// post applies an edge update at once if this shard holds the update's community. Otherwise it appends the update to
+// the outbox, for delivery to another shard.
 func (s *shard) post(env nodes.Env, c Copy) {
 	if s.Parts[c.community()] != nil {
 		s.take(env, c)
@@ -66,8 +67,8 @@ func (s *shard) post(env nodes.Env, c Copy) {
 	s.Outbox = append(s.Outbox, c)
 }
 
-// community returns the community that must apply the copy: that of the source for a cut, and otherwise that of the
-// target.
+// community returns the community that must apply the edge update: that of the source for a cut, and otherwise that of
+// the target.
 func (c Copy) community() int {
 	if c.Cut {
 		return CommunityOf(c.From)
@@ -75,7 +76,7 @@ func (c Copy) community() int {
 	return CommunityOf(c.To)
 }
 
-// take applies a copy. Copies may arrive late, more than once and in any order.
+// take applies an edge update. Updates may arrive late, more than once and in any order.
 func (s *shard) take(env nodes.Env, c Copy) {
 	p := s.Parts[c.community()]
 	if c.Cut {

@@ -16,8 +16,8 @@ import (
 // A past holds a shard's Stamp and Last at the previous call of Holds.
 type past struct{ stamp, last uint64 }
 
-// Holds panics if the timestamp or the copy counter has decreased, if a community is both here and recorded as moved, or
-// if the outbox is out of order.
+// Holds panics if the timestamp or the counter of edge updates has decreased, if a community is both here and recorded
+// as moved, or if the outbox is out of order.
 func (s *shard) Holds() {
 	if s.Stamp < s.stamp || s.Last < s.last {
 		panic(fmt.Sprintf("graph: shard %s went backwards: from timestamp %d and edge update %d to timestamp %d and "+
@@ -75,7 +75,8 @@ func (s *shard) checkVertex(n int, old, v *Vertex) {
 	if old.Dropped > 0 && slices.ContainsFunc(v.Back, func(e Edge) bool { return e.Died == 0 && !slices.Contains(old.Back, e) }) {
 		panic(fmt.Sprintf("graph: an edge leads to vertex %d, which was dropped", n))
 	}
-	// Back keeps one record per source, even after an unlink. Otherwise a late copy of the link would revive the edge.
+	// Back keeps one record per source, even after an unlink. Otherwise a late update for the link would revive the
+	// edge.
 	if len(v.Back) < len(old.Back) {
 		panic(fmt.Sprintf("graph: vertex %d lost the record of an incoming edge", n))
 	}
@@ -280,7 +281,7 @@ func (x *saves) checkDisk(log nodes.Log) {
 // A Tally is the event in which a replica of a shard or of S periodically reports the checksum of its state.
 type Tally struct {
 	replicated.StateDigest
-	Waiting int `json:"waiting,omitempty"` // the number of copies in the shard's outbox
+	Waiting int `json:"waiting,omitempty"` // the number of edge updates in the shard's outbox
 }
 
 func tally(d replicated.StateDigest, s replicated.State) any {

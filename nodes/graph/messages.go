@@ -75,7 +75,7 @@ type (
 		Community int    `json:"community" doc:"The community."`
 		To        string `json:"to" doc:"The destination shard."`
 	}
-	// Checkpoint requests an extra checkpoint of the running job, after its next step.
+	// Checkpoint requests an extra checkpoint of the running job, at the start of its next step.
 	Checkpoint struct{}
 )
 
@@ -102,10 +102,10 @@ type (
 		Community int    `json:"community"`
 		List      []Copy `json:"list"`
 	}
-	// A Copy notifies an edge's target that the edge was linked or unlinked. If Cut is set, it instead makes the edge's
-	// source remove the edge, because the target was dropped.
+	// A Copy is an edge update. It notifies an edge's target that the edge was linked or unlinked. If Cut is set, it
+	// instead makes the edge's source remove the edge, because the target was dropped.
 	Copy struct {
-		Number uint64 `json:"number"` // identifies the copy in the sender's outbox
+		Number uint64 `json:"number"` // identifies the update in the sender's outbox
 		From   int    `json:"from"`
 		To     int    `json:"to"`
 		Weight int64  `json:"weight"`
@@ -113,7 +113,7 @@ type (
 		Linked bool   `json:"linked"`
 		Cut    bool   `json:"cut,omitempty"`
 	}
-	// Sent removes acknowledged copies from the outbox.
+	// Sent removes acknowledged edge updates from the outbox.
 	Sent struct {
 		Numbers []uint64 `json:"numbers"`
 	}

@@ -21,7 +21,7 @@ type shard struct {
 	Left   map[int]string // by community: the shard to which it moved from here
 	Moves  map[int]int    // by community: the number of the last move that brought it here
 	Outbox []Copy
-	Last   uint64 // the number of the last copy
+	Last   uint64 // the number of the last edge update that was added to the outbox
 	Job    int    // the number of the last job that sent Open
 	Gone   []Edge // the vertices that were dropped here, with the timestamp in Died
 	Total  uint64 // the running checksum of the stored vertices, so that Sum need not read them all

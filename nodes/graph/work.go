@@ -11,7 +11,7 @@ import (
 
 const (
 	againTicks = 4 // ticks after which an unanswered request is repeated
-	clearTicks = 8 // ticks between two removals of acknowledged copies from the outbox
+	clearTicks = 8 // ticks between two removals of acknowledged edge updates from the outbox
 	savesNeed  = 2 // nodes that must store a shard's checkpoint
 )
 
@@ -38,7 +38,7 @@ type worker struct {
 	begins  *Go                  // the command of an attempt that waits for its checkpoint
 	since   int                  // ticks for which begins has waited
 	copies  map[int]bool         // the communities with a Copies request in flight
-	taken   map[uint64]bool      // by number: acknowledged copies that are still in the outbox
+	taken   map[uint64]bool      // by number: acknowledged edge updates that are still in the outbox
 	clears  int                  // ticks since the last call of clear
 }
 
@@ -58,14 +58,14 @@ func (w *worker) Busy() bool { return true }
 
 func (w *worker) tell(env nodes.Env, message any) { w.l.Node.Tell(env, leaderFor(message), message) }
 
-// Applied sends new copies as soon as a log entry adds them to the outbox.
+// Applied sends new edge updates as soon as a log entry adds them to the outbox.
 func (w *worker) Applied(env nodes.Env) {
 	if len(w.s.Outbox) > 0 {
 		w.post(env)
 	}
 }
 
-// post sends the unacknowledged copies in the outbox. At most one request is in flight for each community.
+// post sends the unacknowledged edge updates in the outbox. At most one request is in flight for each community.
 func (w *worker) post(env nodes.Env) {
 	of := map[int][]Copy{}
 	var order []int
@@ -87,7 +87,7 @@ func (w *worker) post(env nodes.Env) {
 			}
 			delete(w.copies, to)
 			if _, ok := answer.(Entered); !ok {
-				return // the next tick sends the copies again
+				return // the next tick sends the updates again
 			}
 			for _, c := range of[to] {
 				w.taken[c.Number] = true
@@ -97,8 +97,8 @@ func (w *worker) post(env nodes.Env) {
 	}
 }
 
-// clear proposes to remove the acknowledged copies from the outbox. It removes many in one entry, because no request
-// waits for the removal.
+// clear proposes to remove the acknowledged edge updates from the outbox. It removes many in one entry, because no
+// request waits for the removal.
 func (w *worker) clear(env nodes.Env) {
 	w.clears = 0
 	var numbers []uint64
@@ -296,8 +296,8 @@ func (w *worker) step(env nodes.Env, b Go) {
 	w.report(env)
 }
 
-// Tick resends copies, removes acknowledged ones, and requests missing batches and checkpoints again. It reports Lost if
-// no node supplies a checkpoint within CheckpointWait.
+// Tick resends edge updates, removes acknowledged ones, and requests missing batches and checkpoints again. It reports
+// Lost if no node supplies a checkpoint within CheckpointWait.
 func (w *worker) Tick(env nodes.Env) {
 	w.ticks++
 	if len(w.s.Outbox) > 0 {

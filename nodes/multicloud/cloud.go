@@ -13,8 +13,8 @@ import (
 const (
 	cloudTick   = 500 * time.Millisecond
 	listsEach   = 4  // ticks between refreshes of the listing of aws, which thus lags by up to 2 s
-	losesEach   = 12 // one in this many replies is lost
-	busyEach    = 40 // one in this many calls is throttled
+	losesEach   = 12 // a reply is lost with probability 1/losesEach
+	busyEach    = 40 // a call is throttled with probability 1/busyEach
 	makesLeast  = 400 * time.Millisecond
 	makesSpread = 1200 * time.Millisecond
 )

@@ -99,7 +99,7 @@ func (d *leader) begin(env nodes.Env, lasts map[string]int) {
 		job.Positions = append(job.Positions, lasts[region])
 		all += lasts[region]
 	}
-	if all >= fewest && d.s.Job == nil { // some regions may have been asked twice
+	if all >= fewest && d.s.Job == nil { // a repeated poll of the regions may already have started a job
 		d.silent = 0
 		d.l.Propose(env, replicated.Asker{}, Begin{job})
 	}

@@ -144,7 +144,8 @@ func (t *Tally) add(steps int, err error) {
 	t.count(steps, 1)
 }
 
-// report sends the server's entry, loaded versions and results to all controllers.
+// report sends a [Report] to all controllers: the latest log entry that the server has adopted, the versions that it
+// has loaded, and its results in the current rollout step.
 func (s *server) report(env nodes.Env) {
 	if s.p.Entry == 0 || s.stopped() {
 		return

@@ -26,7 +26,7 @@ type exchange struct {
 	added    int     // the number of pieces added to total
 	moved    [Slots]bool
 	lettered bool
-	sent     int // bytes of gradients that this rank has sent in this step
+	sent     int // bytes of gradients that this rank has sent to other slots in this step
 }
 
 // shard returns the range of a part's own weights that the given slot updates.

@@ -214,6 +214,6 @@ type (
 		Oldest     int    `json:"oldest"`            // the oldest generation of any piece that the step used
 		Late       int    `json:"late,omitempty"`    // outdated pieces that the worker dropped since its last Stepped
 		Held       int    `json:"held"`              // the peak number of values in the worker's memory
-		Sent       int    `json:"sent"`              // the bytes of gradients that the rank sent
+		Sent       int    `json:"sent"`              // the bytes of gradients that the rank sent to other slots
 	}
 )
