@@ -1,6 +1,24 @@
-// Package checker checks histories. It does not depend on how a history was produced: it has no access to nodes or
-// clocks, and sees a fault only as a [history.Window]. Each file holds one checker. A checker's View function
-// translates the requests and replies of the system under test into the checker's own types.
+// Package checker decides whether a history of client operations satisfies a guarantee.
+//
+// A [Checker] turns a [history.History] into a [history.Result], which has a verdict and its reason. A checker has no
+// access to nodes or clocks, and sees a fault only as a [history.Window]. It therefore works with the history of any
+// system.
+//
+// To check your own requests and replies, record them with a [history.Recorder], fill in a checker's struct, and call
+// its Check method. Most checkers have a View function, which translates an operation into the checker's own types:
+//
+//	unique := checker.Unique[int]{View: func(op *history.Op) (int, bool) { n, ok := op.Out.(int); return n, ok }}
+//	result := unique.Check(recorder.History())
+//
+// These are the main checkers:
+//   - [Linearizable] checks objects against a sequential model.
+//   - [Isolation] checks transactions against an isolation level.
+//   - [Durable] checks that no acknowledged append is lost.
+//   - [Availability] checks that requests are served during faults, and [Recovery] that they are served afterwards.
+//   - [Func] turns your own function into a checker.
+//
+// To check a file in Jepsen's format, find a [Model] with [ModelNamed], and pass the operations from [history.ReadAny]
+// to [Model.Judge]. The command "lab check --model" uses these models.
 package checker
 
 import "faultlab/checker/history"

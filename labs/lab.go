@@ -1,5 +1,29 @@
-// Package labs defines and runs labs. A lab consists of a system, its topology, the workload of its clients, and its guarantees.
-// The package connects nodes, nemesis and checkers. It imports no runtime: any implementation of [Cluster] will do.
+// Package labs runs a distributed system under faults, and judges the history that its clients record.
+//
+// A [Lab] describes a test: the system's nodes, their topology, the [Workload] of the clients, and each [Guarantee]
+// with its checker. [Options] has the arguments of one run, such as the seed and the faults. A [Run] has the resulting
+// history, and a verdict on each guarantee.
+//
+// Start with these three calls:
+//   - [Do] performs one run. A violation is not an error: read Run.Verdict and Run.Judged.
+//   - [DoSet] runs consecutive seeds, and returns a [Set] with their overall verdict.
+//   - [Shrink] reduces a failed run to the faults and the load that its failure needs.
+//
+// The package imports no runtime. Options.Start returns any implementation of [Cluster], such as the simulator in
+// [faultlab/nodes/cluster/sim]:
+//
+//	run, err := labs.Do(ctx, lab, labs.Options{
+//		Seed:    1,
+//		Nemesis: []string{"partition"},
+//		Start:   func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
+//	})
+//
+// [Run.Save] writes a run folder, and [Load] reads one and judges it again. [Run.Again] returns the options that
+// replay a run.
+//
+// Package [faultlab/labs/designs] lists the built-in labs. To write a lab, start from testdata/register, which is a
+// complete lab in one file. For a system that is built on [faultlab/nodes/replicated], functions such as [Grouped],
+// [Told] and [Recovers] supply parts of the Lab; see docs/develop/adding-a-design.md.
 package labs
 
 import (

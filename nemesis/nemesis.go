@@ -1,6 +1,21 @@
-// Package nemesis generates faults and injects them. Random choices are made when a Schedule is generated. From then on a fault
-// is plain data that can be printed, saved, replayed and shrunk. The package depends on no system and no runtime: a runtime is
-// any value with the capabilities (Links, Processes, ...) that a Kind requires.
+// Package nemesis generates faults and injects them into a cluster.
+//
+// A [Fault] says which failure hits which nodes, when, and for how long. A [Schedule] is the list of a run's faults.
+// A [Kind], such as "partition", defines how its faults are generated and injected, and [Kinds] lists the kinds.
+// A [Ground] describes the possible targets: the nodes, their consensus groups and their roles.
+//
+// A run uses the package in three steps. Package labs does them for its callers.
+//  1. [Draw] generates a schedule from a random source and specs such as "kill:one:for=3s". Alternatively, [ReadPlan]
+//     reads a schedule from a file, and [Schedule.Validate] checks it.
+//  2. [Play] injects and heals the faults on a [Target], which is a running cluster. It reports the actual times and
+//     the effect of each fault as a [Window].
+//  3. [Player.HealAll] ends the schedule.
+//
+// Random choices are made when a schedule is generated. From then on a fault is plain data that can be printed, saved,
+// replayed and shrunk.
+//
+// The package depends on no system and no runtime. A cluster is any value with the capabilities that a Kind requires,
+// such as [Links] or [Processes]. To add a kind of fault, follow docs/develop/extending.md.
 package nemesis
 
 import (

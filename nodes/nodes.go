@@ -1,6 +1,20 @@
-// Package nodes defines a node: a state machine that is started, receives messages, is woken by timers, and has effects only
-// through its Env. The package is the contract between a system (the code under test) and the runtimes that host it. It does
-// not depend on faults or checkers, and does no I/O.
+// Package nodes is the contract between a system under test and the runtimes that host it.
+//
+// A [Node] is a state machine with three methods: Start runs at each boot, Receive handles a [Message], and Wake
+// handles a timer. A node has effects only through its [Env], which sends messages, sets timers, and provides a clock,
+// random numbers and a [Disk]. The same node therefore runs in the simulator, as a process and in a container.
+//
+// To run a system:
+//  1. Implement [Node].
+//  2. Describe the implementation in a [System], with the constructor of its nodes and the types of its messages.
+//  3. Put the system and a [Topology], which lists the nodes, into a [Spec]. Pass the Spec to a runtime, such as
+//     [faultlab/nodes/cluster/sim.Start].
+//
+// The package's example does that for a durable counter. For a system that uses Raft, start from
+// [faultlab/nodes/replicated], which implements Node around your state machine. Package [faultlab/labs] adds clients,
+// faults and checkers.
+//
+// This package does not depend on faults or checkers, and does no I/O.
 package nodes
 
 import (

@@ -155,7 +155,11 @@ func (r Result) Summarized(format string, args ...any) Result {
 // Passed returns a result with the verdict Pass and a formatted reason.
 func Passed(format string, args ...any) Result { return result(Pass, format, args) }
 
-// Doubted returns a result with the verdict Undetermined ("unknown"): the guarantee could have been judged, but was not.
+// Doubted returns a plain result with the verdict Undetermined ("unknown"), as when the evidence is ambiguous or a budget
+// has run out. Use [Scarce] if the only cause is a lack of samples.
+//
+// Despite its name, Doubted does not set Result.Doubt. That field marks a suspected violation, which the manual and
+// labs.Run.Doubted call a doubted failure.
 func Doubted(format string, args ...any) Result { return result(Undetermined, format, args) }
 
 // Scarce returns a result that is Undetermined for lack of samples. See Result.Chance.
@@ -178,7 +182,7 @@ func (r Result) As(anomaly string) Result {
 	return r
 }
 
-// Skipped returns a result with the verdict NotJudged.
+// Skipped returns a result with the verdict NotJudged, for a run about which the guarantee makes no claim.
 func Skipped(format string, args ...any) Result { return result(NotJudged, format, args) }
 
 func result(v Verdict, format string, args []any) Result {
