@@ -8,8 +8,8 @@ import (
 	"faultlab/nodes"
 )
 
-// Kinds lists all kinds of fault. To add one, write its file and append it here. Appending keeps the faults that existing seeds
-// generate for the other kinds.
+// Kinds lists all kinds of fault. To add one, follow docs/develop/extending.md, and append it here. Appending keeps the faults
+// that existing seeds generate for the other kinds.
 var Kinds = []Kind{
 	partition, kill, powerLoss, pause, slow, reorder, loss, lostReply, clock,
 	duplicate, corrupt, clog, restartAll, wipe, disk, ops, membership, upgrade, clientCrash, duplicateSubmit, starve,

@@ -102,9 +102,13 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 	},
 	"to report | use": func(t *testing.T, rows [][]string) {
 		for _, row := range rows {
-			name := strings.TrimPrefix(strings.Trim(row[1], "`"), "Result.")
-			if _, ok := reflect.TypeFor[history.Result]().MethodByName(name); !ok {
-				t.Errorf("history.Result has no method %s", name)
+			owner, name, _ := strings.Cut(strings.Trim(row[1], "`"), ".")
+			_, exists := reflect.TypeFor[history.Result]().MethodByName(name)
+			if owner == "history" {
+				exists = strings.Contains(read(t, "checker/history/verdict.go"), "\nfunc "+name+"(")
+			}
+			if !exists {
+				t.Errorf("there is no function or method %s", row[1])
 			}
 		}
 	},

@@ -96,7 +96,8 @@ func (p Progress) effectEnd(w history.Window) time.Duration {
 	return end
 }
 
-// apply adds the effects of a fault to an epoch.
+// apply adds the effects of a fault to an epoch. A kind without a case makes every node unreliable, which exempts all
+// requests during the fault. A new kind of fault therefore needs a case here.
 func (p Progress) apply(w history.Window, e *epoch, members []history.Member, maxLoss int) {
 	setNodes := func(ids []string, c condition) {
 		for _, id := range ids {
