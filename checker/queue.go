@@ -44,6 +44,8 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 	values := map[V]*queuedValue{}
 	var order []V
 	vanished, drained := 0, false
+	// First count the enqueues of each value. An enqueue with an unknown outcome allows a dequeue, but only an
+	// acknowledged one requires it.
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		q, ok := c.View(op)
@@ -69,6 +71,7 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 			p.acked++
 		}
 	}
+	// Then match each dequeued value with its enqueues.
 	came := 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -77,6 +80,8 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 		case !ok || q.Enqueue:
 			continue
 		case op.Outcome == history.Unknown:
+			// The reply may have been lost after the queue removed a value. Such a drain explains any number of missing
+			// values. Such a dequeue explains one, unless its values are known and are counted below.
 			if drained = drained || q.Drain; !q.Drain && len(q.Dequeued) == 0 {
 				vanished++
 			}
@@ -90,8 +95,10 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 			case p == nil:
 				return history.Refuted([]int{op.Index}, "%s dequeued %v, which no client enqueued", name(op), v).As("phantom")
 			case p.tried == 0:
+				// Every enqueue of the value definitely failed.
 				return history.Refuted(indices(h, p.in, i), "%s dequeued %v, which %s failed to enqueue", name(op), v, name(&h.Ops[p.in])).As("aborted-read")
 			case op.Before(&h.Ops[p.in]):
+				// The dequeue returned before the first enqueue that could have taken effect was called.
 				return history.Refuted(indices(h, p.in, i), "%s dequeued %v before it was enqueued", name(op), v).As("phantom")
 			}
 			if p.came++; p.came > p.tried && !c.Duplicates {
@@ -102,10 +109,12 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 			}
 		}
 	}
+	// Finally count the acknowledged values that were never dequeued.
 	lost, first := 0, -1
 	for _, v := range order {
 		p := values[v]
 		want := p.acked
+		// With at-least-once delivery, one dequeue suffices even for a value that was acknowledged twice.
 		if c.Duplicates && !c.each {
 			want = min(1, want)
 		}
@@ -118,9 +127,12 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 	r := history.Passed("every acknowledged value was dequeued (%s)", plural(came, "value"))
 	switch {
 	case lost > vanished && !drained:
+		// More values are missing than the dequeues of unknown outcome can explain.
 		q, _ := c.View(&h.Ops[first])
 		r = history.Refuted([]int{h.Ops[first].Index}, "%s enqueued %v and was acknowledged, but it was never dequeued%s", name(&h.Ops[first]), q.Value, others(lost-1, "value")).As("lost")
 	case c.Ordered && c.disorder(h, order, values, &r):
+		// disorder has stored the violation in r. It precedes the next case, because it is certain even if the loss is
+		// not.
 	case lost > 0:
 		by := plural(vanished, "dequeue")
 		if drained {

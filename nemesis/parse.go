@@ -70,6 +70,8 @@ func (g Ground) Parse(spec string) (Kind, string, error) {
 // parse is like [Ground.Parse], but does not check that the fault has a valid target and trigger.
 func (g Ground) parse(spec string) (Kind, string, error) {
 	words, own := splitSpec(spec), g.services().Faults
+	// A saved run names a user-defined fault "custom:NAME". Drop that prefix, unless the user has a fault called
+	// "custom".
 	if words[0] == Custom && len(words) > 1 && own[Custom] == nil {
 		words = words[1:]
 	}
@@ -77,13 +79,16 @@ func (g Ground) parse(spec string) (Kind, string, error) {
 	k, known := Find(name)
 	form := ""
 	if _, defined := own[name]; defined {
+		// The user's own fault takes precedence over a built-in one, which may be younger than the compose file.
 		k, form = custom(), name
 	} else if !known || name == Custom {
 		all := slices.Concat(slices.Sorted(maps.Keys(own)), names())
 		return Kind{}, "", fmt.Errorf("%q is not a fault: use one of %s", name, strings.Join(all, ", "))
 	} else if k.operates() && g.policy().OwnFaults {
+		// The forms of ops and membership are a design's admin operations, which a compose file does not have.
 		return Kind{}, "", fmt.Errorf("%s is only for built-in designs: define the operation in x-lab.faults", name)
 	}
+	// The words before the first option are at most one form and one target, in either order.
 	var aim target
 	for ; len(rest) > 0 && !strings.Contains(rest[0], "="); rest = rest[1:] {
 		word := rest[0]
@@ -94,14 +99,18 @@ func (g Ground) parse(spec string) (Kind, string, error) {
 		case isForm && form == "":
 			form = word
 		case form != "" && (k.operates() || len(g.Topology.Members) == 0):
+			// An admin operation takes no target. Without a topology, no word can be recognized as one.
 			err = errors.New("only options such as for=4s may follow the form")
 		case isForm && (word != Leader || !g.isRole(word)):
+			// A second form is an error. The exception is "leader" if it is also a role, and so can be the target.
 			err = fmt.Errorf("%s and %s are both forms: use one of them", form, word)
 		case k.operates() || len(g.Topology.Members) == 0 && !g.isName(word):
+			// The word cannot be a target, so report it as a misspelled form.
 			return Kind{}, "", fmt.Errorf("%s has no form %q: use one of %s", name, word, g.forms(k))
 		case aim.word != "":
 			err = fmt.Errorf("join two targets with a plus sign, as in %s+%s", aim.word, word)
 		default:
+			// The word must be a target. If it is unknown, the user may have meant a form, so the error lists those too.
 			if aim, err = g.target(word); errors.Is(err, errUnknownName) {
 				err = fmt.Errorf("%w; the forms of %s are %s", err, name, g.forms(k))
 			}
@@ -110,6 +119,7 @@ func (g Ground) parse(spec string) (Kind, string, error) {
 			return Kind{}, "", fmt.Errorf("%s: %w", spec, err)
 		}
 	}
+	// Services upgrade to another image, and not to another program.
 	if k.Name == upgrade.Name && g.policy().Images {
 		k.Options = []Option{optionImage}
 	}
@@ -117,6 +127,7 @@ func (g Ground) parse(spec string) (Kind, string, error) {
 	if err != nil {
 		return Kind{}, "", err
 	}
+	// Some options belong to one form. For example, delay= selects disk:slow, and contradicts disk:full.
 	if k.implies != nil && form != "" {
 		if implied, only := k.implies(set); only && form != implied {
 			return Kind{}, "", fmt.Errorf("%s: these options apply only to %s:%s", spec, k.Name, implied)

@@ -19,14 +19,19 @@ func (f Fault) String() string { return f.Onset() + " for " + rounded(f.For) }
 
 // Onset is like [Fault.String], without the duration.
 func (f Fault) Onset() string {
+	// Empty words are dropped at the end.
 	words := []string{rounded(f.At), f.Kind, f.Form}
 	if f.Kind == Custom {
+		// The form is the name that the user gave the fault, so the kind adds nothing.
 		words[1] = ""
 	} else if f.Form == strings.ReplaceAll(join(f.Nodes), " ", "+") {
+		// A spec such as partition:a1+b1 may store its target as the form. The nodes are named below.
 		words[2] = ""
 	}
+	// A fault may describe its target in several ways. Use the first of these that it has.
 	switch {
 	case f.Role != "":
+		// The role makes a form such as "leader" redundant. The nodes that had the role follow, if they are known.
 		if f.Form == "leader" || f.Form == "role" || f.Form == f.Role {
 			words[2] = ""
 		}
@@ -35,10 +40,12 @@ func (f Fault) Onset() string {
 			words = append(words, "("+join(f.Nodes)+")")
 		}
 	case f.Group != "" && len(f.Nodes) == 0:
+		// This case and the next are admin operations on a group.
 		words = append(words, f.Group)
 	case f.Group != "":
 		words = append(words, join(f.Nodes), "of", f.Group)
 	case f.Aim != "":
+		// A label such as "C" for a region is shorter than the list of its nodes.
 		words = append(words, f.Aim)
 	case len(f.Nodes) > 0:
 		words = append(words, join(f.Nodes))
@@ -47,6 +54,7 @@ func (f Fault) Onset() string {
 	case len(f.Links) > 1:
 		words = append(words, fmt.Sprintf("%d links", len(f.Links)))
 	}
+	// Each of the remaining fields belongs to a few kinds, and appears only if it is set.
 	if d := f.Damage; d != nil && d.Delay > 0 {
 		words = append(words, "by "+rounded(d.Delay))
 	}
@@ -62,6 +70,7 @@ func (f Fault) Onset() string {
 	if f.Status != 0 {
 		words = append(words, fmt.Sprint("with ", f.Status))
 	}
+	// Both 0 and 1000 mean all requests.
 	if f.PerMille%1000 != 0 {
 		words = append(words, fmt.Sprintf("hitting %d‰", f.PerMille))
 	}
@@ -93,6 +102,7 @@ func (f Fault) Onset() string {
 		}
 		if q.Delay > 0 || q.Jitter > 0 {
 			by := "by " + rounded(q.Delay) + " to " + rounded(q.Delay+q.Jitter)
+			// With a distribution, Delay is the mean and not the minimum.
 			if q.Spread != nodes.Constant {
 				by = "by about " + rounded(q.Delay) + ", " + string(q.Spread)
 			}

@@ -243,16 +243,20 @@ const (
 
 var memberNames = [...]string{"index", "client", "call", "return", "outcome", "at", "node", "event"}
 
+// op reads the next line as the operation with the given index. last is the call time of the previous operation. It returns
+// io.EOF after the last line.
 func (p *parser) op(index int, last time.Duration) (op Op, err error) {
 	s, has, callAt := &p.s, 0, 0
 	var late LateReply
 	err = p.object(func(name []byte) bool {
 		s.space()
+		// An error about a value points to its start.
 		from := s.i
 		switch string(name) {
 		case "format":
 			return p.format()
 		case "index":
+			// Results cite operations by index, so a missing, repeated or moved line is an error.
 			has |= hasIndex
 			n, ok := s.integer()
 			if ok && n != int64(index) {
@@ -274,6 +278,8 @@ func (p *parser) op(index int, last time.Duration) (op Op, err error) {
 		case "client_fault":
 			return p.name(&op.ClientFault)
 		case "late_node":
+			// The three late fields describe a reply that came after the timeout. They may be in any order, so op.Late is
+			// set only after the whole line has been read.
 			return p.name(&late.Node)
 		case "late_at":
 			return p.time(&late.At)
@@ -304,6 +310,7 @@ func (p *parser) op(index int, last time.Duration) (op Op, err error) {
 			if !ok {
 				return false
 			}
+			// The phase is optional, and may be empty.
 			for _, ph := range [...]Phase{Safety, Recovery, Final, WarmUp, ""} {
 				if string(b) == string(ph) {
 					op.Phase = ph
@@ -312,12 +319,14 @@ func (p *parser) op(index int, last time.Duration) (op Op, err error) {
 			}
 			return s.failAt(from, `"warm-up", "safety", "recovery" or "final"`)
 		}
+		// Skip an unknown field, which a later version may have added.
 		_, ok := s.value()
 		return ok
 	})
 	if err == nil {
 		err = p.missing(has, hasIndex|hasClient|hasCall|hasReturn|hasOutcome)
 	}
+	// Checkers rely on the call order, for example in binary searches.
 	if err == nil && op.Call < last {
 		s.failAt(callAt, "a call no earlier than that of the previous line, since operations are sorted by call time")
 		err = s.err
@@ -325,6 +334,7 @@ func (p *parser) op(index int, last time.Duration) (op Op, err error) {
 	if late.Out != nil {
 		op.Late = new(late)
 	}
+	// No reply can precede its request, whether it was late or not.
 	if err == nil && (op.Return < op.Call || op.Late != nil && late.At < op.Call) {
 		s.failAt(callAt, "a call no later than the return")
 		err = s.err

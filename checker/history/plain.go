@@ -54,6 +54,7 @@ type place struct{ line, column int32 }
 
 // inJepsen implements [InJepsen]. The positions and the origin are nil unless the operations were read from a file.
 func inJepsen(ops []Op, at []place, from *Origin) []Op {
+	// The first pass finds the keys that hold lists. A read alone does not show whether its key is a list or a register.
 	lists := map[string]bool{}
 	for i := range ops {
 		in, _ := ops[i].In.(Value)
@@ -75,10 +76,13 @@ func inJepsen(ops []Op, at []place, from *Origin) []Op {
 		if at != nil {
 			j.Line, j.Col = at[i].line, at[i].column
 		}
+		// j is the invocation and a the completion. Both keep their original body; see [Jepsen.Body].
 		a := j
 		bodies[i] = [2]Value{in, out}
 		j.body, a.body = &bodies[i][0], &bodies[i][1]
 		if steps := in.Get("ops"); steps.Kind == List {
+			// A transaction. If the history has lists, microOps drops all other steps, and a transaction without a
+			// remaining step is dropped too.
 			j.Value = microOps(steps, Value{}, lists)
 			a.Value = microOps(steps, out.Get("results"), lists)
 			if len(j.Value.list) < len(steps.items()) && from != nil {
@@ -91,6 +95,7 @@ func inJepsen(ops []Op, at []place, from *Origin) []Op {
 		} else if f, asked, answer, is := ofLogs(in, out); is {
 			j.F, a.F, j.Value, a.Value = f, f, asked, answer
 		} else {
+			// Any other request. The completion repeats the invocation's value, unless the reply has its own.
 			asked, _ := argument(in)
 			j.Value = keyed(in, asked)
 			a.Value = j.Value
@@ -102,15 +107,21 @@ func inJepsen(ops []Op, at []place, from *Origin) []Op {
 			switch key := out.Get("key"); {
 			case !answered:
 			case declines(out):
+				// A reply such as {"ok":false} to a compare-and-set becomes the value false.
 				a.Value = keyed(in, Value{Kind: Bool})
 			case members > 0 && key.Kind != Nil:
+				// The reply's own key is kept, even if it differs from the request's.
 				a.Value = pairOf(key, answer)
 			case members > 0:
 				a.Value = keyed(in, answer)
 			case out.Kind != Map || !message && asked.Kind == Nil && len(out.list) > 0:
+				// The reply itself is the value: it is not an object, or it is a map without a type in reply to a request
+				// without a value, such as the balances that a read returns.
 				a.Value = keyed(in, out)
 			}
 		}
+		// A reply of the wrong type, such as read_ok to a write, must not pass as the request's result. The completion
+		// gets the reply's function, so that the mismatch stays visible.
 		if f, other := repliesTo(in, out); other && op.Outcome == OK && !errorIsResult(in, out) {
 			a.F = f
 		}

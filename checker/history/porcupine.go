@@ -205,11 +205,15 @@ func (c *porcupineCall) result(answered *Jepsen, etcd bool, o *Origin) Outcome {
 	reads := f == "get" || f == "read"
 	writes := slices.Contains([]string{"put", "write", "append", "delete", "enqueue", "push", "add", "remove"}, f)
 	if answered.Value = c.output; c.output.Kind != Map {
+		// An output that is not a struct is the value itself. For a write, 0 or "" only means that the output was not
+		// set, but false says that the write had no effect.
 		if writes && c.output.Kind != Bool && c.output.zero() {
 			answered.Value = Value{}
 		}
 		return OK
 	}
+	// A model usually has one output struct for all functions, so the fields that a function does not use have zero
+	// values.
 	out := fieldsOf(c.output)
 	value, _ := out.take("value", "val")
 	failure, _ := out.take("err", "error")
@@ -218,29 +222,41 @@ func (c *porcupineCall) result(answered *Jepsen, etcd bool, o *Origin) Outcome {
 	done, hasDone := out.take("ok", "success", "swapped")
 	version, hasVersion := out.take("version")
 	out.ignore("Output", o)
+	// A versioned put is checked against the versions that reads return.
 	if reads && hasVersion {
 		answered.More = &Value{Kind: Map, list: []Value{Word("version"), version}}
 	}
 	switch why := failure.Text(); {
 	case !unknown.zero():
+		// The client itself has marked the outcome as unknown, as in Porcupine's etcd model.
 		return Unknown
 	case why == "ErrNoKey" && reads:
+		// In MIT 6.5840, this error is a result: the key does not exist.
 		value = Value{}
 	case (why == "ErrVersion" || why == "ErrNoKey") && f == "put":
+		// The put's condition was false, so it had no effect.
 		value = Value{Kind: Bool}
 	case !failure.zero() && !strings.EqualFold(why, "ok"):
+		// Any other error, such as ErrMaybe or a timeout, does not say whether the operation took effect. "OK" is no
+		// error.
 		o.note(errorUnknown, c.at.Line)
 		return Unknown
 	case (f == "cas" || f == "acquire" || f == "release") && hasDone:
+		// The result of a conditional operation is whether it succeeded.
 		value = done
 	case reads && hasFound && found.zero():
+		// The key does not exist, whatever the field Value holds.
 		value = Value{}
 	case reads && !hasFound && hasDone && done.zero() && value.zero():
+		// Without a field Found, a false Ok means a missing key, as in a lookup in a Go map. If the read has a value, Ok
+		// is just unused.
 		o.note(notOKMissing, c.at.Line)
 		value = Value{}
 	case writes && hasDone && done.zero() && !etcd:
+		// The write was refused. In the etcd model, only a cas sets Ok, so it is false for every write.
 		value = done
 	case writes && value.zero():
+		// The write has left the field Value unset.
 		value = Value{}
 	}
 	answered.Value = value

@@ -93,17 +93,22 @@ func (j *judge) firstRequest(h *history.History, home string, i int) (asked time
 	return asked, forced
 }
 
-// promotionWaits judges Q37.
+// promotionWaits judges Q37, which limits the wait of a promotion that is not forced from both sides:
+//   - A promotion that completes before its timeout must have every acknowledged record of the old region.
+//   - A promotion must complete within waitsMost if the old region is cut off.
 func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
 	f := j.facts(h)
 	all := f.promotionRequests()
 	waited := 0
+	// The lower limit. Only the timeout allows a promotion to give up on the old region and to lose its records.
 	for _, home := range j.regions {
 		for i, p := range f.promotions[home] {
 			asked, now := j.firstRequest(h, home, i)
 			_, gained := timerError(h, asked, p.at)
+			// Skip a promotion without a known request, because its wait has no start. A forced promotion need not wait.
+			// A promotion may also have reached its timeout, which comes earlier on a fast clock.
 			if asked < 0 || now || p.at+gained > asked+j.waitsLeast() {
 				continue
 			}
@@ -111,9 +116,11 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 			for k := range h.Ops[:f.since(p.at)] {
 				op := &h.Ops[k]
 				out, ok := op.Out.(q.SendOK)
+				// Only the generation that this promotion ends matters. An earlier promotion may have lost older records.
 				if !ok || homeOf(out.Shard) != home || generationOf(out.Shard)+1 != p.Generation {
 					continue
 				}
+				// The last record of the send must be within the end that the promotion declared for its shard.
 				if last := out.Seq + uint64(len(op.In.(q.Send).Values)) - 1; p.ends[out.Shard] < last {
 					return refute(h, []int{k},
 						"got offset %d of shard %s, but the failover to region %s completed without that record "+
@@ -123,25 +130,36 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 			}
 		}
 	}
+	// The upper limit. A promotion must not wait indefinitely for a region that cannot answer.
 	for i, r := range all {
+		// Only a client's valid request for an unforced failover counts. The keyspace of a request by the nemesis is
+		// unknown, and a request for the home region gives the keyspace back.
 		if r.op < 0 || r.now || r.to == r.home || isInvalid(h.Ops[r.op].In) {
 			continue
 		}
 		served, _ := f.served(r.home, r.from)
+		// Nothing has to change if the target already serves the keyspace. A request without a reply may never have
+		// arrived. If the region may still be working on an earlier request, the wait did not start with this one.
 		if served == r.to || h.Ops[r.op].Out == nil || slices.ContainsFunc(all[:i], func(o request) bool { return o.may(r.home, r.to) && o.until > r.from-j.movesFor() }) {
 			continue
 		}
+		// A slow clock delays the timeout, and so extends the limit.
 		lost, _ := timerError(h, r.from, r.from+j.waitsMost())
 		limit := j.waitsMost() + lost
+		// Collect the faults during the wait. Include those that ended just before it, because a group may still be
+		// electing its leader.
 		var around []history.Window
 		for _, w := range withoutClocks(h) {
 			if w.Start < r.from+limit && w.End > r.from-j.failover {
 				around = append(around, w)
 			}
 		}
+		// The limit needs a single fault that lasts for the whole wait. A second fault could stall the new region or the
+		// directory. If the cut heals, the old region answers again, and the promotion waits for its records.
 		if len(around) == 0 || tally.Case(lastingCut, len(around) > 1 || around[0].Start > r.from || around[0].End < r.from+limit) {
 			continue
 		}
+		// That fault must cut off the serving region, and not another one.
 		if cut, ok := labs.OnlyCutOff(h.Members, around, nil); !ok || cut != served {
 			continue
 		}

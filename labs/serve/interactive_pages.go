@@ -270,6 +270,7 @@ func (h *hand) parseOrder(words []string, form url.Values, allowed allowList) (o
 	return o, err
 }
 
+// parse returns the action of a command that [Server.order] lists. spec is the text of the form field "fault".
 func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs.Helm) error, error) {
 	if len(words) == 0 {
 		return nil, errors.New("the request has no command")
@@ -284,10 +285,13 @@ func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs
 	case name == "isolate" && len(args) == 1:
 		return strike(nemesis.Fault{Kind: "partition", Form: "one-node", Nodes: []nodes.ID{nodes.ID(args[0])}}), nil
 	case name == "cut" && len(args) == 2:
+		// Only the direction from the first node to the second is cut.
 		return strike(nemesis.Fault{Kind: "partition", Form: "one-way", Links: []nodes.Link{{From: nodes.ID(args[0]), To: nodes.ID(args[1])}}}), nil
 	case name == "partition" && len(args) == 3 && args[0] == "link":
+		// Both directions are cut. This case must precede the next one, which would take "link" for a kind of location.
 		return strike(nemesis.Fault{Kind: name, Form: "link", Nodes: []nodes.ID{nodes.ID(args[1]), nodes.ID(args[2])}}), nil
 	case (name == "partition" || name == "kill") && len(args) > 1:
+		// The fault hits all nodes of a region or a zone, whose name may have several words.
 		f := nemesis.Fault{Kind: name, Form: args[0], Aim: strings.Join(args[1:], " ")}
 		for _, m := range h.State().Topology.Members {
 			if f.Form == "region" && m.Region == f.Aim || f.Form == "zone" && m.Zone == f.Aim {
@@ -299,6 +303,7 @@ func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs
 		}
 		return strike(f), nil
 	case name == "heal" && len(args) == 1:
+		// The page numbers the faults from 1. For "all", n is 0 and matches no fault.
 		n, err := strconv.Atoi(args[0])
 		if err != nil && args[0] != "all" {
 			return nil, fmt.Errorf("there is no fault %q", args[0])
@@ -307,10 +312,12 @@ func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs
 			var errs []error
 			all, _ := helm.Faults()
 			for i, f := range all {
+				// An idle period is stored as a fault, but healing all faults must not start the load.
 				if args[0] == "all" && !f.Is(nemesis.ManualIdle) || i == n-1 {
 					errs = append(errs, helm.Heal(i))
 				}
 			}
+			// A service that has exited by itself has no fault to heal, so it needs a restart.
 			if args[0] == "all" {
 				_, err := h.console.restartExited()
 				errs = append(errs, err)
@@ -318,10 +325,12 @@ func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs
 			return errors.Join(errs...)
 		}, nil
 	case name == "fault" && spec != "":
+		// A typed spec may name a program or an image, which the allow list must permit.
 		return func(helm *labs.Helm) error { return h.inject(helm, spec, allowed) }, nil
 	case name == "fault":
 		return nil, errors.New("name a fault, as in slow:region:delay=200ms")
 	case name == "speed":
+		// In the simulator, parseForPlayground has already handled this command.
 		return nil, errors.New("only the simulator can change its speed")
 	case name == "end":
 		return h.end, nil

@@ -79,6 +79,8 @@ func rejection(out any) (why string, rejects bool) {
 
 // invalid returns why a request must be rejected in any state of the ledger, or "" if it is valid.
 func (j *judge) invalid(in any) string {
+	// The name of a client or an account starts with its shard, so the layout alone shows whether that shard exists.
+	// Whether a payment or an account exists depends on the state, and is not decided here.
 	shard := func(of string) string {
 		if name := ledger.Shard(of); j.layout.shard(name) == nil {
 			return fmt.Sprintf("there is no shard %q", name)
@@ -89,6 +91,7 @@ func (j *judge) invalid(in any) string {
 	case s.Pay:
 		return cmp.Or(shard(in.Client), j.badPayment(&in))
 	case s.Reverse:
+		// A client may reverse only its own payments, which its own shard has accepted.
 		if in.Key == "" || ledger.Home(in.Payment) != ledger.Shard(in.Client) {
 			return "the reversal has no key, or names no payment of the client's shard"
 		}
@@ -105,6 +108,7 @@ func (j *judge) invalid(in any) string {
 	case s.GetBalance:
 		return shard(in.Account)
 	case s.GetStatement:
+		// An AsOf of 0 means the node's newest entry, so it fits any start.
 		if in.AsOf > 0 && in.From > in.AsOf {
 			return "the range ends before it starts"
 		}
@@ -116,6 +120,7 @@ func (j *judge) invalid(in any) string {
 	case s.GetProof:
 		return shard(in.Shard)
 	case s.GetConsistency:
+		// A consistency proof shows that a non-empty tree is a prefix of a tree that is at least as large.
 		if in.Old < 1 || in.Old > in.New {
 			return "the old size is 0 or larger than the new size"
 		}
@@ -125,10 +130,12 @@ func (j *judge) invalid(in any) string {
 	case s.TakeSnapshot:
 		return shard(in.Shard)
 	case s.CloseWindow:
+		// Whether a future window exists depends on the state, but no run reaches farWindow.
 		if len(j.layout.of(in.Region)) == 0 || in.Window >= farWindow {
 			return fmt.Sprintf("there is no window %d of %q", in.Window, in.Region)
 		}
 	case s.Plant:
+		// A discrepancy is a difference between the books of two shards.
 		if in.With == in.Shard || in.Item == "" || in.Amount == 0 {
 			return "an injected discrepancy needs another shard, a name and an amount"
 		}

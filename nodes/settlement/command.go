@@ -83,7 +83,10 @@ const (
 // keptPrefix and the value of KeptSegments may precede a command's first octet, which has no flag left. No deed is 0.
 const keptPrefix = 0
 
+// pack encodes or decodes a command, depending on the direction of p. Logs of earlier versions must still decode, so each
+// later field is optional: a flag or a prefix announces it, or it comes last.
 func (c *command) pack(p *pack.Pack) {
+	// For encoding, build the first octet from the deed and the flags. Decoding overwrites it below.
 	first := byte(c.Do)
 	if c.Offsets != nil {
 		first |= hasOffsets
@@ -94,6 +97,8 @@ func (c *command) pack(p *pack.Pack) {
 	if c.KeyPeriod != 0 {
 		first |= hasKeyPeriod
 	}
+	// The leading octet is either the first octet itself, or keptPrefix. After that prefix come KeptSegments and then the
+	// first octet.
 	lead := first
 	if c.KeptSegments != 0 {
 		lead = keptPrefix
@@ -105,6 +110,7 @@ func (c *command) pack(p *pack.Pack) {
 	} else {
 		first = lead
 	}
+	// From here on, first has the same value in both directions.
 	c.Do = deed(first &^ (hasOffsets | isStrict | hasKeyPeriod))
 	c.Strict = first&isStrict != 0
 	p.Signed(&c.Now)
@@ -129,6 +135,7 @@ func (c *command) pack(p *pack.Pack) {
 	case screen:
 		p.Text(&c.Region)
 		pack.Name(p, &c.Verdict)
+		// Without published rules, and in older logs, the command ends after the verdict.
 		if c.Version > 0 || p.Reading() && p.Left() {
 			p.Number(&c.Version)
 			p.Flag(&c.Report)
@@ -153,6 +160,7 @@ func (c *command) pack(p *pack.Pack) {
 		p.Signed(&c.Amount)
 	case forget, match:
 		pack.List(p, &c.IDs, packText)
+		// An empty second list is omitted, so the command may end after IDs.
 		if len(c.Unconfirmed) > 0 || p.Reading() && p.Left() {
 			pack.List(p, &c.Unconfirmed, packText)
 		}
@@ -161,12 +169,14 @@ func (c *command) pack(p *pack.Pack) {
 		p.Sum(&c.Agreed.Sum)
 	case adopt:
 		pack.Optional(p, &c.Rules, (*Rules).pack)
+		// Rules that use no newer field keep the encoding of earlier versions.
 		if c.Rules.extended() || p.Reading() && p.Left() {
 			c.Rules.packExtension(p)
 		}
 	case export:
 		p.Number(&c.Base)
 	case expireNext:
+		// The rest has the layout of expire.
 		p.Number(&c.Previous)
 		fallthrough
 	case expire:

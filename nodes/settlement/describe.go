@@ -13,12 +13,15 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// description is [replicated.Design.Describe].
+// description is [replicated.Design.Describe]. It gives a message, event or log record one line of text for traces. Keys
+// has the payments, accounts and idempotency keys by which lab explain follows a request through the system.
 func description(v any) (d nodes.Description) {
 	switch v := v.(type) {
 	case *command:
+		// An entry of a shard's Raft log.
 		return v.description()
 	case Pay:
+		// The client does not know the payment's name yet, so the idempotency key and the accounts identify the request.
 		d = describe.Text("%d from %s to %s (%s, key %s)", v.Amount, v.From, v.To, v.Client, v.Key)
 		if d.Keys = describe.AddKeys(nil, v.Key, v.From, v.To); v.Quote != nil {
 			d.Text += ", quote " + v.Quote.ID
@@ -49,6 +52,7 @@ func description(v any) (d nodes.Description) {
 	case PriceQuote:
 		d = describe.Text("%s to %s for %s, as of %s", v.From, v.To, v.Client, timeText(v.AsOf))
 	case Priced:
+		// The reply has either a quote, or the reason why there is none.
 		if d.Text = "no quote" + whyText(v.Why); v.Quote != nil {
 			d.Text = v.Quote.text()
 		}
@@ -72,6 +76,7 @@ func description(v any) (d nodes.Description) {
 		d.Text = fmt.Sprintf("segment %d, %s", v.Segment, d.Text) +
 			describe.If(len(v.Leaves) > 0, fmt.Sprintf(", %d leaf hashes", len(v.Leaves)))
 	case Prepare:
+		// This case and the next four are the two-phase commit between shards. They all have the payment's name as a key.
 		d = v.Order.description()
 	case Vote:
 		if d = onPayment(v.Payment, "is reserved in %s: yes", v.Participant); !v.Yes {
@@ -95,12 +100,15 @@ func description(v any) (d nodes.Description) {
 	case Notified:
 		d = onPayment(v.Payment, "is %s", v.State)
 	case Digest:
+		// Digest and Scanned also occur in an idle ledger, so they are routine.
 		d.Text, d.Group, d.Routine = fmt.Sprintf("state checksum %s after entry %d", describe.Sum(v.Sum), v.Index), v.Shard, true
 	case Scanned:
 		d.Group, d.Routine = v.Shard, true
 	case nodes.LogRecord:
+		// A write to a disk. Only the records of the ledger's own logs are described here.
 		return recordDescription(v)
 	case replicated.SavedState:
+		// A snapshot is too large to show, so the text only counts its content.
 		var s saved
 		pack.Share(v.Data, s.pack)
 		d = describe.Text("%s, the idempotency keys of %s",

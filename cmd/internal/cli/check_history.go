@@ -120,6 +120,8 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 		}
 		ok = true
 	}
+	// A name such as serializable is an isolation level. It belongs in --consistency, because --model must also say which
+	// operations the history has.
 	if !ok && txn.KnownModel(q.model) {
 		return m, question, usage.Errorf("%s is a consistency model for transactions: use --model list-append "+
 			"--consistency %s, or the same with --model rw-register", q.model, txn.Plain(q.model))
@@ -127,6 +129,7 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 	if !ok {
 		return m, question, usage.Errorf("%s", usage.Unknown("model", q.model, modelNames()))
 	}
+	// This flag replaces the model, so it comes before the checks that use the model.
 	if q.negativeBalances {
 		if m, ok = m.WithNegativeBalances(); !ok {
 			return m, question, usage.Errorf("--negative-balances is for the model bank, not %s", m.Name)
@@ -138,6 +141,7 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 			return m, question, usage.Errorf("--initial %s: expected a number, a word, null, "+
 				"or an object such as {\"x\":0,\"y\":0}", q.initial)
 		}
+		// A counter or a bank cannot start with every value. Report that before any file is read.
 		if err := m.Begins(v); err != nil {
 			return m, question, usage.Errorf("--initial %s: %w", q.initial, err)
 		}
@@ -152,6 +156,7 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 	if q.failedCAS != "nothing" && q.failedCAS != "mismatch" {
 		return m, question, usage.Errorf("%s", usage.Unknown("--failed-cas", q.failedCAS, []string{"nothing", "mismatch"}))
 	}
+	// Refuse the flags that the model would ignore. Otherwise a pass would seem to cover a property that was not checked.
 	transactional := len(q.consistency) > 0 || q.linearizable || q.sequential || q.wfr
 	if transactional && !m.Transactions {
 		return m, question, usage.Errorf("--consistency, --linearizable-keys, "+
@@ -166,6 +171,7 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 			return m, question, usage.Errorf("%s", usage.Unknown("consistency model", name, txn.Models()))
 		}
 	}
+	// The user may write an anomaly in any case, or as an EDN keyword. The checker needs the model's own spelling.
 	anomalies := make([]string, len(q.anomalies))
 	for i, name := range q.anomalies {
 		at := slices.IndexFunc(m.Anomalies, func(known string) bool { return txn.Plain(known) == txn.Plain(name) })
