@@ -17,13 +17,13 @@ import (
 	"testing"
 )
 
-// This file holds the rules of the house that a compiler does not: who may import whom, what a system may not touch,
-// and what must be said of every package and name.
+// This file checks the repository's rules that the compiler does not: the allowed imports between packages, the
+// determinism of the systems under test, and the doc comments of packages and exported names.
 
 const module = "faultlab/"
 
-// arrows says what of this module each folder may import; the first row that matches counts. A star is any one name.
-// Tests are free to import what they test against.
+// arrows lists the packages of this module that each folder may import. The first matching row applies. A star matches
+// one element of a path. Test files may import any package.
 var arrows = []struct {
 	folder string
 	may    []string
@@ -103,11 +103,13 @@ var arrows = []struct {
 	{"nodes", nil},
 }
 
-// What a system may not import: it acts on the world through its Env alone, or a run could not be repeated.
+// outside lists the packages that a system under test may not import, including their subpackages. A node must have
+// effects only through its Env, because otherwise a run would not be deterministic.
 var outside = []string{"os", "net", "sync", "context", "math/rand", "crypto/rand", "runtime", "syscall", "log", "plugin", "unsafe"}
 
-// What a system may take from those packages nevertheless: generators that somebody seeded, tables that are worked out once,
-// the end of what another library holds, room that is used again, and a string of bytes that never change.
+// harmless lists the names in those packages that a system may still use, because they keep a run deterministic. They
+// provide seeded generators, tables that are computed once, reused buffers, the release of another library's resources,
+// and strings that share immutable bytes.
 var harmless = map[string][]string{
 	"math/rand/v2": {"Rand", "New", "PCG", "NewPCG", "ChaCha8", "NewChaCha8"},
 	"sync":         {"OnceValue", "Pool"},
@@ -115,18 +117,19 @@ var harmless = map[string][]string{
 	"unsafe":       {"String", "SliceData"},
 }
 
-// The files that may do something at the start of the program: they undo what a library does there.
+// unasked lists the files that may have an init function, because their code must run during package initialization.
 var unasked = []string{
 	"nodes/cluster/docker/nameless/nameless.go", "nodes/cluster/docker/start.go", "labs/compose/internal/client/launch/launch.go",
 }
 
-// The functions of package time that read a clock or wait on one.
+// clocks lists the functions of package time that read the real clock or wait for it.
 var clocks = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTicker", "NewTimer"}
 
-// A file is one Go file: its folder and name from the root of the module, with slashes, and its text.
+// A file is a Go source file. Its name is a slash-separated path from the module's root.
 type file struct{ name, text string }
 
-// untidy says how these files break the rules of the house, one sentence for each breach, in the order of the files.
+// untidy returns one message for each violation of the rules, in the order of the files. The messages about missing
+// package comments come last.
 func untidy(files []file) []string {
 	var says []string
 	set := token.NewFileSet()
@@ -143,7 +146,7 @@ func untidy(files []file) []string {
 		}
 		test := strings.HasSuffix(f.name, "_test.go")
 		if slices.Contains([]string{"util", "utils", "common", "helper", "helpers", "types", "models"}, tree.Name.Name) {
-			say(tree.Package, "a package named %s is about nothing", tree.Name.Name)
+			say(tree.Package, "the package name %s does not state a purpose", tree.Name.Name)
 		}
 		if !slices.Contains(unasked, f.name) {
 			inits(tree, say)
@@ -167,12 +170,13 @@ func untidy(files []file) []string {
 	}
 	for _, f := range files {
 		if folder := path.Dir(f.name); first[folder] == f.name && !described[folder] {
-			says = append(says, folder+": no package comment says what it is for")
+			says = append(says, folder+": the package has no doc comment")
 		}
 	}
 	return says
 }
 
+// A say function reports a violation at a position.
 type say func(at token.Pos, format string, args ...any)
 
 // subjectTests lists expressions that infer the kind of subject, with the package in which each is forbidden ("" for all)
@@ -210,7 +214,7 @@ var stallReaders = []string{
 	"checker/history/*", "checker/stalls.go", "labs/judge_class.go", "labs/judge_broken_nodes.go", "labs/run_*", "labs/store*",
 }
 
-// readsStalls reports a check that decides for itself what a stall excuses.
+// readsStalls reports each use of the field Stalls outside stallReaders. A check must not apply its own rule for stalls.
 func readsStalls(tree *ast.File, name string, say say) {
 	top, _, _ := strings.Cut(name, "/")
 	if top != "checker" && top != "labs" || slices.ContainsFunc(stallReaders, func(p string) bool { return matches(p, name) }) {
@@ -223,10 +227,11 @@ func readsStalls(tree *ast.File, name string, say say) {
 	}
 }
 
+// inits reports each init function.
 func inits(tree *ast.File, say say) {
 	for _, d := range tree.Decls {
 		if f, ok := d.(*ast.FuncDecl); ok && f.Recv == nil && f.Name.Name == "init" {
-			say(f.Pos(), "no init: what runs unasked is not seen")
+			say(f.Pos(), "init functions are forbidden, because they have hidden effects")
 		}
 	}
 }
@@ -243,6 +248,7 @@ func owner(folder string) string {
 	return parent
 }
 
+// imports reports each import that arrows does not allow, and a folder that has no row in arrows.
 func imports(tree *ast.File, folder string, say say) {
 	row := slices.IndexFunc(arrows, func(a struct {
 		folder string
@@ -251,7 +257,7 @@ func imports(tree *ast.File, folder string, say say) {
 		return matches(a.folder, owner(folder))
 	})
 	if row < 0 {
-		say(tree.Package, "no Go code has its place in %s", folder)
+		say(tree.Package, "the import rules have no row for %s", folder)
 		return
 	}
 	for _, i := range tree.Imports {
@@ -275,14 +281,15 @@ func imported(i *ast.ImportSpec) string {
 	return p
 }
 
-// isSystem says whether the code of a folder runs inside a node.
+// isSystem reports whether a folder has code of a system under test, which must be deterministic.
 func isSystem(folder string) bool {
 	return matches("nodes/*", folder) && folder != "nodes/wire" && folder != "nodes/nodestest" && folder != "nodes/host" && folder != "nodes/guest" && folder != "nodes/wasm" && folder != "nodes/powerfs" && folder != "nodes/server" && folder != "nodes/cluster"
 }
 
+// sansIO reports each forbidden import, goroutine and use of the real clock in a file of a system under test.
 func sansIO(tree *ast.File, say say) {
 	time := ""
-	parts := map[string]string{} // packages of which a system may use a part, by the name that they have here
+	parts := map[string]string{} // the paths of the imported packages that are in harmless, by their names
 	for _, i := range tree.Imports {
 		p := imported(i)
 		if harmless[p] != nil && i.Name == nil {
@@ -311,7 +318,7 @@ func sansIO(tree *ast.File, say say) {
 		case *ast.SelectorExpr:
 			x, ok := n.X.(*ast.Ident)
 			if ok && time != "" && x.Name == time && slices.Contains(clocks, n.Sel.Name) {
-				say(n.Pos(), "a system may not call time.%s: its time is Env.Now and Env.After", n.Sel.Name)
+				say(n.Pos(), "a system may not call time.%s: use Env.Now or Env.After", n.Sel.Name)
 			}
 			if ok && parts[x.Name] != "" && !slices.Contains(harmless[parts[x.Name]], n.Sel.Name) {
 				say(n.Pos(), "a system may not use %s.%s", x.Name, n.Sel.Name)
@@ -321,8 +328,8 @@ func sansIO(tree *ast.File, say say) {
 	})
 }
 
-// undescribed complains of exported names without a doc comment. Methods that only make a type what the standard
-// library asks for need none, nor do the values of a type, which says what they are.
+// undescribed reports each exported name without a doc comment. The methods in plain need no comment. Neither does a group
+// of typed constants, because the comment of their type describes them.
 func undescribed(tree *ast.File, say say) {
 	for _, d := range tree.Decls {
 		switch d := d.(type) {
@@ -353,6 +360,7 @@ func undescribed(tree *ast.File, say say) {
 	}
 }
 
+// plain lists methods that implement interfaces of the standard library.
 var plain = []string{"String", "Error", "Unwrap", "Len", "Less", "Swap"}
 
 func receiver(f *ast.FuncDecl) *ast.Ident {
@@ -373,7 +381,7 @@ func receiver(f *ast.FuncDecl) *ast.Ident {
 	}
 }
 
-// house is all Go files of the module.
+// house returns all Go files of the module, except those in testdata, hidden and ignored folders, and nested modules.
 func house(t *testing.T) (files []file) {
 	root := filepath.Join("..", "..")
 	err := filepath.WalkDir(root, func(p string, d fs.DirEntry, err error) error {
@@ -387,7 +395,7 @@ func house(t *testing.T) (files []file) {
 				return filepath.SkipDir
 			}
 			if _, err := os.Stat(filepath.Join(p, "go.mod")); err == nil && p != root {
-				return filepath.SkipDir // a module of its own, to be copied out
+				return filepath.SkipDir // a separate module, which users copy
 			}
 			return nil
 		}
@@ -416,48 +424,48 @@ func TestSourceFollowsRepositoryRules(t *testing.T) {
 	}
 }
 
-// Each rule, planted and found: text is a file of a package that has its comment.
+// Each case is one file. The test puts a package clause and its doc comment before the text.
 func TestRepositoryRuleViolationsAreDetected(t *testing.T) {
 	for _, c := range []struct {
 		title, name, text string
-		want              string // "" if it is none
+		want              string // "" if the file violates no rule
 	}{
-		{"a system that is as it should be", "nodes/queue/q.go",
+		{"a system that follows the rules", "nodes/queue/q.go",
 			`import ("time"; "faultlab/nodes"; "faultlab/nodes/raftlog"); const Wait = time.Second // how long it waits`, ""},
 		{"a check that reads stalls", "labs/queue/q.go", `var n = len(h.Stalls)`,
 			"labs/queue/q.go:3: use Result.Late or package soften instead of Stalls"},
 		{"a system that opens files", "nodes/queue/q.go", `import "os"`, "nodes/queue/q.go:3: a system may not import os"},
-		{"a system that hides it behind a name", "nodes/queue/q.go", `import fine "os/exec"`, "nodes/queue/q.go:3: a system may not import os/exec"},
+		{"a system that renames a forbidden import", "nodes/queue/q.go", `import fine "os/exec"`, "nodes/queue/q.go:3: a system may not import os/exec"},
 		{"a system that dials", "nodes/queue/q.go", `import "net/http"`, "nodes/queue/q.go:3: a system may not import net/http"},
-		{"a system that locks", "nodes/queue/q.go", `import "sync/atomic"`, "nodes/queue/q.go:3: a system may not import sync/atomic"},
-		{"a system that waits for others", "nodes/queue/q.go", `import "context"`, "nodes/queue/q.go:3: a system may not import context"},
-		{"a system with chance of its own", "nodes/queue/q.go", `import "math/rand/v2"; var n = rand.IntN(6)`, "nodes/queue/q.go:3: a system may not use rand.IntN"},
-		{"a system with a generator that it was given", "nodes/queue/q.go", `import "math/rand/v2"; func f(r *rand.Rand) int { return r.IntN(6) }`, ""},
-		{"a system that hides chance behind a name", "nodes/queue/q.go", `import dice "math/rand/v2"`, "nodes/queue/q.go:3: a system may not import math/rand/v2"},
-		{"a system that waits for a lock", "nodes/queue/q.go", `import "sync"; var m sync.Mutex`, "nodes/queue/q.go:3: a system may not use sync.Mutex"},
+		{"a system that imports sync/atomic", "nodes/queue/q.go", `import "sync/atomic"`, "nodes/queue/q.go:3: a system may not import sync/atomic"},
+		{"a system that imports context", "nodes/queue/q.go", `import "context"`, "nodes/queue/q.go:3: a system may not import context"},
+		{"a system that uses the global generator", "nodes/queue/q.go", `import "math/rand/v2"; var n = rand.IntN(6)`, "nodes/queue/q.go:3: a system may not use rand.IntN"},
+		{"a system that takes a generator as a parameter", "nodes/queue/q.go", `import "math/rand/v2"; func f(r *rand.Rand) int { return r.IntN(6) }`, ""},
+		{"a system that renames the import of rand", "nodes/queue/q.go", `import dice "math/rand/v2"`, "nodes/queue/q.go:3: a system may not import math/rand/v2"},
+		{"a system that uses a mutex", "nodes/queue/q.go", `import "sync"; var m sync.Mutex`, "nodes/queue/q.go:3: a system may not use sync.Mutex"},
 		{"a log with a goroutine", "nodes/raftlog/r.go", "func f() {\n\tgo func() {}()\n}", "nodes/raftlog/r.go:4: a system may not start a goroutine"},
-		{"a system that looks at the clock", "nodes/queue/q.go", `import "time"; var t = time.Now()`, "nodes/queue/q.go:3: a system may not call time.Now: its time is Env.Now and Env.After"},
-		{"a system that passes the clock on", "nodes/queue/q.go", `import "time"; var f = time.Now`, "nodes/queue/q.go:3: a system may not call time.Now: its time is Env.Now and Env.After"},
-		{"a system with another name for time", "nodes/queue/q.go", `import t "time"; func f() { t.Sleep(1) }`, "nodes/queue/q.go:3: a system may not call time.Sleep: its time is Env.Now and Env.After"},
-		{"a system with no name for time", "nodes/queue/q.go", `import . "time"`, "nodes/queue/q.go:3: a system may not import time as ."},
-		{"a test of a system may do all that", "nodes/queue/q_test.go", `import ("os"; "faultlab/nodes/cluster/sim")`, ""},
-		{"a runtime may too", "nodes/cluster/process/p.go", `import ("os"; "sync"; "faultlab/nodes"; "faultlab/nodes/wire")`, ""},
+		{"a system that reads the clock", "nodes/queue/q.go", `import "time"; var t = time.Now()`, "nodes/queue/q.go:3: a system may not call time.Now: use Env.Now or Env.After"},
+		{"a system that uses time.Now as a value", "nodes/queue/q.go", `import "time"; var f = time.Now`, "nodes/queue/q.go:3: a system may not call time.Now: use Env.Now or Env.After"},
+		{"a system that renames the import of time", "nodes/queue/q.go", `import t "time"; func f() { t.Sleep(1) }`, "nodes/queue/q.go:3: a system may not call time.Sleep: use Env.Now or Env.After"},
+		{"a system with a dot import of time", "nodes/queue/q.go", `import . "time"`, "nodes/queue/q.go:3: a system may not import time as ."},
+		{"a test of a system may import any package", "nodes/queue/q_test.go", `import ("os"; "faultlab/nodes/cluster/sim")`, ""},
+		{"a runtime may import os and sync", "nodes/cluster/process/p.go", `import ("os"; "sync"; "faultlab/nodes"; "faultlab/nodes/wire")`, ""},
 
-		{"a system that knows its nemesis", "nodes/queue/q.go", `import "faultlab/nemesis"`, "nodes/queue/q.go:3: nodes/queue may not import nemesis"},
-		{"a system that knows another", "nodes/queue/q.go", `import "faultlab/nodes/settlement"`, "nodes/queue/q.go:3: nodes/queue may not import nodes/settlement"},
-		{"a contract that knows a system", "nodes/n.go", `import "faultlab/nodes/queue"`, "nodes/n.go:3: nodes may not import nodes/queue"},
-		{"a host may open files, lock and look at the clock", "nodes/host/h.go", `import ("os"; "sync"; "time"; "faultlab/nodes/wire"); var t = time.Now()`, ""},
-		{"a host that knows a runtime", "nodes/host/h.go", `import "faultlab/nodes/cluster/sim"`, "nodes/host/h.go:3: nodes/host may not import nodes/cluster/sim"},
-		{"a host that knows a system", "nodes/host/h.go", `import "faultlab/nodes/queue"`, "nodes/host/h.go:3: nodes/host may not import nodes/queue"},
-		{"a system that knows its host", "nodes/queue/q.go", `import "faultlab/nodes/host"`, "nodes/queue/q.go:3: nodes/queue may not import nodes/host"},
-		{"a runtime that knows labs", "nodes/cluster/sim/s.go", `import "faultlab/labs"`, "nodes/cluster/sim/s.go:3: nodes/cluster/sim may not import labs"},
-		{"a lab that knows a runtime", "labs/queue/l.go", `import "faultlab/nodes/cluster/sim"`, "labs/queue/l.go:3: labs/queue may not import nodes/cluster/sim"},
-		{"the engine of labs that knows a lab", "labs/l.go", `import "faultlab/labs/queue"`, "labs/l.go:3: labs may not import labs/queue"},
-		{"a nemesis that judges", "nemesis/n.go", `import "faultlab/checker/history"`, "nemesis/n.go:3: nemesis may not import checker/history"},
-		{"a checker that knows nodes", "checker/c.go", `import "faultlab/nodes"`, "checker/c.go:3: checker may not import nodes"},
-		{"a history that knows its checkers", "checker/history/h.go", `import "faultlab/checker/txn"`, "checker/history/h.go:3: checker/history may not import checker/txn"},
-		{"a page that knows the commands", "labs/report/r.go", `import "faultlab/cmd"`, "labs/report/r.go:3: labs/report may not import cmd"},
-		{"commands that know a lab", "cmd/internal/cli/c.go", `import "faultlab/labs/queue"`, "cmd/internal/cli/c.go:3: cmd/internal/cli may not import labs/queue"},
+		{"a system that imports its nemesis", "nodes/queue/q.go", `import "faultlab/nemesis"`, "nodes/queue/q.go:3: nodes/queue may not import nemesis"},
+		{"a system that imports another system", "nodes/queue/q.go", `import "faultlab/nodes/settlement"`, "nodes/queue/q.go:3: nodes/queue may not import nodes/settlement"},
+		{"package nodes imports a system", "nodes/n.go", `import "faultlab/nodes/queue"`, "nodes/n.go:3: nodes may not import nodes/queue"},
+		{"a host may open files, lock and read the clock", "nodes/host/h.go", `import ("os"; "sync"; "time"; "faultlab/nodes/wire"); var t = time.Now()`, ""},
+		{"a host that imports a runtime", "nodes/host/h.go", `import "faultlab/nodes/cluster/sim"`, "nodes/host/h.go:3: nodes/host may not import nodes/cluster/sim"},
+		{"a host that imports a system", "nodes/host/h.go", `import "faultlab/nodes/queue"`, "nodes/host/h.go:3: nodes/host may not import nodes/queue"},
+		{"a system that imports its host", "nodes/queue/q.go", `import "faultlab/nodes/host"`, "nodes/queue/q.go:3: nodes/queue may not import nodes/host"},
+		{"a runtime that imports labs", "nodes/cluster/sim/s.go", `import "faultlab/labs"`, "nodes/cluster/sim/s.go:3: nodes/cluster/sim may not import labs"},
+		{"a lab that imports a runtime", "labs/queue/l.go", `import "faultlab/nodes/cluster/sim"`, "labs/queue/l.go:3: labs/queue may not import nodes/cluster/sim"},
+		{"an engine that imports a lab", "labs/l.go", `import "faultlab/labs/queue"`, "labs/l.go:3: labs may not import labs/queue"},
+		{"a nemesis that imports the history", "nemesis/n.go", `import "faultlab/checker/history"`, "nemesis/n.go:3: nemesis may not import checker/history"},
+		{"a checker that imports nodes", "checker/c.go", `import "faultlab/nodes"`, "checker/c.go:3: checker may not import nodes"},
+		{"a history that imports its checkers", "checker/history/h.go", `import "faultlab/checker/txn"`, "checker/history/h.go:3: checker/history may not import checker/txn"},
+		{"a report that imports cmd", "labs/report/r.go", `import "faultlab/cmd"`, "labs/report/r.go:3: labs/report may not import cmd"},
+		{"a command that imports a lab", "cmd/internal/cli/c.go", `import "faultlab/labs/queue"`, "cmd/internal/cli/c.go:3: cmd/internal/cli may not import labs/queue"},
 		{"a command that tests for a compose file", "cmd/internal/cli/c.go", `var b = l.Description != nil`, "cmd/internal/cli/c.go:3: read labs.Traits instead of l.Description != nil"},
 		{"a command that tests for a program", "cmd/internal/cli/c.go", `var b = len(o.Program) > 0`, "cmd/internal/cli/c.go:3: read labs.Traits instead of len(o.Program) > 0"},
 		{"a nemesis that tests for services", "nemesis/n.go", `var b = d.g.Services == nil`,
@@ -467,37 +475,39 @@ func TestRepositoryRuleViolationsAreDetected(t *testing.T) {
 		{"an engine that tests for services", "labs/l.go", `var b = g.Services != nil`,
 			"labs/l.go:3: read a policy instead of g.Services != nil"},
 		{"a nemesis that reads a policy", "nemesis/n.go", `var b = g.policy().Dense && !g.services().Images`, ""},
-		{"code where none belongs", "docker/d.go", ``, "docker/d.go:2: no Go code has its place in docker"},
+		{"a folder without import rules", "docker/d.go", ``, "docker/d.go:2: the import rules have no row for docker"},
 
-		{"something that runs unasked", "checker/c.go", `func init() {}`, "checker/c.go:3: no init: what runs unasked is not seen"},
-		{"even in a test", "checker/c_test.go", `func init() {}`, "checker/c_test.go:3: no init: what runs unasked is not seen"},
-		{"a method of that name runs when it is asked", "checker/c.go", `type t int; func (t) init() {}`, ""},
+		{"an init function", "checker/c.go", `func init() {}`,
+			"checker/c.go:3: init functions are forbidden, because they have hidden effects"},
+		{"an init function in a test", "checker/c_test.go", `func init() {}`,
+			"checker/c_test.go:3: init functions are forbidden, because they have hidden effects"},
+		{"a method named init is allowed", "checker/c.go", `type t int; func (t) init() {}`, ""},
 		{"a function without a comment", "checker/c.go", `func F() {}`, "checker/c.go:3: F has no doc comment"},
 		{"a method without a comment", "checker/c.go", "// T is.\ntype T[X any] struct{}\nfunc (*T[X]) Do() {}\nfunc (T[X]) String() string { return \"\" }", "checker/c.go:5: Do has no doc comment"},
 		{"a type without a comment", "checker/c.go", `type T struct{}`, "checker/c.go:3: T has no doc comment"},
 		{"a constant without a comment", "checker/c.go", "const (\n\tA = 1 // is one\n\tB = 2\n)", "checker/c.go:5: B has no doc comment"},
 		{"constants that are the values of a type", "checker/c.go", "// T is one of these.\ntype T int\nconst (\n\tA T = iota\n\tB\n)", ""},
 		{"constants with one comment for all", "checker/c.go", "// Numbers.\nconst (\n\tA = 1\n\tB = 2\n)", ""},
-		{"what nobody else sees", "checker/c.go", "type t struct{}\nfunc (t) Do() {}\nfunc f() {}", ""},
+		{"unexported names need no comment", "checker/c.go", "type t struct{}\nfunc (t) Do() {}\nfunc f() {}", ""},
 		{"a file that does not parse", "checker/c.go", "func {", "checker/c.go:3:6: expected 'IDENT', found '{'"},
 	} {
 		t.Run(c.title, func(t *testing.T) {
 			got := strings.Join(untidy([]file{{c.name, "// Package p is for this test.\npackage p\n" + c.text}}), "\n")
 			if got != c.want {
-				t.Errorf("%q, not %q", got, c.want)
+				t.Errorf("got the violations %q, want %q", got, c.want)
 			}
 		})
 	}
-	t.Run("a package that says nothing of itself", func(t *testing.T) {
+	t.Run("a package without a doc comment", func(t *testing.T) {
 		got := untidy([]file{{"checker/a.go", "package checker"}, {"checker/b.go", "package checker"}, {"nemesis/a.go", "package nemesis"}, {"nemesis/b.go", "// Package nemesis harms.\npackage nemesis"}})
-		if want := []string{"checker: no package comment says what it is for"}; !slices.Equal(got, want) {
-			t.Errorf("%q, not %q", got, want)
+		if want := []string{"checker: the package has no doc comment"}; !slices.Equal(got, want) {
+			t.Errorf("got the violations %q, want %q", got, want)
 		}
 	})
-	t.Run("a package named for nothing", func(t *testing.T) {
+	t.Run("a package with a generic name", func(t *testing.T) {
 		got := untidy([]file{{"checker/util.go", "// Package util helps.\npackage util"}})
-		if want := []string{"checker/util.go:2: a package named util is about nothing"}; !slices.Equal(got, want) {
-			t.Errorf("%q, not %q", got, want)
+		if want := []string{"checker/util.go:2: the package name util does not state a purpose"}; !slices.Equal(got, want) {
+			t.Errorf("got the violations %q, want %q", got, want)
 		}
 	})
 }

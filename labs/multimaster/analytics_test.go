@@ -27,7 +27,7 @@ func TestAnalyticsReplicaMayBeEmptyUntilItReachedAllRanges(t *testing.T) {
 		{"nobody was down", []history.Window{cut(11, 19)}, false},
 	} {
 		if got := newJudge(tuned(t, nil)).emptied(&history.History{Windows: c.windows}, cut(20, 30)); got != c.empty {
-			t.Errorf("%s: it may be empty: %t", c.name, got)
+			t.Errorf("%s: emptied returns %t, want %t", c.name, got, c.empty)
 		}
 	}
 }

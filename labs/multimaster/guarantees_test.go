@@ -55,7 +55,7 @@ func judgedWith(t *testing.T, id string, knobs map[string]string, h *history.His
 			return g.Judge(h)
 		}
 	}
-	t.Fatal("there is no promise " + id)
+	t.Fatal("there is no guarantee " + id)
 	return history.Result{}
 }
 
@@ -220,7 +220,7 @@ func TestAdminOperationMustCompleteInTime(t *testing.T) {
 		if c.name == "a range that moves slowly" {
 			h.Stalls = []history.Stall{{Start: healed + 11*second, End: healed + 12*second}}
 			if r := judged(t, "O17", h); r.Verdict != history.Undetermined {
-				t.Errorf("%s, on a machine that was too busy: %v: %s", c.name, r.Verdict, r.Reason)
+				t.Errorf("%s, with a stall: got %v, want unknown: %s", c.name, r.Verdict, r.Reason)
 			}
 		}
 	}
@@ -264,7 +264,7 @@ func TestMemoryCorruptionMustBeDetectedAndRepaired(t *testing.T) {
 	}
 	other.At, found.At = healed+13*second, healed+11*second
 	if r := judged(t, "O4", &history.History{Ops: []history.Op{flip}, Events: append([]history.Event{found, other}, digests("a2", 16, 16)...)}); r.Verdict != history.Fail {
-		t.Error("a replica that was repaired may have another state")
+		t.Error("O4 does not fail although the checksum of a replica differs after its repair")
 	}
 }
 
@@ -308,7 +308,7 @@ func TestEachRangeEventuallyHasOwner(t *testing.T) {
 	} {
 		j := newJudge(tuned(t, nil))
 		if got := j.ownerless(&history.History{Events: c.events, End: healed + 9*second}); len(got) != c.want {
-			t.Errorf("%v", got)
+			t.Errorf("got the ownerless ranges %v, want %d", got, c.want)
 		}
 	}
 }

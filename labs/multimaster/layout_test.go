@@ -15,7 +15,7 @@ func TestTheDesignHasTheRangesAndGroupsThatTheLabExpects(t *testing.T) {
 		}
 		want, got := newPlaces(top), mm.NewLayout(top)
 		if !reflect.DeepEqual(want.Ranges, got.Ranges) || !reflect.DeepEqual(want.Groups(), got.Groups()) {
-			t.Errorf("with %d nodes the design has other ranges or groups", n)
+			t.Errorf("with %d nodes, the design's ranges or groups differ from the lab's", n)
 		}
 		for _, key := range []string{"", "A1", "A1/l1", "A2", "B", "C2/z", "W1/l1", "Z"} {
 			if want.Find(key).Name != got.Find(key).Name {

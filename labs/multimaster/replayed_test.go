@@ -66,7 +66,7 @@ func TestReplayOfSavedLogsReproducesReplicaStates(t *testing.T) {
 			}
 			file, _ := filepath.Rel(dir, name)
 			if r := audited(t, run, dir); r.Verdict != history.Fail || !strings.Contains(r.Reason, filepath.ToSlash(file)) || run.Verdict != history.Fail {
-				t.Errorf("a bit of %s is not as it was, and the audit says %s: %s", file, r.Verdict, r.Reason)
+				t.Errorf("with a flipped bit in %s, the audit is %s, want a failure that names the file: %s", file, r.Verdict, r.Reason)
 			}
 		}
 		if err := os.WriteFile(name, text, 0o666); err != nil {
@@ -79,12 +79,12 @@ func TestReplayOfSavedLogsReproducesReplicaStates(t *testing.T) {
 		}
 	}
 	if r := audited(t, run, dir); r.Verdict == history.Pass {
-		t.Error("it passes with nothing on the disks")
+		t.Error("the audit passes although all disks were removed")
 	}
 }
 
 func TestExecutionThatDependsOnMoreThanTheLogDoesNotReplay(t *testing.T) {
-	for seed := range uint64(40) { // transactions must wait for one lock, in what is left of the log
+	for seed := range uint64(40) { // the retained log must have transactions that wait for one lock
 		run, dir := kept(t, labs.Options{Seed: seed + 1, Nemesis: []string{"none"}, Bug: "apply-iterates-map"})
 		switch r := audited(t, run, dir); {
 		case r.Verdict == history.Fail && strings.Contains(r.Reason, "replaying the log of "):
@@ -93,5 +93,5 @@ func TestExecutionThatDependsOnMoreThanTheLogDoesNotReplay(t *testing.T) {
 			t.Fatalf("%s: %s", r.Verdict, r.Reason)
 		}
 	}
-	t.Error("the logs of 40 seeds all replay")
+	t.Error("the audit found no diverging replay in 40 seeds")
 }

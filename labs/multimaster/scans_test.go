@@ -144,6 +144,6 @@ func TestOmittedGlimpsesChangeNoVerdict(t *testing.T) {
 		}
 	}
 	if len(counts) != 4 {
-		t.Errorf("the histories are too much alike: %v", counts)
+		t.Errorf("the generated histories do not cover all four cases: %v", counts)
 	}
 }

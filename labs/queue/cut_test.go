@@ -32,7 +32,7 @@ func TestRegionPartitionFailsOnlyCrossRegionSendsUntilTakeover(t *testing.T) {
 			}
 			cut, promoted := cutOf(run.History), promotionOf(run.History, "A")
 			if promoted == 0 {
-				t.Fatal("nobody took over")
+				t.Fatal("no region was promoted for keyspace A")
 			}
 			const settled = 3 * time.Second // the recovery time objective
 			inside, others := tally{}, tally{}
@@ -62,9 +62,9 @@ func TestRegionPartitionFailsOnlyCrossRegionSendsUntilTakeover(t *testing.T) {
 				served bool
 			}{
 				{"sends to A's keyspace from inside A", inside, true},
-				{"sends of the others to their own keyspaces", others, true},
-				{"sends to A's keyspace from outside, before anybody took over", before, false},
-				{"sends to A's keyspace from outside, once B has taken over", after, true},
+				{"sends from the other regions to their own keyspaces", others, true},
+				{"sends to A's keyspace from outside, before the promotion", before, false},
+				{"sends to A's keyspace from outside, after the promotion of B", after, true},
 			} {
 				t.Logf("%s: %d of %d were acknowledged", c.what, c.got.ok, c.got.asked)
 				if c.got.asked < 1 || c.served && c.got.asked < 8 { // a takeover may come soon; A4 has sends the other way too

@@ -57,7 +57,7 @@ func TestTakeoverReportsUnmirroredTail(t *testing.T) {
 					t.Errorf("%s %v: %s", j.ID, j.Verdict, j.Reason)
 				}
 				if tail, _ := j.Evidence["tail"].(int); j.ID == "Q13" && tail == 0 {
-					t.Error("nothing was acknowledged beyond what was declared")
+					t.Error("Q13 found no acknowledged record in the unmirrored tail")
 				}
 			}
 		})
@@ -71,7 +71,7 @@ func TestConsumersDrainQuicklyInFinalPhase(t *testing.T) {
 		ops := run.History.Ops
 		final := ops[slices.IndexFunc(ops, func(op history.Op) bool { return op.Phase == history.Final }):]
 		if took := run.History.End - final[0].Call; run.Verdict != history.Pass || took > 2500*time.Millisecond {
-			t.Errorf("seed %d: %v, and the end took %v", seed, run.Verdict, took)
+			t.Errorf("seed %d: the verdict is %v and the final phase took %v, want a pass within 2.5 s", seed, run.Verdict, took)
 		}
 	}
 }

@@ -115,7 +115,7 @@ func TestPorcupineAloneRejectsKnownBugs(t *testing.T) {
 				}
 				return
 			}
-			t.Errorf("Porcupine rejected and drew %s in no run", c.id)
+			t.Errorf("no run has a violation of %s that Porcupine rejects and draws", c.id)
 		})
 	}
 }

@@ -31,7 +31,7 @@ func TestSharingRecordsChangesNoReply(t *testing.T) {
 		kept = append(kept, list)
 	}
 	if !slices.EqualFunc(kept, replies, slices.Equal) {
-		t.Error("a reply has changed")
+		t.Error("sharing records changed the content of a reply")
 	}
 	if shared < len(replies)/2 {
 		t.Errorf("only %d of %d replies share their records", shared, len(replies))

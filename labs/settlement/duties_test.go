@@ -271,7 +271,7 @@ func TestComplianceVerdictCoversOnlyRegionsOwnAccounts(t *testing.T) {
 	p := &ledger.Payment{Accepted: &ledger.Entry{From: "EU1/review/EUR", To: "US1/sanctioned2/EUR"}}
 	for region, verdict := range map[string]s.Verdict{"EU": s.Review, "US": s.Deny, "AP": s.Allow} {
 		if said := verdictOn(region, p); said != verdict {
-			t.Errorf("%s says %s, expected %s", region, said, verdict)
+			t.Errorf("region %s: got the compliance verdict %s, want %s", region, said, verdict)
 		}
 	}
 }

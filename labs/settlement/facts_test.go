@@ -16,6 +16,6 @@ func TestGarbledEntryAtMaximumIndexIsDetected(t *testing.T) {
 	l := newLayout(topology)
 	h := &history.History{Ops: []history.Op{{Outcome: history.OK, Out: s.Entries{Shard: l.shards[0].name, First: math.MaxUint64, Entries: [][]byte{[]byte("?")}}}}}
 	if f := newJudge(topology).gather(h); f.garbled == nil {
-		t.Error("what is no entry was taken for one")
+		t.Error("a malformed entry was not reported as garbled")
 	}
 }

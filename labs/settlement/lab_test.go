@@ -183,7 +183,7 @@ func TestTheAuditFindsEveryChangedByte(t *testing.T) {
 			some[0].Logs[at] = logs[0]
 			r := audited(some)
 			if named := fmt.Sprintf("of %s, in nodes/%s/disk/%s: ", shard, disks[0].Node, l.File); r.Verdict != history.Fail || !strings.Contains(r.Reason, named) {
-				t.Errorf("a byte of log %d, %s, was changed, and the audit says %v: %s", i, l.File, r.Verdict, r.Reason)
+				t.Errorf("with a changed byte in log %d (%s), the audit is %v, want a failure that names the file: %s", i, l.File, r.Verdict, r.Reason)
 			}
 			kinds[part]++
 		}
@@ -196,7 +196,7 @@ func TestTheAuditFindsEveryChangedByte(t *testing.T) {
 		}
 	}
 	if kinds["entries"] < 20 || kinds["blocks"] < 10 || kinds["base"] < 1 {
-		t.Errorf("too little was changed: %v", kinds)
+		t.Errorf("too few logs of some kind were corrupted: %v", kinds)
 	}
 }
 
