@@ -34,6 +34,10 @@ type result struct {
 	Other    int       `json:"other_failures"` // failed runs that are not hits
 	Failures []failure `json:"failures,omitempty"`
 	Error    string    `json:"error,omitempty"`
+
+	// FalseHits has the real cause of each hit that only shares the bug's symptom. A maintainer adds these to the record
+	// after analyzing the hits. The pages count them as other failures.
+	FalseHits []string `json:"false_hits,omitempty"`
 }
 
 // measureAll measures and prints each bug. An error in one measurement does not prevent the others.

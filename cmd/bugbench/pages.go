@@ -26,6 +26,9 @@ func (s suite) outdatedPages(root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := rep.discountFalseHits(); err != nil {
+		return nil, fmt.Errorf("read %s: %w", s.record, err)
+	}
 	block := regexp.MustCompile(`(?s)(<!-- measured ` + s.name + ` -->\n).*?(<!-- /measured -->)`)
 	pages := map[string]string{}
 	for _, path := range s.pages {
@@ -56,6 +59,19 @@ func (s suite) writePages(root string) error {
 		if err := os.WriteFile(filepath.Join(root, path), []byte(text), 0o666); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// discountFalseHits moves the false hits of each result from its hits to its other failures.
+func (rep *report) discountFalseHits() error {
+	for i := range rep.Results {
+		r := &rep.Results[i]
+		if len(r.FalseHits) > r.Hits {
+			return fmt.Errorf("%s has more false hits than hits", r.Name)
+		}
+		r.Hits -= len(r.FalseHits)
+		r.Other += len(r.FalseHits)
 	}
 	return nil
 }

@@ -92,6 +92,7 @@ func (r *result) add(other result) {
 	r.Unknown += other.Unknown
 	r.Other += other.Other
 	r.Failures = append(r.Failures, other.Failures...)
+	r.FalseHits = append(r.FalseHits, other.FalseHits...)
 }
 
 // readRecord returns the suite's record, which is empty if its file does not exist.

@@ -91,6 +91,22 @@ func TestRecordWritesTheFiguresOfBothPages(t *testing.T) {
 	}
 }
 
+func TestPagesCountFalseHitsAsOtherFailures(t *testing.T) {
+	dir := newRepository(t, "", "")
+	for falseHits, want := range map[int]string{1: "finds 1 of 1", 2: "finds 0 of 1", 3: "more false hits than hits"} {
+		r := result{Name: "e/bug", Budget: 10, CPU: 10, Hits: 2, Runs: 6, FalseHits: make([]string, falseHits)}
+		must(t, (&report{Results: []result{r}}).save(filepath.Join(dir, servers().record)))
+		pages, err := servers().outdatedPages(dir)
+		if got := fmt.Sprint(pages[readmePage], err); !strings.Contains(got, want) {
+			t.Errorf("with %d false hits, %q is missing from:\n%s", falseHits, want, got)
+		}
+		row := fmt.Sprintf("| %d/6 | %d |", r.Hits-falseHits, falseHits)
+		if err == nil && !strings.Contains(pages[trackRecordPage], row) {
+			t.Errorf("with %d false hits, %q is missing from:\n%s", falseHits, row, pages[trackRecordPage])
+		}
+	}
+}
+
 func TestRecordsAddUpUntilAGeneratorChanges(t *testing.T) {
 	dir := newRepository(t, "", thirdRunHits)
 	for _, step := range []struct{ changed, counts string }{
