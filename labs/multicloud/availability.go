@@ -32,8 +32,8 @@ var (
 
 func takesCloud(f nemesis.Fault) bool { return f.Is("partition:region") || f.Is("kill:region") }
 
-// alone returns the Guarantee.Exercised function for a guarantee that needs a matching fault to be the only fault for
-// the duration d.
+// alone returns the Guarantee.Exercised function for a guarantee that needs a fault to be the only active one for the
+// duration d. The predicate is selects that fault, and what names it in the reason.
 func alone(what string, d time.Duration, is func(nemesis.Fault) bool) func(nemesis.Schedule) string {
 	why := fmt.Sprintf("this run has no %s that lasts %s without another fault", what, judging.Limit(d))
 	return func(s nemesis.Schedule) string {
@@ -44,8 +44,8 @@ func alone(what string, d time.Duration, is func(nemesis.Fault) bool) func(nemes
 	}
 }
 
-// availability returns the guarantees of availability and recovery. A4 and A6 are Inside, because clients read too few
-// resources to see when each machine has moved.
+// availability returns the guarantees of availability and recovery. A4 and A6 need the nodes' events (Inside), because
+// clients read too few resources to see when each machine has moved.
 func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	requests := standard.Requests{Name: "requests", Writes: writeKinds, Deadline: deadline, AtLeast: 15}
 	gets := requests
@@ -93,7 +93,8 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	}
 }
 
-// withoutMajority returns A3. It covers the resources that the last control node knew of when it lost the others.
+// withoutMajority returns A3: while two control nodes are down, the third answers its clients' reads. A3 covers only
+// resources that were created at least inFlight before the fault.
 func withoutMajority(gets standard.Requests, least time.Duration) labs.Guarantee {
 	created := &labs.Facts[map[string]time.Duration]{Of: func(h *history.History) map[string]time.Duration {
 		at := map[string]time.Duration{}
@@ -153,8 +154,9 @@ func lastControl(members []history.Member, w history.Window) (cloud string, ok b
 	return left[0].Region, true
 }
 
-// leave checks that each movable machine runs in another cloud within the given time after its cloud fails or is
-// evacuated. cloudOf returns the cloud that a fault affects. leave judges only faults that no other fault overlaps.
+// leave checks that each unpinned machine is replaced within the given time after its cloud fails or is evacuated,
+// unless the spending limit or a quota prevents that. cloudOf returns the cloud that a fault affects. leave judges only
+// faults that no other fault overlaps.
 func (f *facts) leave(within time.Duration, cloudOf func(history.Window) (string, bool)) history.Result {
 	moved := 0
 	for _, w := range f.h.Windows {
@@ -293,9 +295,9 @@ func haltsWithoutMajority(f *facts) history.Result {
 	return judging.EnoughInFault(r, len(losses), 1, "faults took down two control nodes")
 }
 
-// stuck describes the resources that clients saw in the state "making", with the same generation and cloud, for too long
-// after recovery. A resource that waits for quota does not count: it has no cloud, or gets a new generation at each
-// attempt.
+// stuck describes the resources that clients saw in the state "making", with the same generation and cloud, for longer
+// than judging.Recovery after recovery. A resource that waits for quota does not count: it has no cloud, or gets a new
+// generation at each attempt.
 func stuck(h *history.History) (all []string) {
 	type making struct {
 		resource string

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	grace  = 3 * time.Second // time after a fault until the control nodes have a leader and providers reply
-	rested = 5 * time.Second // time after a fault until the work that it caused is also done
+	grace  = 3 * time.Second // time allowed after a fault for an election, and for providers to reply again
+	rested = 5 * time.Second // time allowed after a fault for all the work that the fault caused
 )
 
 var seconds = judging.Seconds

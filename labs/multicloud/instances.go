@@ -17,12 +17,13 @@ import (
 // This file compares the instances at the providers with the log.
 
 const (
-	settled = p.GoneAfter + 5*time.Second // time after the last heal and change until providers and log agree
+	settled = p.GoneAfter + 5*time.Second // time after the last heal and change until providers and log must agree
 	working = p.LostAfter * 2 / 3         // a cloud whose machines got work within this time is not lost
 	lingers = p.GoneAfter - time.Second   // time after a creation in which a repeated call may still arrive
 )
 
-// creation returns the first request that created the resource of an instance, if the log names one.
+// creation returns the history index of the first Create request for k's resource, in a slice of one element. It returns
+// nil if the log or the history lacks that request.
 func (f *facts) creation(k p.Key) []int {
 	at := slices.IndexFunc(f.log, func(e entry) bool { return e.What == p.LogCreated && e.Key.Resource == k.Resource })
 	for i := range f.h.Ops {
@@ -118,8 +119,8 @@ func (f *facts) gaveWork(cloud string, at time.Duration) bool {
 	return f.has(at, func(e *entry) bool { return e.What == p.LogGiven && e.Cloud == cloud && e.at > at-working })
 }
 
-// workedBefore reports whether the cloud that a placement leaves was given work shortly before it. Entries of one batch
-// have the same time, so their order in the log decides.
+// workedBefore reports whether the cloud of the generation that placed replaces was given work within the duration
+// working before placed. Entries of one batch have the same time, so their order in the log decides.
 func (f *facts) workedBefore(placed *entry) bool {
 	return f.has(placed.at, func(e *entry) bool {
 		return e.What == p.LogGiven && e.Cloud == placed.fromCloud && e.at > placed.at-working && e.Number < placed.Number
@@ -136,7 +137,8 @@ func (f *facts) closed(cloud string, number uint64) (closed bool) {
 	return closed
 }
 
-// healthy reports whether the generation that e replaces was ready and alive, in a cloud that was open and working.
+// healthy reports whether the generation that e replaces was ready and alive, in a cloud that was not being evacuated
+// and whose machines were still getting work.
 func (f *facts) healthy(e *entry) bool {
 	ready := f.has(e.at, func(o *entry) bool { return o.What == p.LogReady && o.Key == e.from })
 	alive := slices.ContainsFunc(f.lives, func(l life) bool { return l.key == e.from && l.alive(e.at) })
@@ -308,7 +310,8 @@ func (f *facts) freedEarly(e entry) string {
 	return ""
 }
 
-// halfMade describes the resources that are not ready or get no work at the end of the run.
+// halfMade describes the resources that are not ready at the end of the run, and the singletons and clouds that get no
+// work then. It returns nil if the run ended less than the duration settled after the last heal.
 func (f *facts) halfMade() (all []string) {
 	if f.h.End < f.h.Healed+settled {
 		return nil
@@ -342,7 +345,8 @@ func (f *facts) crowded(cloud string, from, to time.Duration) bool {
 	return n >= p.Quotas[cloud]
 }
 
-// runs reports whether a cloud had a machine that was ready and current for the whole time between from and to.
+// runs reports whether a cloud had a machine that was ready and alive for the whole time between from and to, and whose
+// resource was not deleted or given a newer generation.
 func (f *facts) runs(cloud string, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.lives, func(l life) bool {
 		ready := func(e *entry) bool { return e.What == p.LogReady && e.Key == l.key }

@@ -80,7 +80,8 @@ func topology(n int) (t nodes.Topology, err error) {
 	return t, nil
 }
 
-// most is the role of two of the three control nodes. Without them, the third cannot commit any change.
+// most is a fault target that consists of two of the three control nodes. Without them, the third cannot commit any
+// change.
 var most = labs.Crew{Role: "most control nodes", Has: func(id nodes.ID) bool { return id == "ka" || id == "kz" }}
 
 // ground returns the fault targets. Each provider is a group of its own, so that no fault destroys its data: a real

@@ -21,8 +21,9 @@ const (
 	firstCalls = 833
 )
 
-// prompt judges A5. It measures a creation or a deletion only if no fault was active shortly before it, or during the
-// time that it is allowed to take.
+// prompt judges A5: how long instances take to be created and deleted, and how often create calls are repeated. It
+// measures a creation or deletion only if no fault was active from the duration rested before its start until allWithin
+// after its start.
 func prompt(f *facts) history.Result {
 	var made, gone []time.Duration
 	repeats := 0

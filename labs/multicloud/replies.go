@@ -53,8 +53,9 @@ func repliesMatchLog(f *facts) history.Result {
 	return f.exactlyLinearizable()
 }
 
-// exactlyLinearizable judges the clients' operations together with the generations that the control plane started by
-// itself. Each of those took effect at some time before a control node first reported it.
+// exactlyLinearizable checks that the clients' operations are linearizable together with the generations that the
+// control plane started by itself. Each such generation took effect at some time before a control node first reported
+// it.
 func (f *facts) exactlyLinearizable() history.Result {
 	later := *f.h
 	later.Ops = slices.Clone(f.h.Ops)
@@ -85,8 +86,8 @@ func (f *facts) stateAgrees(op *history.Op, is p.Is) bool {
 		!slices.ContainsFunc(f.lives, func(l life) bool { return l.key == key && l.to > op.Return })
 }
 
-// wasTrue reports whether the reply to a stale read was true at some time within its reported age. It also returns true
-// if a fault may have delayed the node's log.
+// wasTrue reports whether the reply to a stale read matched the log at some time within its reported age, with a margin
+// for slow clocks. It accepts any reply if a fault may have delayed the node's log.
 func (f *facts) wasTrue(op *history.Op, is p.Is) bool {
 	since := op.Return - time.Duration(is.AgeMs)*12/10*time.Millisecond - time.Second // the node's clock may be slow
 	delays := judging.FaultFree{
@@ -114,9 +115,9 @@ func (f *facts) wasTrue(op *history.Op, is p.Is) bool {
 	return was
 }
 
-// lackedRoom reports whether a rejection for a quota or the spending limit can be right. It returns true for other
-// rejections. While no fault is active, some cloud has quota left, unless two are full and lost replies make the API of
-// the third seem down.
+// lackedRoom reports whether a quota or the spending limit can justify rejecting op with the reason why. It returns true
+// for other reasons. While no fault is active, an unpinned create may be rejected for quota only if aws and gcp are
+// full: lost replies can then make the API of azure seem down.
 func (f *facts) lackedRoom(op *history.Op, why string) bool {
 	create, creates := op.In.(p.Create)
 	switch why {

@@ -6,7 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// A call without a reply is sent again after againTicks, and fails with errSilent after silentTicks.
+// A request to a provider that gets no reply is resent after againTicks, unless it creates an instance. The call fails
+// with errSilent after silentTicks.
 const againTicks, silentTicks = 4, 8
 
 // An adapter builds the requests for one provider's API, and interprets its replies. All of the control plane's code for
@@ -92,7 +93,8 @@ func (c *control) ask(env nodes.Env, x *call, a ask) {
 	env.Send(nodes.ID(x.cloud), a(c.next))
 }
 
-// heard handles a provider's reply. It ends the call, requests the next page, or schedules a poll.
+// heard handles a provider's reply. It ends the call, requests the next page, or schedules a poll. It ignores a
+// throttling error if the request will still be resent.
 func (c *control) heard(env nodes.Env, from nodes.ID, reply any) {
 	if !IsCloud(from) {
 		return
@@ -124,8 +126,8 @@ func (c *control) end(env nodes.Env, x *call, s said) {
 }
 
 // wait advances the open calls by one tick. It sends the polls that are due, and fails the calls that have timed out.
-// Before a timeout, it resends the request once. Otherwise a listing of three pages would have to restart whenever one
-// page is lost.
+// Before the timeout, it resends an unanswered request once, so that one lost page does not restart a whole listing. It
+// never resends a request to create an instance.
 func (c *control) wait(env nodes.Env) {
 	for _, x := range slices.Clone(c.open) {
 		switch x.ticks++; {

@@ -129,7 +129,8 @@ func (c *cloud) Wake(env nodes.Env, timer string) {
 	}
 }
 
-// work sends one Work request for all ready machines, unless the previous request is still in progress.
+// work polls the control nodes for work, with one request for all ready machines of this cloud. It does nothing while
+// the previous request is in progress.
 func (c *cloud) work(env nodes.Env) {
 	w := Work{Cloud: c.name}
 	for _, i := range c.instances {

@@ -22,7 +22,8 @@ func (c *control) list(env nodes.Env, cloud string, v *sight, seconds int) {
 	})
 }
 
-// compare logs the changes that a listing reveals, and deletes the listed instances that are no longer needed.
+// compare compares a provider's listing with the replicated state. It proposes the differences in a Learn entry, and
+// deletes the listed instances that are no longer needed.
 func (c *control) compare(env nodes.Env, s *state, cloud string, items []Instance, v *sight) {
 	learn := Learn{Cloud: cloud}
 	there := map[Key]bool{}

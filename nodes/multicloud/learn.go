@@ -6,8 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// work gives work to the machines that request it. It skips deleted resources, and singleton instances that a newer
-// generation has fenced.
+// work applies a cloud's poll for work, which shows that the cloud is not lost. Each machine gets work, unless its
+// resource is deleted, or is a singleton whose newer generation has fenced the machine.
 func (s *state) work(env nodes.Env, b Work) {
 	c := s.cloud(b.Cloud)
 	c.Heard++
@@ -62,7 +62,8 @@ func (s *state) learn(env nodes.Env, b Learn) {
 	}
 }
 
-// ready marks a generation as ready, and marks the older generations of its resource for deletion.
+// ready marks generation k as ready, and the older generations of its resource for deletion. It does nothing if k is
+// itself marked for deletion, or if the name of its instance is not known yet.
 func (s *state) ready(env nodes.Env, k Key) {
 	r, x := s.resource(k.Resource), s.made(k)
 	if x == nil || x.Ready || x.Leaving || x.Name == "" {

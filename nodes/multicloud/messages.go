@@ -117,7 +117,8 @@ func resourceNumber(id string) uint64 {
 
 // Internal requests that the leader and the machines send to the Raft group, and their replies.
 type (
-	// Work requests work for all running machines of a cloud. The provider sends it every 0.5 s.
+	// Work is a poll for work on behalf of all running machines of a cloud. The provider sends it every 0.5 s, so it
+	// also serves as the cloud's heartbeat.
 	Work struct {
 		Cloud    string `json:"cloud"`
 		Machines []Key  `json:"machines"`
@@ -168,7 +169,7 @@ type (
 	Unwanted struct{}
 )
 
-// Logged is an event that each control node emits when a log entry changes the replicated state.
+// Logged is an event that each control node emits when it applies a change that the lab checks. What names the change.
 type Logged struct {
 	Number     uint64 `json:"number"` // a sequence number, the same on all control nodes
 	What       string `json:"what"`

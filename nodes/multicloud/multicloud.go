@@ -6,9 +6,9 @@
 // calls.go). Each provider has its own adapter (aws.go, azure.go, gcp.go). The providers are simulated (cloud.go,
 // disk.go, interfaces.go): their listings lag, and they lose replies, throttle requests and enforce quotas.
 //
-// A call to a provider may arrive long after it was made, and most calls cannot be fenced. So no resource is changed in
-// place. A changed resource is created again as a new generation, and the old one is then deleted by a name that is
-// never reused.
+// A call to a provider may arrive long after it was made, and most calls cannot be fenced. So no instance at a provider
+// is changed in place. A changed resource gets a new instance, as a new generation. The old instance is then deleted by
+// a name that is never reused.
 package multicloud
 
 import (

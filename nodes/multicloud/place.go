@@ -39,7 +39,8 @@ func (s *state) spent(cloud string) (sum int) {
 	return sum
 }
 
-// arrange starts a new generation of each resource that needs one. It marks a resource as Short if no cloud has room.
+// arrange starts a new generation of each resource that needs one. It marks the resource as Short if the spending limit
+// or the quotas prevent that.
 func (s *state) arrange(env nodes.Env) {
 	for i := range s.Resources {
 		r := &s.Resources[i]
@@ -54,7 +55,7 @@ func (s *state) arrange(env nodes.Env) {
 }
 
 // needs returns the reason why a resource needs a new generation, or "" if it needs none. A ready bucket or address
-// waits for its cloud, because a bucket's contents and an address's number cannot be recreated elsewhere.
+// never leaves a failed or evacuated cloud, because its contents or its number cannot be recreated elsewhere.
 func (s *state) needs(r *Resource) string {
 	if r.Deleted {
 		return ""

@@ -11,13 +11,13 @@ import (
 const (
 	listEvery = 1 * second
 	badAfter  = 3 * second // ticks without a reply after which a provider's API counts as down
-	lostAfter = 3 * second // ticks without a Work request after which such a cloud counts as lost
+	lostAfter = 3 * second // ticks without a Work request after which a cloud whose API is down counts as lost
 	sureAfter = 5 * second // ticks between two listings that must agree before an instance is dead or unwanted
 	backOff   = second / 2
 
 	// These two constants are in the seconds that leaders count in the log (state.Seconds).
 	blindFor  = 5  // for this long after the first create call, a retry does not wait for listings
-	goneAfter = 15 // after this long, a create call can no longer reach the provider
+	goneAfter = 15 // a create call is assumed to reach the provider within this time, or never
 )
 
 // The lab derives its bounds from these constants, so that its checks follow a change of the timers.
@@ -26,7 +26,7 @@ const (
 	SilentAfter = badAfter * controlTick
 	// LostAfter is the time without a request for work after which a cloud whose API is down counts as lost.
 	LostAfter = lostAfter * controlTick
-	// GoneAfter is the longest time that a create call may take to reach its provider.
+	// GoneAfter is the time within which a create call is assumed to reach its provider, if it arrives at all.
 	GoneAfter = goneAfter * time.Second
 	// FullFor is how long a cloud gets no new instance after its quota was exhausted.
 	FullFor = fullFor * time.Second
@@ -90,8 +90,8 @@ func (t *tender) look(k Key, x *Made, now int) *look {
 	return l
 }
 
-// tend does the leader's work of one tick. It counts seconds in the log, monitors the providers, and makes the create
-// calls that are due.
+// tend does the leader's work of one tick. It proposes a Second entry once per second, monitors the providers, and makes
+// the create calls that are due.
 func (c *control) tend(env nodes.Env, s *state) {
 	if c.ticks-c.began == second {
 		c.began = c.ticks
@@ -117,13 +117,14 @@ func (c *control) tend(env nodes.Env, s *state) {
 	}
 }
 
-// hasToken reports whether the first create call is so recent that the provider recognizes a repetition. The log counts
-// no seconds while there is no leader, so the call must also be recent by the node's clock.
+// hasToken reports whether the first create call is so recent that the provider would still deduplicate a retry. The
+// call must be recent both by seconds, which is state.Seconds, and by the node's clock, because the log counts no
+// seconds while there is no leader.
 func (x *Made) hasToken(seconds int, now time.Time) bool {
 	return seconds-x.Asked < blindFor && now.Sub(time.Unix(x.AskedAt, 0)).Abs() < tokenFor-GoneAfter
 }
 
-// watch requests a listing from a provider if one is due. It logs a Report if the provider's API has gone down or come
+// watch requests a listing from a provider if one is due. It proposes a Report if the provider's API has gone down or come
 // back, or if the cloud is newly lost.
 func (c *control) watch(env nodes.Env, name string, known *Cloud, seconds int) {
 	v, now := c.sights[name], c.ticks
