@@ -14,10 +14,10 @@ import (
 	r "faultlab/nodes/recommender"
 )
 
-// rerouted is the time within which clients switch to other nodes after a fault. Recommendations need no election.
+// rerouted is the time within which clients must switch to other nodes after a fault. Recommendations need no election.
 const rerouted = 3 * time.Second
 
-// availability returns A1 to A3 and R1.
+// availability returns the guarantees of availability (A1 to A3) and of recovery (R1).
 func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	recommendations := standard.Requests{Name: "recommendations", Of: standard.Matching(recommends), Served: served}
 	users := standard.Requests{
@@ -50,7 +50,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	return []labs.Guarantee{standard.OneNodeDown(t, recommendations).Guarantee(), cut.Guarantee(), noRegistry.Guarantee(), recovery.Guarantee()}
 }
 
-// noPromotionInCut judges S16.
+// noPromotionInCut judges S16: no Promote request succeeds in a region while that region is cut off.
 func noPromotionInCut(h *history.History) history.Result {
 	n := 0
 	for _, w := range h.Windows {
@@ -93,7 +93,7 @@ func served(op *history.Op) bool {
 	return op.Outcome == history.OK || clicks && labs.Answered(op)
 }
 
-// unreported names the acknowledged experiments for which no final report request succeeded.
+// unreported names the acknowledged experiments whose report was requested in the final phase, but never returned.
 func (f *facts) unreported() (all []string) {
 	reported := map[string]bool{}
 	for i := range f.h.Ops {

@@ -11,7 +11,7 @@ import (
 	r "faultlab/nodes/recommender"
 )
 
-// This file judges S5 and S15 from the clients' history.
+// This file judges from the clients' history which experiment variant each user got (S5), and from which model (S15).
 
 const popular = "popular" // the model name that stands for the most popular items
 
@@ -107,8 +107,9 @@ func oneVariant(f *facts) history.Result {
 	return judging.Enough(res, len(twice), 200, "users got an experiment variant more than once")
 }
 
-// variantsUseTheirModels judges S15. Reports count an exposure for the variant that its recommendation names. Fallback items
-// under a variant's name would therefore pull that variant's result towards the result of the popular items.
+// variantsUseTheirModels judges S15: a recommendation that names a variant comes from that variant's model. Reports
+// count an exposure for the named variant, so fallback items under its name would pull its result towards that of the
+// popular items.
 func variantsUseTheirModels(f *facts) history.Result {
 	named, fallbacks := 0, 0
 	for i := range f.h.Ops {

@@ -11,7 +11,7 @@ import (
 	r "faultlab/nodes/recommender"
 )
 
-// followed is the time within which a change in the registry reaches every node.
+// followed is the time within which a change in the registry must reach every node.
 const followed = r.FollowEvery + time.Second
 
 var regions = []string{"A", "B", "C"}
@@ -32,7 +32,7 @@ type facts struct {
 	failed  map[string]bool    // the models that failed validation
 	started map[string]started // experiments, as the registry reports them
 
-	settle    time.Duration        // time after a fault until every group has a leader and all nodes have caught up
+	settle    time.Duration        // time allowed after a fault for elections, and for all nodes to catch up
 	requested map[string][]started // experiments, as clients know them; see requestedExperiments
 }
 

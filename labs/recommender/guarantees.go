@@ -16,7 +16,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// jobsLeast is the number of jobs that a pass needs: 3, unless a run of the default length has no time for them.
+// jobsLeast is the number of jobs that must end for S1 and S4 to pass: 3, or fewer if r.JobEvery is too long for 3 jobs
+// in a run of the default length.
 const jobsLeast = max(1, min(3, int(45*time.Second/r.JobEvery)))
 
 func guarantees(t nodes.Topology) []labs.Guarantee {

@@ -17,14 +17,14 @@ import (
 // This file uses the registry's events to judge when jobs start and end, and which events they read.
 
 const (
-	jobIn     = r.Rounds * 300 * time.Millisecond // the maximum duration of a job without faults
-	readAfter = 2 * time.Second                   // a job reads the events that were acknowledged this long before it
-	learnable = 300                               // after this many requests, the logs have enough events for a job
+	jobIn     = r.Rounds * 300 * time.Millisecond // the time that a job may take without faults
+	readAfter = 2 * time.Second                   // a job must read events acknowledged this long before its start
+	learnable = 300                               // requests after which the logs should have enough events for a job
 	soon      = 1500 * time.Millisecond
 )
 
-// jobsInTime judges S10. The next job is due r.JobEvery after the last job ended, or after the registry's leader
-// changed.
+// jobsInTime judges S10: without faults, jobs start on schedule and are not reassigned. The next job is due r.JobEvery
+// after the last job ended, or after the registry's leader changed.
 func jobsInTime(f *facts) history.Result {
 	if res := f.handed(); res.Verdict == history.Fail {
 		return res
@@ -75,8 +75,9 @@ func jobsInTime(f *facts) history.Result {
 		judged, 1, "training jobs started on schedule")
 }
 
-// due reports whether a job should have started in the given interval, at whose start the leader began to wait. It is
-// false if the logs may have had too few events, or if a fault may have delayed the job.
+// due reports whether a job should have started before to, if the registry's leader started its r.JobEvery timer at
+// from. It returns false if the leader is unknown, if the logs may have had too few events, or if a fault may have
+// delayed the job.
 func (f *facts) due(from, to time.Duration, leader string) bool {
 	at := from + r.JobEvery
 	if len(f.h.Ops) < learnable || f.h.Ops[learnable-1].Return > at {
@@ -112,7 +113,8 @@ func (f *facts) handed() history.Result {
 	return history.Passed("training jobs were reassigned only during faults")
 }
 
-// silenced reports whether a fault may have kept a trainer's messages from the registry shortly before the given time.
+// silenced reports whether a fault that can keep the trainer's heartbeats from the registry was active at the given
+// time, or within f.settle before it.
 func (f *facts) silenced(trainer nodes.ID, at time.Duration) bool {
 	concerns := func(id string) bool { return nodes.ID(id) == trainer || core.Has(nodes.ID(id)) }
 	hits := func(w history.Window) bool {
@@ -146,7 +148,8 @@ func jobsReadRecentEvents(f *facts) history.Result {
 	return history.Passed("%s read all previously acknowledged events", judging.Count(jobs, "training job"))
 }
 
-// unfinishedJobs returns a clause for each job that did not end in time after recovery, and for each untested model.
+// unfinishedJobs describes each job that did not end in time after recovery, and each uploaded model that was not
+// validated by the end of the run.
 func (f *facts) unfinishedJobs() (all []string) {
 	begun, ended := map[int]time.Duration{}, map[string]bool{}
 	end := func(number int, at time.Duration) {

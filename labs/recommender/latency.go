@@ -17,7 +17,7 @@ const (
 	perOperation = 4 // the budget of messages between nodes for each client request
 )
 
-// perSecond returns the budget of messages between nodes that does not depend on the number of operations.
+// perSecond returns how many messages per second the nodes may exchange, in addition to perOperation for each request.
 func perSecond(t nodes.Topology) int {
 	const (
 		other  = 236 // messages per second for jobs, and for log entries beyond perOperation
@@ -33,7 +33,8 @@ func latencyStatement(t nodes.Topology) string {
 		judging.Limit(judging.Recovery), judging.Limit(recommendIn), judging.Limit(loggedIn), perSecond(t), perOperation)
 }
 
-// latency judges A4 for each kind of request separately.
+// latency returns the checker of A4. It bounds the latency of recommendations and of events separately, and the number
+// of messages between nodes.
 func latency(t nodes.Topology) checker.Checker {
 	of := func(class string, is func(op *history.Op) bool, within time.Duration) checker.Calm {
 		return checker.Calm{

@@ -64,7 +64,8 @@ func (w *workload) known(c *labs.Client) string {
 	return ""
 }
 
-// isInvalid reports whether a request must be refused in every state of the system.
+// isInvalid reports whether a request is one that workload.invalid generates, and must therefore be rejected. It
+// recognizes those requests by marker values, such as the model "nothing".
 func isInvalid(in any) bool {
 	switch b := in.(type) {
 	case r.Seen:
@@ -83,7 +84,7 @@ func isInvalid(in any) bool {
 	return false
 }
 
-// rejections judges S9.
+// rejections judges S9: invalid requests are rejected, and no valid request is rejected as invalid.
 func rejections(f *facts) history.Result {
 	refused := 0
 	for i := range f.h.Ops {

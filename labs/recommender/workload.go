@@ -58,7 +58,7 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{t: t, tastes: newTastes(), users: map[nodes.ID]*device{}, began: map[string]bool{}, final: map[nodes.ID]int{}}
 }
 
-// Roles returns the number of clients that are needed to cover all users.
+// Roles returns the number of clients over which the users are spread.
 func (w *workload) Roles() int { return speakers }
 
 // Next returns a client's next request. Pending events come first. Otherwise the request is usually for a

@@ -119,8 +119,9 @@ const (
 	unsound = "unsound"
 )
 
-// Verdict returns the name of the variant with the significantly higher click rate, or "draw" if there is none. It
-// returns "unsound" if the split of users differs significantly from the split of buckets (a sample ratio mismatch).
+// Verdict returns the name of the variant with the significantly higher click rate. It returns "draw" if there is none,
+// or if a variant has fewer than 30 users. It returns "unsound" if the split of users differs significantly from the
+// split of buckets (a sample ratio mismatch).
 func Verdict(v []Variant, sides []Side) string {
 	a, b := sides[0], sides[1]
 	all := float64(a.Users + b.Users)

@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// JobEvery is the time from the end of one training job to the start of the next.
+// JobEvery is how long the registry's leader waits after a training job before it starts the next one by itself.
 const JobEvery = jobEvery * replicated.TickInterval
 
 // Durations, in ticks of 50 ms.
@@ -91,7 +91,8 @@ func (d *leader) ask(env nodes.Env) {
 	}
 }
 
-// begin proposes a job that reads each region's log up to its position in lasts, if there are enough events.
+// begin proposes a job that reads each region's log up to its position in lasts. It does nothing if a job is running, or
+// if the logs together have fewer events than the constant fewest.
 func (d *leader) begin(env nodes.Env, lasts map[string]int) {
 	job, all := Job{Number: len(d.s.Tables), Epoch: 1, Seed: env.Rand().Uint64() >> 11}, 0
 	job.Trainer = trainer(env, job.Number, job.Epoch)

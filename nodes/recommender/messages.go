@@ -127,7 +127,7 @@ type (
 		Position int    `json:"position"`
 		Sides    []Side `json:"sides"`
 	}
-	// Follow requests the registry's state, if it has changed since a position.
+	// Follow requests the registry's state, unless the registry is still at the position Since.
 	Follow struct {
 		Since int      `json:"since"`
 		Has   []string `json:"has"` // the hashes of the models that the sender has

@@ -131,7 +131,7 @@ func (m Model) misses(rows []row) (sum float64) {
 			if r.clicked[j] {
 				miss = 1 - miss
 			}
-			if math.IsNaN(miss) { // the weights of a model in an old log may overflow
+			if math.IsNaN(miss) { // earlier versions accepted weights so large that a score overflows
 				miss = 1
 			}
 			sum += float64(miss * miss)

@@ -1,7 +1,8 @@
 // Package recommender recommends items to users, with models that it trains on their clicks.
 //
-// Each region keeps a log of its users' impressions and clicks, and aggregates it into features (region.go). Any node answers
-// its users from its replica of that log (server.go), using a model and a table that the registry has published (registry.go).
+// Each region keeps a log of the items that its users were shown (exposures) and of their clicks, and aggregates that
+// log into features (region.go). Any node answers its users from its replica of the log (server.go), using a model and a
+// popularity table that the registry has published (registry.go).
 //
 // The leader of the registry starts training jobs (lead.go). A trainer sends a model to each region (trainer.go), where the
 // model is trained on the rows of that region's log (worker.go, rows.go). The trainer then averages the returned models, so no

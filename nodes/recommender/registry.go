@@ -37,7 +37,8 @@ type registry struct {
 	Ordered  bool  // the current job came from Orders
 }
 
-// A Job describes one training or validation job. A trained model depends only on the Job and the regions' logs.
+// A Job describes one training or validation job. A trained model depends only on the Job, the regions' logs and the
+// popularity tables of earlier jobs.
 type Job struct {
 	Number    int      `json:"number"`
 	Epoch     int      `json:"epoch"` // increases with each reassignment
@@ -215,7 +216,7 @@ func (s *registry) experiment(env nodes.Env, b Experiment) any {
 		if r.From+r.size() <= o.From {
 			break
 		}
-		r.From = o.From + max(0, o.size()) // a size in an old log may have overflowed
+		r.From = o.From + max(0, o.size()) // earlier versions accepted sizes that overflow
 	}
 	if r.From+r.size() > buckets {
 		return replicated.Refused{Why: "too few buckets are free"}

@@ -133,8 +133,9 @@ func (s *server) recommend(env nodes.Env, user string) any {
 	return Recommended{shown}
 }
 
-// variant returns a user's variant as "EXPERIMENT/NAME", or "" if the user is in no experiment. It also returns the hash
-// of the model that the user gets.
+// variant returns a user's variant as "EXPERIMENT/NAME", or "" if the user is in no experiment. hash names the model
+// that the user gets. It is "popular" for the most popular items, and "" if the user gets the current model but none
+// exists.
 func (s *server) variant(env nodes.Env, user string) (variant, hash string) {
 	bucket := int(pack.Hash(user) % buckets)
 	if s.bug == drawnEach {

@@ -48,7 +48,8 @@ func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 	return nil
 }
 
-// validate refuses a variant whose buckets could overflow a sum, or whose name is ambiguous in events or reports.
+// validate refuses a variant that has more buckets than exist, or whose name is too long or would be ambiguous in events
+// or reports.
 func (v Variant) validate() (refusal any) {
 	switch {
 	case v.Buckets > buckets:
