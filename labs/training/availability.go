@@ -15,7 +15,7 @@ import (
 	"faultlab/nodes/training"
 )
 
-// pace is the longest time between two steps while no worker has a fault.
+// pace is the longest time that the checks allow between two steps while no worker has a fault.
 const pace = 4 * slowestStep
 
 func availability(known *labs.Facts[*facts]) []labs.Guarantee {
@@ -74,7 +74,8 @@ func isQuestion(op *history.Op) bool {
 	return isNext(op)
 }
 
-// storesServe reports whether the faults leave each client a store that has kept its disk.
+// storesServe reports whether all harmful faults are partitions, kills, power losses or pauses, and together affect at
+// most one store. Any number of partitions counts as affecting one store.
 func storesServe(windows []history.Window) bool {
 	lost := map[string]bool{}
 	for _, w := range labs.Harmful(windows) {
@@ -93,14 +94,14 @@ func storesServe(windows []history.Window) bool {
 	return len(lost) <= 1
 }
 
-// killsAll reports whether f kills all nodes of a role for long enough to be judged.
+// killsAll reports whether f kills all nodes of a role for at least 2*pace. role is the first letter of their names.
 func killsAll(f nemesis.Fault, role byte) bool {
 	other := func(id nodes.ID) bool { return id[0] != role }
 	return f.Is("kill:zone") && f.For >= 2*pace && !slices.ContainsFunc(f.Nodes, other)
 }
 
-// without returns the intervals in which all nodes of a role were down for long enough to be judged, and no other
-// harmful fault was active.
+// without returns the intervals in which all nodes of a role were down for at least 2*pace, and no other harmful fault
+// was active. role is the first letter of their names.
 func (f *facts) without(role byte) (all []span) {
 	for i, w := range f.h.Windows {
 		differs := func(m history.Member) bool { return (m.ID[0] == role) != slices.Contains(w.Down, m.ID) }
@@ -138,7 +139,8 @@ func stepsWithoutCoordinators(f *facts) history.Result {
 	return judging.EnoughInFault(r, steps, 10, "training steps completed while all coordinators were down")
 }
 
-// stepsWithoutStores judges A3. It uses only the operations and the fault windows of f, so it needs no events.
+// stepsWithoutStores judges A3: training continues while all stores are down. It uses only the operations and the fault
+// windows of f, so it needs no events.
 func stepsWithoutStores(f *facts) history.Result {
 	steps := 0
 	for _, down := range f.without(store) {
@@ -152,8 +154,9 @@ func stepsWithoutStores(f *facts) history.Result {
 	return judging.EnoughInFault(r, steps, 10, "training steps were observed while all storage nodes were down")
 }
 
-// progress returns how many steps clients saw running jobs complete in an interval, and a description of each stall.
-// While the stores are down, a new generation may be unable to load its checkpoint, which does not count as a stall.
+// progress returns how many steps clients saw running jobs complete in an interval. It also describes each stall, in
+// which an unfinished job stayed at one step for longer than pace. Until the last heal, a job may stay at the step of
+// its checkpoint, because a new generation cannot load that checkpoint while the stores are down.
 func progress(h *history.History, in span) (steps int, stalls []string) {
 	type sighting struct {
 		step    int

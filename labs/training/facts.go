@@ -29,8 +29,8 @@ type facts struct {
 	failover, resumes, preempts time.Duration // time bounds that depend on the election timeout
 }
 
-// A turn records a step that one job (before) completed while a job of higher priority (job) had waited too long. at is
-// the time of the step, and since the time at which the waiting job was accepted.
+// A turn records a step that one job (before) completed while a job of higher priority (job) had waited for longer than
+// facts.preempts. at is the time of the step, and since the time at which the waiting job was accepted.
 type turn struct {
 	job, before string
 	at, since   time.Duration
@@ -159,9 +159,9 @@ func (f *facts) has(chunk training.Stored, e *history.Event) {
 	f.stored[chunk][e.Node] = e.At
 }
 
-// found checks that a restarted store still has its acknowledged chunks of each job's last checkpoint, unless a fault
-// destroyed its data. It then records all chunks that the store found, because the store may have crashed before it
-// acknowledged some.
+// found sets f.forgot if a restarted store lacks a chunk of a job's last checkpoint that it had acknowledged, unless a
+// fault destroyed its data. It then records all chunks that the store found, because the store may have crashed before
+// it acknowledged some.
 func (f *facts) found(b training.Found, e *history.Event) {
 	last := map[string]checkpoint{}
 	for _, c := range f.kept {
@@ -186,7 +186,8 @@ func (f *facts) found(b training.Found, e *history.Event) {
 	}
 }
 
-// begin records a new generation. It discards the job's earlier steps that follow the checkpoint from which g starts.
+// begin records the new generation g. It marks as discarded the steps that earlier generations of the job completed
+// after the checkpoint from which g starts.
 func (f *facts) begin(g *generation) {
 	earlier := f.generations
 	f.generations = append(f.generations, g)

@@ -31,7 +31,7 @@ func hits(w history.Window, is func(id string) bool) bool {
 	return slices.ContainsFunc(slices.Concat(w.Nodes, w.Down), is) || slices.ContainsFunc(slices.Concat(w.Cuts, w.Hurts), link)
 }
 
-// until returns when the effects of a fault are over.
+// until returns the end of a fault's window, plus replacedIn if a node must rejoin after the fault.
 func until(w history.Window) time.Duration {
 	if judging.Unseats.Has(w.Kind) {
 		return w.End + replacedIn
@@ -39,8 +39,9 @@ func until(w history.Window) time.Duration {
 	return w.End
 }
 
-// faultFree reports whether no fault between from and to affected the network, the clients, or a node that satisfies the
-// predicate.
+// faultFree reports whether no fault between from and to degraded or reordered messages, hit the clients, or hit a node
+// that satisfies the predicate. A fault counts until f.failover after its end, and for replacedIn more if a node must
+// rejoin.
 func (f *facts) faultFree(from, to time.Duration, is func(id string) bool) bool {
 	return judging.FaultFree{
 		Of: judging.Any, Grace: f.failover, Rejoin: replacedIn + f.failover,

@@ -14,7 +14,7 @@ import (
 // This file judges when generations changed, and how many steps and how much time the changes cost.
 
 const (
-	slowestStep = 500 * time.Millisecond // the duration of a step on the fewest workers
+	slowestStep = 500 * time.Millisecond // the time allowed for a step on the fewest workers
 	interval    = training.CheckpointEvery * slowestStep
 
 	repeatedMost  = training.CheckpointEvery + 10 // steps: one interval, and those done while a failure is detected
@@ -28,7 +28,8 @@ func resumesWithin(t nodes.Topology) time.Duration {
 	return judging.Failover(t) + 2*training.SilentAfter
 }
 
-// preemptsWithin returns how long an urgent job may wait: for the next checkpoint, and for one failure.
+// preemptsWithin returns how long a job of higher priority may wait to run: until the next checkpoint, plus the time to
+// resume after one failure.
 func preemptsWithin(t nodes.Topology) time.Duration { return interval + resumesWithin(t) }
 
 func littleRedone(f *facts) history.Result {
@@ -99,8 +100,8 @@ func (f *facts) limitAt(at time.Duration) limit {
 	return last
 }
 
-// asResized judges G10. It allows 1 s after a new limit, in which a generation that was proposed under the old limit may
-// start.
+// asResized judges G10: no generation starts with more workers than the administrator's limit. It allows 1 s after a new
+// limit, in which a generation that was proposed under the old limit may start.
 func asResized(f *facts) history.Result {
 	judged := 0
 	for _, g := range f.generations {
@@ -159,8 +160,8 @@ func endsForAReason(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, len(f.generations), 3, "worker generations started")
 }
 
-// idle describes the first period after recovery in which a job completed no step, or ran without some of the workers.
-// It returns nil if there is none.
+// idle describes a period after recovery, longer than pace, in which an unfinished job completed no step or ran without
+// some of the workers. It returns nil if there is none.
 func (f *facts) idle() []string {
 	late := span{f.h.Healed + judging.Recovery, f.h.End}
 	for _, s := range f.waits() {

@@ -12,9 +12,9 @@ import (
 
 const (
 	fresh        = 8 * training.BeatEvery                 // the maximum age of a status
-	servedWithin = 300 * time.Millisecond                 // time until stores answer from a new checkpoint
-	savedWithin  = (training.SaveAhead + 2) * slowestStep // time until a requested checkpoint is complete
-	wholeWithin  = 100 * time.Millisecond                 // time from a step until its checkpoint is complete
+	servedWithin = 300 * time.Millisecond                 // time until stores must answer from a new checkpoint
+	savedWithin  = (training.SaveAhead + 2) * slowestStep // time until a requested checkpoint must be complete
+	wholeWithin  = 100 * time.Millisecond                 // time from a step until its checkpoint must be complete
 )
 
 // steady returns the generation that was current throughout the given interval, if it had completed a step before that

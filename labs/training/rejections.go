@@ -25,9 +25,9 @@ func possible(in any) bool {
 	return true
 }
 
-// layout finds the best layout by exhaustive search. can is false if the request is invalid or no layout fits. Weights
-// and gradients take 4 bytes per weight, and may fill half of the memory. Moments take 12 bytes per weight, and may fill
-// a quarter.
+// layout finds the layout with the fewest accelerators, and then the fewest stages, by exhaustive search. can is false
+// if the request is invalid or no layout fits. Weights and gradients take 4 bytes per weight, and may fill half of the
+// memory. Moments take 12 bytes per weight, and may fill a quarter.
 func layout(b training.Fit) (best training.Layout, can bool) {
 	if b.Parameters < 1 || b.MemoryGB < 1 || b.MemoryGB > 1e6 {
 		return best, false

@@ -190,8 +190,8 @@ func fenced(f *facts) history.Result {
 	return judging.EnoughInFault(r, late, 1, "messages arrived from an earlier assignment of workers")
 }
 
-// memoryBound judges G6 from the workers' own counts. A job's state consists of its weights, one gradient per slot, and
-// two moments.
+// memoryBound judges G6 from the workers' own counts: no worker holds more than half of a job's state in memory. That
+// state consists of the weights, one gradient per data-parallel replica, and the optimizer's two moments.
 func memoryBound(f *facts) history.Result {
 	const most = (1 + training.Slots + 2) * model.Total / 2
 	few, highest := 0, 0
@@ -236,7 +236,7 @@ const bytesMost = (8*(training.Slots-1)*model.Total/1000 + 1) * 1000
 // meanOver is the least number of steps over which the traffic of a compressed ring is averaged.
 const meanOver = 20
 
-// light judges G16.
+// light judges G16: the gradients sent per step stay within bytesMost, or within 20% of it with compression.
 //
 // Compression keeps 10% of a gradient. With parameter servers, a kept entry is sent at most once, so every step is
 // within 20% of bytesMost. In a ring an entry makes 0 to Slots-1 hops, depending on the slot that owns it. A ring meets

@@ -29,7 +29,7 @@ type exchange struct {
 	sent     int // bytes of gradients that this rank has sent to other slots in this step
 }
 
-// shard returns the range of a part's own weights that the given slot updates.
+// shard returns the range of the weights that a slot (a data-parallel replica) updates, among those that p owns.
 func shard(p model.Part, slot int) (from, to int) {
 	return slot * p.Keeps() / Slots, (slot + 1) * p.Keeps() / Slots
 }
@@ -42,7 +42,7 @@ func (r *rank) tell(env nodes.Env) {
 	r.tie(env)
 }
 
-// add handles a piece of the gradient exchange.
+// add handles a message of the gradient exchange, which carries gradients to sum or updated weights.
 func (r *rank) add(env nodes.Env, p Piece) {
 	switch p.Kind {
 	case ties:
@@ -123,8 +123,9 @@ func (r *rank) give(env nodes.Env, to, of int, sums []int64) {
 	r.send(env, peer(to, r.part), p)
 }
 
-// sum handles gradients from another slot. In a ring, it adds this slot's gradients to those of another slot's shard,
-// and forwards the result. For this slot's own shard, it updates the weights once the sum is complete.
+// sum handles gradients from another slot. If they are for this slot's shard, it adds them up, and updates the weights
+// once the sum is complete. Otherwise they are passing through the ring: it adds this slot's gradients for that shard,
+// and forwards the result.
 func (r *rank) sum(env nodes.Env, p Piece) {
 	if p.Of != r.slot {
 		from, to := shard(r.part, p.Of)
@@ -178,8 +179,8 @@ func (r *rank) move(env nodes.Env, slot int) {
 	r.end(env)
 }
 
-// end completes the step once all of the rank's weights are updated. It takes a checkpoint chunk if one is due, and
-// starts the next step.
+// end completes the step once all of the rank's weights are updated. It copies the rank's state into a chunk if a
+// checkpoint is due, and starts the job's next step, if any.
 func (r *rank) end(env nodes.Env) {
 	if !r.lettered || r.moved != [Slots]bool{true, true, true} {
 		return

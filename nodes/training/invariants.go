@@ -33,7 +33,7 @@ func (s *state) Holds() {
 	}
 }
 
-// checkHosts panics if a rank has no host, or a host has two parts of the model.
+// checkHosts panics if a rank has no host, or if a worker hosts ranks of two different parts of the model.
 func checkHosts(hosts []nodes.ID) {
 	if len(hosts) != Ranks || slices.Contains(hosts, "") {
 		panic(fmt.Sprintf("training: every rank must have a host, but the hosts are %v", hosts))

@@ -96,8 +96,8 @@ func (d *leader) step() (last int) {
 	return last
 }
 
-// Told handles a worker's heartbeat, and replies with the current assignment. It also collects the chunks that the
-// worker has saved, and proposes a checkpoint once the chunks of all ranks are saved.
+// Told handles a worker's heartbeat, and replies with the current assignment. It also notes which checkpoint chunks the
+// worker has saved. Once the chunks of all ranks are saved, it proposes to record the checkpoint as complete.
 func (d *leader) Told(env nodes.Env, message any) {
 	b, ok := message.(Beat)
 	if !ok || !d.beats.Fresh(b.Worker, b.Serial) {
@@ -166,9 +166,10 @@ func (d *leader) Tick(env nodes.Env) {
 	}
 }
 
-// look proposes a new generation if the current job has finished, or one of its workers has failed or restarted. A
-// planned change, to another job or another number of workers, happens only if saved is true. That means that a
-// checkpoint has just completed, so the change repeats as few steps as possible.
+// look proposes a new generation if the current job has finished, or one of its workers has failed, restarted or become
+// unreachable. That needs an unfinished job and at least Fewest connected workers. A planned change, to another job or
+// another number of workers, happens only if saved is true: a checkpoint has just completed, so the change repeats few
+// steps.
 func (d *leader) look(env nodes.Env, saved bool) {
 	turn := d.s.turn()
 	if d.forming || turn == 0 || d.ticks < silent {

@@ -9,11 +9,11 @@ import (
 // A link is the state of the reliable channel to another worker, in one generation. Pieces may be lost, duplicated or
 // reordered. Each piece is retransmitted until a cumulative acknowledgement covers it.
 type link struct {
-	heard int // the beat at which the last message from the other worker arrived
+	heard int // the value of worker.beats when the last message from the other worker arrived
 
 	sent uint64
 	open []Piece // the pieces that are not acknowledged yet
-	when []int   // the beat at which each of them was last sent
+	when []int   // the value of worker.beats when each of them was last sent
 
 	got   uint64   // all pieces up to this number have arrived
 	ahead []uint64 // the numbers above got that have arrived
@@ -29,8 +29,8 @@ func (l *link) send(env nodes.Env, to nodes.ID, p Piece, beat int) {
 	env.Send(to, p)
 }
 
-// acked handles the acknowledgement of all pieces up to got. It retransmits each remaining piece that was last sent more
-// than one beat ago.
+// acked handles the acknowledgement of all pieces up to the number got. It retransmits each remaining piece that was
+// last sent more than one heartbeat interval ago. beat is the current value of worker.beats.
 func (l *link) acked(env nodes.Env, to nodes.ID, got uint64, beat int) {
 	has := 0
 	for has < len(l.open) && l.open[has].Number <= got {

@@ -64,7 +64,7 @@ type (
 
 // Admin requests.
 type (
-	// Resize limits the number of workers of a job, from its next checkpoint on.
+	// Resize limits the number of workers of every job. The running job adopts the limit at its next checkpoint.
 	Resize struct {
 		Workers int `json:"workers" doc:"The maximum number of workers."`
 	}
@@ -74,7 +74,7 @@ type (
 
 // Log entries that the leader proposes by itself.
 type (
-	// Form starts a generation.
+	// Form starts a generation: a numbered assignment of a job's ranks to workers.
 	Form struct {
 		Generation int        `json:"generation"`
 		Job        int        `json:"job"`            // the job's number, from 1
@@ -177,7 +177,7 @@ type (
 		Workers int `json:"workers"`
 		Number  int `json:"number"` // a sequence number, from 1
 	}
-	// Formed reports the start of a generation.
+	// Formed reports the start of a generation: a numbered assignment of a job's ranks to workers.
 	Formed struct {
 		Generation int        `json:"generation"`
 		Job        string     `json:"job"`

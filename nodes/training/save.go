@@ -118,7 +118,7 @@ func (r *rank) copy(env nodes.Env) {
 	}
 }
 
-// stream sends each buffered chunk to the stores that have not acknowledged it. It repeats that every two beats.
+// stream sends each buffered chunk to the stores that have not acknowledged it, at most once per two heartbeats.
 func (w *worker) stream(env nodes.Env) {
 	for _, c := range w.copies {
 		if w.beats < c.next {

@@ -28,8 +28,8 @@ const (
 	scores = "scores" // a piece with the partial scores of one half of the last stage, for the other half
 )
 
-// A rank is one part of one slot. Its results, including the gradients that compression holds back, do not depend on the
-// worker that hosts it.
+// A rank computes with one part of the model (half of a pipeline stage) in one slot (a data-parallel replica). Its
+// results, including the gradients that compression holds back, do not depend on the worker that hosts it.
 type rank struct {
 	w        *worker
 	number   int

@@ -70,7 +70,7 @@ func (s *store) Start(env nodes.Env) {
 func (s *store) read() error {
 	snapshot, first, records, err := s.log.Read()
 	s.last = first - 1 + uint64(len(records))
-	for _, data := range append(records, snapshot) { // the order does not matter: each chunk has one record
+	for _, data := range append(records, snapshot) { // any order will do: correct workers never change a chunk
 		for len(data) > 0 {
 			var r record
 			rest, err := cbor.UnmarshalFirst(data, &r)

@@ -28,7 +28,7 @@ const (
 
 	// Slots is the number of data-parallel replicas of the model. Each trains on its own samples.
 	Slots = 3
-	// Ranks is the number of ranks in a job: one for each part of each slot.
+	// Ranks is the number of ranks in a job: one for each model.Part of each data-parallel replica.
 	Ranks = Slots * model.Parts
 	// Fewest is the minimum number of workers for a job. Each worker then hosts one part for all slots.
 	Fewest = model.Parts

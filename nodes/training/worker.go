@@ -15,13 +15,13 @@ const (
 	deafAfter = 4 // heartbeat intervals without a message after which a node counts as unreachable
 )
 
-// A worker hosts its ranks of the latest generation that it knows of.
+// A worker is a node that runs training steps, for the ranks that the latest generation it knows of assigns to it.
 type worker struct {
 	bug     string
 	n       *replicated.Node
 	peers   []nodes.ID
 	links   map[nodes.ID]*link
-	beats   int // the number of heartbeats sent, which serves as the worker's clock
+	beats   int // the heartbeat intervals since the worker started, which serve as its clock
 	led     int // the beat of the last reply from the leader, or of the last timeout
 	life    uint64
 	serials serial.Counter
