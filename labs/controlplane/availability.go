@@ -18,7 +18,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// call returns the region of the service that a valid call is for, and whether the service is gold.
+// call returns the region of the service that op calls, and whether the service has high priority (gold). ok is false if
+// op is not a valid service call.
 func call(op *history.Op) (region string, gold, ok bool) {
 	in, ok := op.In.(p.Call)
 	if !ok || invalid(in) {
@@ -34,7 +35,8 @@ func local(op *history.Op, region string) bool {
 	return of == region && op.Region == region
 }
 
-// calls selects all valid calls. A bronze call that is rejected for lack of room counts as served.
+// calls selects all valid service calls. A call to a low-priority (bronze) service also counts as served if it gets
+// not_now, because that service may lack capacity.
 var calls = standard.Requests{
 	Name: "calls",
 	Of:   standard.Matching(func(op *history.Op) bool { _, _, ok := call(op); return ok }),
@@ -47,8 +49,8 @@ var calls = standard.Requests{
 
 func succeeded(op *history.Op) bool { return op.Outcome == history.OK }
 
-// strain counts the faults that are not harmful, but take capacity or automation from a region. Duplicate submissions
-// count twice, because no forecast provides for double load.
+// strain counts the faults that take capacity or automation from a region, although [labs.Harmful] omits them: wear,
+// drains, lost telemetry and freezes. Duplicate submissions count twice, because no forecast provides for double load.
 func strain(windows []history.Window) (n int) {
 	for _, w := range windows {
 		switch {
@@ -61,7 +63,7 @@ func strain(windows []history.Window) (n int) {
 	return n
 }
 
-// disturb reports whether any of the faults is harmful or strains a region.
+// disturb reports whether [labs.Harmful] or strain counts any of the faults.
 func disturb(windows []history.Window) bool { return len(labs.Harmful(windows))+strain(windows) > 0 }
 
 func availability(t nodes.Topology) []labs.Guarantee {
@@ -102,7 +104,8 @@ func availability(t nodes.Topology) []labs.Guarantee {
 	return append(all, recovery(t))
 }
 
-// machineDown returns A1. It is also enforced under one operation that strains a region, and wear can take a machine down.
+// machineDown returns A1: high-priority services stay available while one node is down. If the faults include one that
+// strain counts, such as a drain or wear, A1 applies only if strain returns 1 and no harmful fault is active.
 func machineDown(t nodes.Topology) standard.Outage {
 	gold := standard.Matching(func(op *history.Op) bool { _, gold, _ := call(op); return gold })
 	o := standard.OneNodeDown(t, standard.Requests{Name: "calls to high-priority services",
@@ -152,7 +155,8 @@ func inEachRegion(t nodes.Topology, o standard.Outage, when func(region string, 
 	return g
 }
 
-// goldFirst returns A5. It is enforced in all fault-free time, but a pass needs a region that lacked room.
+// goldFirst returns A5: a full region may reject only calls to low-priority services. A5 is enforced whenever no fault
+// is active, but a pass needs 20 low-priority calls that their own region did not serve.
 func goldFirst(t nodes.Topology) labs.Guarantee {
 	g := inEachRegion(t, standard.Outage{
 		ID: "A5", Name: "gold-first",
@@ -227,7 +231,8 @@ func recovery(t nodes.Topology) labs.Guarantee {
 	}.Guarantee()
 }
 
-// unread returns a message for each volume that no final read could read.
+// unread returns a message for each volume that no read of the final phase returned. It skips a region whose clients
+// sent no such read.
 func unread(t nodes.Topology, h *history.History) (all []string) {
 	read, requested := map[string]bool{}, map[string]bool{}
 	for i := range h.Ops {
@@ -249,7 +254,8 @@ func unread(t nodes.Topology, h *history.History) (all []string) {
 	return all
 }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered.
+// writeKinds returns the categories in which a valid Store is counted, and nil for any other operation. These writes
+// must be acknowledged, and not merely answered.
 var writeKinds = judging.Writes(func(request any) bool {
 	_, stores := request.(p.Store)
 	return stores && !invalid(request)

@@ -35,7 +35,8 @@ var seconds = judging.Seconds
 
 func sorted[T any](m map[string]T) []string { return slices.Sorted(maps.Keys(m)) }
 
-// coverDeaths adds a wear window for each death that outlasts the operation which caused it.
+// coverDeaths adds a wear window for the downtime of each machine that died of wear, unless a wear window already covers
+// that time.
 func (f *facts) coverDeaths() {
 	for _, d := range f.deaths {
 		back := min(d.at+p.DeadFor, f.h.End)
@@ -210,7 +211,8 @@ func (f *facts) hasAt(machine string, at time.Duration) (last p.Runs) {
 	return last
 }
 
-// faults returns the faults that were active between from and to, without those that happen inside clients.
+// faults returns the faults that were active at some time between from and to, except client crashes and duplicate
+// submissions.
 func (f *facts) faults(from, to time.Duration) []history.Window {
 	return slices.DeleteFunc(slices.Clone(f.h.Windows), func(w history.Window) bool {
 		inClients := w.Kind == "client-crash" || w.Kind == "duplicate-submit"
@@ -218,7 +220,8 @@ func (f *facts) faults(from, to time.Duration) []history.Window {
 	})
 }
 
-// faultsIn returns those of the faults that may affect a region. Switches count when the region's log had them on.
+// faultsIn returns the faults between from and to that may affect a region. For the modes mute, freeze and shadow, it
+// uses the intervals in which the region's log had the mode on, and not the windows of the admin operations.
 func (f *facts) faultsIn(region string, from, to time.Duration) []history.Window {
 	var turned []history.Window
 	for _, w := range f.turned {
@@ -230,7 +233,7 @@ func (f *facts) faultsIn(region string, from, to time.Duration) []history.Window
 	return append(turned, slices.DeleteFunc(felt(region, f.faults(from, to)), isSwitch)...)
 }
 
-// isOn reports whether, at the time at, a region's switch had been on for longer than d.
+// isOn reports whether, at the time at, a region's mode what (mute, freeze or shadow) had been on for longer than d.
 func (f *facts) isOn(what, region string, d, at time.Duration) bool {
 	return slices.ContainsFunc(f.turned, func(w history.Window) bool {
 		return w.Form == what && w.Nodes[0] == region && w.Start+d < at && at < w.End
@@ -277,5 +280,6 @@ func (f *facts) changes() (n int) {
 	return n
 }
 
-// stalled reports whether the host was too busy in the time d before at, so that a node's knowledge may be stale.
+// stalled reports whether stalls of the host that runs the lab disturbed the interval from at-d to at. A node's
+// knowledge may then be stale.
 func (f *facts) stalled(at, d time.Duration) bool { return soften.Disturbed(f.h, at-d, at) }

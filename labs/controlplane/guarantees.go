@@ -19,8 +19,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	return standard.Tiered(slices.Concat(safety(t, known), availability(t)), checks(t, known))
 }
 
-// safety returns the guarantees other than availability and recovery. Those that are Inside are about the automation's own
-// decisions: no reply shows an incident, a repair or the set of ready replicas.
+// safety returns the guarantees other than availability and recovery. Those with Inside set are judged from the nodes'
+// events, because no reply shows an incident, a repair or the set of ready replicas.
 func safety(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	return []labs.Guarantee{
 		{

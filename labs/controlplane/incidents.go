@@ -21,7 +21,8 @@ type outage struct {
 	from, to        time.Duration
 }
 
-// outages returns the outages that start in a region that has settled after earlier faults.
+// outages returns the intervals in which one machine was down and its region had no other fault. It omits an outage if
+// the region was disturbed within f.settle before the outage started.
 func (f *facts) outages() (all []outage) {
 	for _, w := range f.h.Windows {
 		id := f.downsOnly(w)
@@ -51,7 +52,7 @@ func (f *facts) downsOnly(w history.Window) string {
 	return ""
 }
 
-// downsMachine returns Guarantee.Exercised for a guarantee about an outage that lasts at least d.
+// downsMachine returns a Guarantee.Exercised function that requires a fault which keeps one machine down for at least d.
 func downsMachine(d time.Duration) func(nemesis.Schedule) string {
 	return labs.Lacks("no fault of this run keeps a single machine down for "+judging.Limit(d), func(f nemesis.Fault) bool {
 		machine := len(f.Nodes) == 1 && isMachine(string(f.Nodes[0])) || strings.HasPrefix(f.Role, busiest)

@@ -13,7 +13,7 @@ import (
 	p "faultlab/nodes/controlplane"
 )
 
-// Budgets for fault-free time. Each is about 1.5 times the measured value.
+// Upper bounds that apply while no fault is active. Each is about 1.5 times the measured value.
 const (
 	lookWithin  = 2 * time.Millisecond  // a controller answers from memory
 	callWithin  = 4 * time.Millisecond  // a machine forwards the call
@@ -165,7 +165,8 @@ func prompt(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, judged, plansLeast, "placement plans were made while no fault was active")
 }
 
-// lateWork returns a clause about the first part of a plan that was late, or "" if none was.
+// lateWork describes, for a verdict's reason, the first deadline that plan x missed, or returns "". Machines must apply
+// the plan within appliedWithin. Replicas and volumes must match it within doneWithin, unless a newer plan replaces it.
 func (f *facts) lateWork(x planned, applied map[string]map[plan]time.Duration) string {
 	due := x.at + doneWithin
 	for _, id := range f.layout.Machines[x.region] {

@@ -97,8 +97,8 @@ func controllers(t nodes.Topology, a nemesis.Aim) []nodes.ID {
 	return layoutOf(t).Controllers[a.Group[:1]]
 }
 
-// unlessHeldBack adapts the guarantee that operations complete to the guardrails of H3, which take precedence over it. A
-// machine that has died of wear counts as another fault.
+// unlessHeldBack relaxes g, the guarantee that admin operations complete: a drain or drill that the limits on repairs
+// may have blocked is exempt (see heldBack). A machine that has died of wear counts as another fault.
 func unlessHeldBack(g labs.Guarantee, known *labs.Facts[*facts]) labs.Guarantee {
 	completes := g.Checker
 	g.Statement += " Machine drains and replica restart drills may wait while their region has automation frozen, " +
@@ -111,8 +111,9 @@ func unlessHeldBack(g labs.Guarantee, known *labs.Facts[*facts]) labs.Guarantee 
 	return g
 }
 
-// heldBack reports whether w is an unfinished drain or drill that had to wait for a freeze, for lost telemetry or for the
-// repair of another machine. The window of a drill does not name its region, so every region counts for a drill.
+// heldBack reports whether w is an unfinished drain or drill during which its region was frozen, lacked telemetry or
+// ended the repair of another machine. The window of a drill does not name its region, so every region counts for a
+// drill.
 func (f *facts) heldBack(w history.Window) bool {
 	if w.Took || w.Form != "drain" && w.Form != "drill" {
 		return false

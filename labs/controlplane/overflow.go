@@ -11,11 +11,12 @@ import (
 )
 
 const (
-	helped = 3*time.Second + 2*p.SummaryEvery // a service that lacks room has replicas elsewhere within this time
-	ended  = p.LentFor + 2*time.Second        // replicas elsewhere stop within this time once they are not needed
+	helped = 3*time.Second + 2*p.SummaryEvery // a service that lacks room must get replicas elsewhere within this time
+	ended  = p.LentFor + 2*time.Second        // replicas elsewhere must stop within this time once they are not needed
 )
 
-// helpsOut judges only the bronze services, because gold services get room first.
+// helpsOut checks H12: a service whose region is full gets replicas in another region, and they stop once they are not
+// needed. It judges only the low-priority services, because high-priority ones get room first.
 func helpsOut(f *facts) history.Result {
 	judged := 0
 	for _, region := range f.layout.Regions {
@@ -36,7 +37,8 @@ func helpsOut(f *facts) history.Result {
 		judging.Count(judged, "capacity shortage"))
 }
 
-// quiet reports whether no region had a fault between from and to, or so shortly before that its effects may have lasted.
+// quiet reports whether no fault that may delay an overflow was active in any region between from and to. To let earlier
+// faults wear off, it looks back a further f.settle plus 2 s, or f.settle for the modes in the regions' logs.
 func (f *facts) quiet(from, to time.Duration) bool {
 	return !slices.ContainsFunc(f.faults(from-f.settle-2*time.Second, to), slowsHelp) &&
 		!slices.ContainsFunc(f.turned, func(w history.Window) bool { return slowsHelp(w) && w.Start < to && w.End > from-f.settle })
@@ -45,8 +47,8 @@ func (f *facts) quiet(from, to time.Duration) bool {
 // slowsHelp reports whether a fault may delay the overflow into another region, or take away the room for it.
 func slowsHelp(w history.Window) bool { return w.Form != "shadow" && w.Form != "snapshot" }
 
-// shortages returns how many fault-free shortages of a region's bronze service were relieved by another region. why is a
-// verb phrase if help was missing although there was room.
+// shortages returns how often, with no fault active, a region's low-priority service lacked room and got replicas in
+// another region. If the service got none in time although another region had room, why describes that violation.
 func (f *facts) shortages(region string) (relieved int, why string) {
 	service := region + bronze
 	since, counted := time.Duration(-1), false
@@ -78,8 +80,8 @@ func (f *facts) shortages(region string) (relieved int, why string) {
 	return relieved, ""
 }
 
-// needlessHelp returns a verb phrase if a region's bronze service kept using an overflow region that it did not need, or
-// "".
+// needlessHelp describes the violation if a region's low-priority service kept using an overflow region that it did not
+// need. Otherwise it returns "".
 func (f *facts) needlessHelp(region string) string {
 	service := region + bronze
 	plans := f.plans[region+" "+service]
@@ -115,8 +117,8 @@ func (f *facts) planAt(region, service string, at time.Duration) (last p.Plan) {
 	return last
 }
 
-// roomy returns a region that had room for a replica of the given size throughout the time between from and to, or "" if
-// no region had. It skips the region given as its first argument.
+// roomy returns a region, other than the first argument, that had room for a replica of the given size at every 250 ms
+// between from and to. It returns "" if there is none.
 func (f *facts) roomy(not string, from, to time.Duration, size int) string {
 	for _, region := range f.layout.Regions {
 		had := region != not

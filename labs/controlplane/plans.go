@@ -26,8 +26,8 @@ func servedUnder(op *history.Op) (checker.Epoch, bool) {
 	return checker.Epoch{Of: of, Number: int64(out.Plan)}, true
 }
 
-// noStalePlan judges the plans that replies name. A stale plan may be in force too briefly for a call to meet it, so the
-// machines' own reports are judged too, if there are any.
+// noStalePlan checks H1: the plan generations in a machine's replies for a service never decrease. A machine may follow
+// a stale plan too briefly to serve a call, so the nodes' events are checked too, if there are any.
 func noStalePlan(f *facts) history.Result {
 	served := checker.Epochs{View: servedUnder, AtLeast: plansLeast}.Check(f.h)
 	if len(f.h.Events) == 0 {
@@ -72,7 +72,8 @@ func plansInForce(f *facts) history.Result {
 	return judging.Enough(r, f.changes(), plansLeast, "placement plans were made")
 }
 
-// settledPlans returns the plans of each service whose newest plan had time to take effect before the run ended.
+// settledPlans returns the plans of each service whose newest plan was made at least doneWithin before the run ended. It
+// returns none if the run ended within the recovery time after the last heal.
 func (f *facts) settledPlans() (services [][]planned) {
 	for _, name := range sorted(f.plans) {
 		all := f.plans[name]

@@ -18,7 +18,8 @@ const mostUnits = p.Able / 2
 // withoutRegion returns /s1 for A/s1. It accepts the empty string, because a manual request may have any name.
 func withoutRegion(service string) string { return service[min(1, len(service)):] }
 
-// possible reports whether a want is valid in a region with the given number of machines. It ignores Want.If.
+// possible reports whether a Want is valid in a region with the given number of machines. It ignores Want.If. It
+// requires the volumes that the workload's operators list: none for the low-priority service, and otherwise exactly v1.
 func possible(w p.Want, machines int) bool {
 	own := []string{"v1"} // the volumes of the service
 	if withoutRegion(w.Service) == bronze {
@@ -30,7 +31,7 @@ func possible(w p.Want, machines int) bool {
 	return class && replicas && size && slices.Equal(w.Volumes, own)
 }
 
-// invalid reports whether a request other than a want must be rejected.
+// invalid reports whether a request must be rejected. It returns false for a Want, which the function possible judges.
 func invalid(request any) bool {
 	known := func(service string) bool { return sizes[withoutRegion(service)] > 0 }
 	switch in := request.(type) {
@@ -52,7 +53,8 @@ func invalid(request any) bool {
 	return false
 }
 
-// wrongAnswer returns a verb phrase if a request other than a want was wrongly accepted, rejected or ignored.
+// wrongAnswer describes the violation if a request other than a Want was wrongly accepted, rejected or ignored.
+// Otherwise it returns "".
 func (f *facts) wrongAnswer(op *history.Op) string {
 	refusal, rejected := op.Out.(replicated.Refused)
 	_, ignorable := op.In.(p.Enact) // Enact is internal, so a node may ignore it from a client

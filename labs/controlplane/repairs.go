@@ -14,7 +14,7 @@ import (
 const (
 	// noticed is the time after which controllers know that a machine is silent, whatever reports were in flight.
 	noticed = p.SilentAfter + p.ReportEvery + 800*time.Millisecond
-	// undrainTakes is the time from the request to end a drain until all controllers know of it.
+	// undrainTakes is the time that the checks allow from the request to end a drain until all controllers know of it.
 	undrainTakes = 2 * time.Second
 
 	repairsLeast = 3 // repairs that a pass needs
@@ -120,16 +120,17 @@ func (f *facts) wrongOutcome(b p.Repaired, start, end time.Duration) string {
 // contents lists a machine's replicas and volume copies for a verdict's reason. It returns "" for an empty machine.
 func contents(has p.Runs) string { return judging.List(slices.Concat(has.Ready, has.Copies)) }
 
-// hears reports whether the controllers definitely received a machine's reports in the time just before at.
+// hears reports whether the controllers definitely received a machine's reports at the time at. That requires that, for
+// f.settle before, its region had no fault except admin operations other than mute, wear and replace.
 func (f *facts) hears(machine string, at time.Duration) bool {
 	return !slices.ContainsFunc(f.faultsIn(labs.RegionOf(machine), at-f.settle, at), func(w history.Window) bool {
 		return !judging.Administers.Has(w.Kind) || w.Form == "mute" || wears(w)
 	})
 }
 
-// mayHearOld reports whether, shortly before at, controllers may have received an old report of a machine that has been
-// down since then. Either a clogged link released it, or it is a late duplicate for a controller that has restarted and
-// forgotten the machine's serial numbers.
+// mayHearOld reports whether controllers may have received an old report of a machine between at-noticed and at,
+// although the machine went down at the time then. Either a clogged link released the report, or it is a late duplicate
+// for a controller that has restarted and forgotten the machine's serial numbers.
 func (f *facts) mayHearOld(then, at time.Duration) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
 		restarts := func(o history.Window) bool {
@@ -188,7 +189,8 @@ func (f *facts) undrained(r p.Repair) time.Duration {
 	return f.h.End
 }
 
-// oneRepairAtATime judges the part of H3 that depends only on the order of the controllers' log.
+// oneRepairAtATime checks that no two repairs overlap in a region. This part of H3 depends only on the order of the
+// controllers' log.
 func oneRepairAtATime(f *facts) history.Result {
 	under := map[string]string{} // by region
 	for _, e := range f.log {

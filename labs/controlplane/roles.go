@@ -43,8 +43,8 @@ func resolve(h *history.History, role string) (ids []nodes.ID) {
 	return ids
 }
 
-// busy returns the machine of a region that has the most ready replicas and volume copies. In a tie, it returns the first
-// machine.
+// busy returns the machine of a region that has the most ready replicas and volume copies, or nil if no machine has
+// reported any. In a tie, it returns the first machine.
 func busy(h *history.History, region string) []nodes.ID {
 	last := map[string]int{}
 	for i := range h.Events {

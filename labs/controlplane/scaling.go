@@ -17,7 +17,8 @@ func sum(all []int) (n int) {
 	return n
 }
 
-// plansFollowLive checks that each plan that was made for load has the number of replicas that the live policy decided.
+// plansFollowLive checks that each plan that changes a replica count because of load uses the count that the live
+// autoscaling policy decided, and not that of the dry-run policy.
 func (f *facts) plansFollowLive() history.Result {
 	for _, name := range sorted(f.plans) {
 		all := f.plans[name]
@@ -75,7 +76,7 @@ func noBlindScaleIn(f *facts) history.Result {
 	return history.Passed("no service was scaled down while its region's telemetry was lost")
 }
 
-// countedWithin is how much earlier or later than its call a unit of work may appear in the readings.
+// countedWithin is the longest time by which the load readings may misdate the work of a call, in either direction.
 const countedWithin = p.ReportEvery + p.ReadingEvery + 200*time.Millisecond
 
 func byPolicy(f *facts) history.Result {

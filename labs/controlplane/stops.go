@@ -108,7 +108,8 @@ func stopsAreGranted(f *facts) history.Result {
 	return judging.Enough(r, stopped, stopsLeast, "replicas were stopped")
 }
 
-// stopsHavePermission judges the part of H20 that depends on no time.
+// stopsHavePermission checks that a machine stopped a ready replica only with a permission. This part of H20 does not
+// depend on timing.
 func stopsHavePermission(f *facts) history.Result {
 	for i := range f.h.Events {
 		e := &f.h.Events[i]

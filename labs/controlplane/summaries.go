@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	fresh    = p.SummaryEvery * 3 / 2 // the age of the oldest summary in fault-free time
+	fresh    = p.SummaryEvery * 3 / 2 // the highest age allowed for a summary while no fault is active
 	inFlight = 300 * time.Millisecond // the time that a plan or a summary may take to arrive
 
 	looksLeast = 5 // the fewest Fleet replies to average, because a single one may report a moment without calls
@@ -133,7 +133,8 @@ func (f *facts) replanned(region string, from, to time.Duration) bool {
 	return false
 }
 
-// load returns bounds on a region's load at the given time, in percent of the capacity of its ready replicas.
+// load returns bounds on a region's load at the given time, in percent of the capacity of its ready replicas. They are
+// 0.5 and 1.5 times the mean load that the region's own clients requested in the preceding 2 s.
 func (f *facts) load(region string, at time.Duration) (least, most int) {
 	const span = 2 * time.Second
 	units, able := 0, 0

@@ -29,7 +29,8 @@ func servedBy(op *history.Op) (e checker.Epoch, ok bool) {
 	return e, false
 }
 
-// durable judges each volume of each region as a set, and the epochs of all volumes.
+// durable returns the checker of H5. It treats each volume as a set in which every acknowledged value must appear
+// exactly once, and checks that no volume's epoch decreases.
 func durable(t nodes.Topology) checker.Checker {
 	all := checker.All{checker.Epochs{View: servedBy, AtLeast: 1}}
 	for _, region := range t.Regions() {
@@ -116,7 +117,8 @@ func (f *facts) keptUntilCopied() history.Result {
 	return history.Passed("no copy was deleted early")
 }
 
-// mayLose reports whether a fault may have erased a machine's disk between from and to.
+// mayLose reports whether a machine may have lost its disk between from and to. Any fault on that machine counts, except
+// an admin operation.
 func (f *facts) mayLose(machine string, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
 		hit := slices.Contains(slices.Concat(w.Nodes, w.Down), machine)
@@ -124,8 +126,8 @@ func (f *facts) mayLose(machine string, from, to time.Duration) bool {
 	})
 }
 
-// copied reports whether, by the time at, both machines of a pair had a volume in epoch since or later. A pair that
-// includes the machine in the parameter without does not count.
+// copied reports whether, by the time at, both machines of some planned pair had a copy of a volume whose epoch is at
+// least since. A pair that includes the machine "without" does not count.
 func (f *facts) copied(region, volume string, since uint64, without nodes.ID, at time.Duration) bool {
 	complete := func(v p.Volume) bool {
 		lacks := func(id nodes.ID) bool {

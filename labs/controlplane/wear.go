@@ -11,7 +11,8 @@ import (
 	p "faultlab/nodes/controlplane"
 )
 
-// learnsWithin is the time from a machine's death until the wear model has learned from it, at the end of its incident.
+// learnsWithin is the longest time allowed from a machine's death until the failure prediction model is updated. The
+// update is made when the machine's incident closes.
 const learnsWithin = p.DeadFor + p.IncidentClosesWithin + 800*time.Millisecond
 
 // wears reports whether w is an operation that makes its machines wear out.
@@ -64,8 +65,8 @@ func (f *facts) besidesWear(region string, from, to time.Duration) []history.Win
 	return slices.DeleteFunc(f.faultsIn(region, from, to), func(w history.Window) bool { return w.Form == "wear" })
 }
 
-// otherWear reports whether wear other than that which caused d affected its region between from and to. It is a second
-// fault: a region repairs one machine at a time, and needs the room of the others.
+// otherWear reports whether, between from and to, a machine in d's region was wearing out or down for a death other than
+// d. That is a second fault: a region repairs one machine at a time, and needs the room of the other machines.
 func (f *facts) otherWear(d death, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.deaths, func(o death) bool {
 		other := labs.RegionOf(o.machine) == labs.RegionOf(d.machine) && (o.machine != d.machine || o.at != d.at)
@@ -117,7 +118,7 @@ func foresees(f *facts) history.Result {
 		judging.Count(len(judged), "machine"))
 }
 
-// onlyWornDrained checks that every machine that is drained as worn was made to wear out.
+// onlyWornDrained checks that a machine is drained for a predicted failure only if an admin operation made it wear out.
 func (f *facts) onlyWornDrained() history.Result {
 	for _, e := range f.log {
 		b, starts := e.event.(p.Repairs)

@@ -17,7 +17,7 @@ const (
 	dayLasts    = 167 // a client's requests per simulated day, which is 20 s at the default rate
 	abroadEach  = 12  // one in abroadEach calls goes to a randomly chosen region
 	nowhereEach = 25  // one in nowhereEach reads names a volume that does not exist
-	wantEach    = 40  // an operator's requests per cycle of updates, which is about 5 s
+	wantEach    = 40  // an operator's requests per cycle of updates, which is about 5 s at the default rate
 
 	retryAfter = 250 * time.Millisecond // a client that gets no reply then tries the next machine
 )
@@ -134,8 +134,9 @@ var odds = []func(region, id string) any{
 	func(region, _ string) any { return p.Enact{Plan: p.Plan{Service: region + "/s1", Generation: 1 << 40}} },
 }
 
-// call returns a random call. For the gold services, its size depends on the time of day. At the default rate, the calls
-// add up to between 40 and 120 units per second for a region's first service, and to less for the others.
+// call returns a random service call. For the high-priority services, its size depends on the simulated time of day. At
+// the default rate, the calls add up to about 40 to 120 units per second for a region's first service, and to less for
+// the others.
 func (w *workload) call(c *labs.Client) p.Call {
 	region := slices.Index(w.layout.Regions, c.Region)
 	if c.Rand.IntN(abroadEach) == 0 {

@@ -102,8 +102,8 @@ func (c *controller) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// Wake handles a tick, and sends the plans that are due. Every decideEach ticks it also takes a load reading, and the
-// leader makes its decisions.
+// Wake handles a tick, and sends the plans that are due. Every decideEach ticks it also records the load of each
+// service, and the leader proposes any repairs, scaling and cleanup that are needed.
 func (c *controller) Wake(env nodes.Env, timer string) {
 	env.After(controllerTick, timer)
 	c.ticks++

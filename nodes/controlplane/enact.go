@@ -6,8 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// overAfter is the number of ticks after which a grant has definitely expired, counted from when the controller first saw
-// it in the log. It must be longer than Grace.
+// overAfter is the number of ticks after which a grant (a permission to stop a replica) has definitely expired, counted
+// from when the controller first saw the grant in the log. That time must be longer than Grace.
 const overAfter = 7
 
 // An enactor is the part of a controller that sends plans to machines and permits them to stop replicas.
@@ -30,7 +30,8 @@ type sending struct {
 	at         int
 }
 
-// A leaving holds a machine's request to stop a replica, and the other machines that have confirmed a ready replica.
+// A leaving holds a machine's request to stop a replica, and the other machines that have confirmed that their own
+// replica of the service is ready.
 type leaving struct {
 	Leave
 	ready []nodes.ID
@@ -45,8 +46,8 @@ func newEnactor() enactor {
 	return enactor{map[where]uint64{}, map[where]sending{}, map[where]uint64{}, map[where]leaving{}, map[string]seen{}}
 }
 
-// enact sends each service's newest plan to all machines. It sends the plan again every decideEach ticks until a machine
-// confirms it.
+// enact sends each service's newest plan to all machines of the region. It resends the plan to a machine every
+// decideEach ticks until that machine confirms it.
 func (c *controller) enact(env nodes.Env) {
 	s := c.state()
 	if s == nil {
@@ -69,7 +70,7 @@ func (c *controller) confirm(from nodes.ID, b Confirm) {
 	c.confirmed[at] = max(c.confirmed[at], b.Generation)
 }
 
-// watch records the tick at which this controller first sees each service's latest grant.
+// watch records the tick at which this controller first sees each service's latest permission to stop a replica.
 func (c *controller) watch(s *state) {
 	for i := range s.Services {
 		x := &s.Services[i]
@@ -127,8 +128,8 @@ func (c *controller) clean(env nodes.Env, s *state) {
 // oldPlan is the age, in generations, beyond which the bug cleanerByAge deletes a plan.
 const oldPlan = 10
 
-// leave handles a machine's request to stop a replica. If the service has a minimum, the leader first sends AreYouReady
-// to the service's other machines.
+// leave handles a machine's request to stop a replica, on the leader only. If the service has a minimum replica count,
+// the leader sends AreYouReady to the service's other machines before it grants the request.
 func (c *controller) leave(env nodes.Env, s *state, from nodes.ID, b Leave) {
 	x := s.service(b.Service)
 	if !c.n.Leads(c.region) || x == nil {
@@ -162,8 +163,8 @@ func (c *controller) ready(env nodes.Env, s *state, from nodes.ID, b Ready) {
 	}
 }
 
-// grant proposes a Grant, and notifies the machine once it is applied. It does nothing while the service's previous grant
-// may still be valid.
+// grant proposes to let a machine stop its replica, and notifies the machine once the Grant is applied. It does nothing
+// while the service's previous grant may still be valid.
 func (c *controller) grant(env nodes.Env, x *Service, to nodes.ID, l leaving) {
 	last := c.grants[l.Service]
 	if last.number != x.Grant.Number || last.number != 0 && c.ticks-last.at < overAfter {

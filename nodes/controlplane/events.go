@@ -30,7 +30,8 @@ type (
 		Machine nodes.ID `json:"machine"`
 		After   uint64   `json:"after"` // the number of the last repair that had started in the region
 	}
-	// Learned reports that the failure prediction model has learned whether a suspected machine died.
+	// Learned reports that the failure prediction model was updated with an outcome: whether a machine that was
+	// predicted to fail died.
 	Learned struct {
 		Region  string   `json:"region"`
 		Machine nodes.ID `json:"machine"`
@@ -101,7 +102,8 @@ type (
 		Number  uint64 `json:"number"`
 		Drill   string `json:"drill,omitempty"`
 	}
-	// Died reports that a machine has died of wear, and lists the replicas and volume copies that it still had.
+	// Died reports that a machine has died of a simulated memory failure, and lists the replicas and volume copies that
+	// it still had.
 	Died struct {
 		Ready  []string `json:"ready"`
 		Copies []string `json:"copies"`

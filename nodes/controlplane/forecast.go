@@ -22,8 +22,9 @@ var (
 	Other = Policy{"other", 55}
 )
 
-// Replicas returns the number of replicas that the forecast load needs, limited to the range from least to most. If least
-// is above 0, the number includes a spare replica, so that the service can lose one.
+// Replicas returns the number of replicas that the forecast load needs, limited to the range from least to most. It
+// takes the highest need over the forecasts at the latest readings (see steady), which delays scaling down. If least is
+// above 0, the need includes a spare replica, so that the service can lose one.
 func (p Policy) Replicas(readings []int, least, most int) (replicas int) {
 	for n := max(1, len(readings)-steady+1); n <= len(readings); n++ {
 		// The window has a fixed length, so the forecast at a reading is the same each time that it is computed.
@@ -37,9 +38,9 @@ func (p Policy) Replicas(readings []int, least, most int) (replicas int) {
 	return min(max(replicas, least), most)
 }
 
-// foresee returns the highest load that is expected in the next few readings (see ahead). The result is at least the mean
-// of the latest readings, which is the only estimate on the first day. Later, foresee also makes a Holt-Winters forecast
-// from a level, a trend and a seasonal term for each time of day.
+// foresee returns the highest load that is expected within the forecast horizon (see ahead). The result is at least the
+// mean of the latest readings, which is the only estimate on the first simulated day. Later, foresee also makes a
+// Holt-Winters forecast from a level, a trend and a seasonal term for each time of day.
 func foresee(readings []int) int {
 	last := newest(readings, steady)
 	sum := 0
@@ -95,8 +96,8 @@ func features(errors []int) (f [3]int) {
 	return f
 }
 
-// Risk returns the probability, in thousandths, that a machine with these memory errors dies soon. It returns 0 if there
-// are too few readings.
+// Risk returns the predicted probability, in thousandths, that a machine is failing, given the memory error counts of
+// its reports. It returns 0 if there are fewer than errorsSeen counts.
 func (w Weights) Risk(errors []int) int {
 	if len(errors) < errorsSeen {
 		return 0
@@ -136,8 +137,8 @@ func (w Weights) Learned(errors []int, died bool) Weights {
 	return w
 }
 
-// A norm holds the moving mean and deviation of a measurement. A sample is an outlier if it is more than four deviations
-// above the mean.
+// A norm holds the moving mean and deviation of a measurement. After the first 8 samples, a sample is an outlier if it
+// exceeds the mean by more than four deviations, and is more than about twice the mean.
 type norm struct {
 	mean, deviation int
 	seen, odd       int // the number of samples, and of consecutive outliers
@@ -148,7 +149,8 @@ const (
 	follows   = 8 // the mean and the deviation move 1/follows of the way to each sample
 )
 
-// see adds a sample, and reports whether it completes or continues an anomaly.
+// see adds a sample, and reports whether the latest samples are an anomaly: a run of outliers of length anomalous or
+// more. An outlier does not change the mean or the deviation.
 func (n *norm) see(x int) bool {
 	far := max(x-n.mean, n.mean-x)
 	if n.seen++; n.seen > 8 && x > n.mean+4*max(n.deviation, n.mean/4) {

@@ -56,7 +56,8 @@ func (m *machine) peer(id nodes.ID) *peer {
 	return m.peers[id]
 }
 
-// alarms returns the machines of the region that have recently replied late or not at all.
+// alarms returns the machines of the region whose replies were anomalously late or missing within the last avoidFor
+// report intervals.
 func (m *machine) alarms() (late []nodes.ID) {
 	for _, id := range m.layout.Machines[m.region] {
 		if p := m.peers[id]; p != nil && p.alarmed > m.reports {
@@ -177,9 +178,9 @@ func (m *machine) route(env nodes.Env, j *job) {
 	m.fail(env, j, "no replica has time for it")
 }
 
-// abroad forwards a call to a machine of another region that has not been tried yet. In the service's home region,
-// machines that recently timed out are tried last, because the whole region may just be slow. In an overflow region they
-// are skipped.
+// abroad forwards a call to an untried machine of another region, or fails the call if there is none. In the service's
+// home region, machines that recently timed out are tried last, because the whole region may just be slow. In an
+// overflow region they are skipped.
 func (m *machine) abroad(env nodes.Env, j *job, region string) {
 	all := m.layout.Machines[region]
 	for _, silent := range []bool{false, region == home(j.Call.Service)} {
@@ -240,8 +241,9 @@ func (m *machine) met(id nodes.ID, took int) {
 	}
 }
 
-// noReply records that a machine did not reply to a call, or is skipped because it recently did not. A machine that is
-// leaving the service is not recorded: it may have stopped its replica long ago, so no other gateway would do better.
+// noReply marks a call as unanswered, because machine id timed out or is skipped after an earlier timeout: see fail. A
+// machine in the plan's Leaving list does not count: it may have stopped its replica, so no other gateway would do
+// better.
 func (m *machine) noReply(j *job, id nodes.ID) {
 	if p := m.plans[j.Call.Service]; p == nil || !slices.Contains(p.Leaving, id) {
 		j.silent = true

@@ -230,7 +230,9 @@ func (c *controller) blind() bool {
 	return 2*quiet >= len(c.machines)
 }
 
-// mended reports whether a repair has succeeded.
+// mended reports whether a repair has succeeded. After a restart, the machine must report no stuck replica. After a
+// move, it must report no ready replica and no volume; if it is silent, every service must have its minimum of ready
+// replicas.
 func (c *controller) mended(s *state, r Repair) bool {
 	h := c.reports[r.Machine]
 	heard := h != nil && c.ticks-h.at < decideEach+2
@@ -254,7 +256,8 @@ func (c *controller) mended(s *state, r Repair) bool {
 	})
 }
 
-// drills sends Restart to one machine with a ready replica, for each service that has a pending drill.
+// drills sends Restart to one machine with a ready replica, for each service that has a pending drill (a test restart of
+// one replica).
 func (c *controller) drills(env nodes.Env, s *state) {
 	for i := range s.Services {
 		x := &s.Services[i]

@@ -28,7 +28,8 @@ func (m *machine) check(me nodes.ID) {
 	}
 }
 
-// wrote applies a record to the machine's model of its disk, and panics if its memory then differs from the disk.
+// wrote applies a journal record to m.written, which tracks the contents of the disk. It panics if the machine's state
+// in memory then differs from m.written.
 func (m *machine) wrote(r record, me nodes.ID) {
 	if m.bug == "" {
 		m.written.redo(r)
@@ -73,14 +74,16 @@ func (m *machine) checkVolume(me nodes.ID, v Volume) {
 	}
 }
 
-// checkMirror panics if values come from a machine that is not the first of the pair, or would leave a gap.
+// checkMirror panics if a Mirror does not come from the first machine of the volume's pair, or if its items would leave
+// a gap in this copy.
 func (h *held) checkMirror(v Volume, from nodes.ID, b Mirror) {
 	if v.Pair[0] != from || len(b.More) > 0 && b.After > len(h.Items) {
 		panic(fmt.Sprintf("%s mirrors %s after value %d to a copy with %d", from, v.Name, b.After, len(h.Items)))
 	}
 }
 
-// checkSource panics if a volume is copied from a machine that lacks the last epoch in which it was served.
+// checkSource panics if h, the copy from which a volume is moved, is not based on the last epoch in which the volume was
+// served.
 func (m *machine) checkSource(h *held, v Volume) {
 	if h.Epoch != v.Base && h.Base != v.Base && m.bug == "" {
 		panic(fmt.Sprintf("volume %s is copied as of epoch %d, but was last served in epoch %d", v.Name, h.Epoch, v.Base))

@@ -10,7 +10,7 @@ import (
 // This file holds the invariants of a region's replicated state. A violation is a bug in this package, so it panics. They
 // are not checked with a known bug, which the lab must find.
 
-// Holds panics if no sequence of log entries can lead to the state.
+// Holds panics if the state violates an invariant of plans, machine capacity, repairs or incidents.
 func (s *state) Holds() {
 	used := map[nodes.ID]int{} // the room that is taken on each machine
 	gold := map[nodes.ID]int{} // the part of it that gold services take
@@ -47,7 +47,7 @@ func (s *state) Holds() {
 	}
 }
 
-// checkPlan panics if a service's current plan contradicts its want or the rules of placement.
+// checkPlan panics if a service's current plan contradicts the service's desired state or the rules of placement.
 func (s *state) checkPlan(x *Service) {
 	p := x.plan()
 	name := fmt.Sprintf("plan %d of %s", p.Generation, x.Want.Service)
@@ -75,7 +75,8 @@ func (s *state) checkPlan(x *Service) {
 	}
 }
 
-// checkSuccessor panics if plan p cannot follow the plan before.
+// checkSuccessor panics if plan p cannot follow the plan before. The generation must rise, a removed replica must be
+// listed in Leaving, no volume may disappear, and a volume may change its pair only with a higher epoch.
 func checkSuccessor(before, p Plan) {
 	name := fmt.Sprintf("plan %d of %s", p.Generation, p.Service)
 	if p.Generation <= before.Generation {
@@ -119,7 +120,8 @@ func (s *state) checkPlaced(x *Service, used map[nodes.ID]int) {
 	}
 }
 
-// checkRepairs panics if the records of repairs do not add up, or if a machine is out of use without a reason.
+// checkRepairs panics if several repairs are in progress, if the number of started repairs differs from the number of
+// recorded and running ones, or if a machine is out of use without an incident or a drain.
 func (s *state) checkRepairs() {
 	if len(s.Repairs) > 1 {
 		panic(fmt.Sprintf("%d machines are under repair at once", len(s.Repairs)))

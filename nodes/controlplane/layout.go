@@ -15,7 +15,7 @@ const (
 	Room = 10
 	// Able is the number of units of work that a replica can serve per second.
 	Able = 60
-	// Grace is how long a permission to stop a replica is valid, counted from the machine's request.
+	// Grace is how long a permission to stop a replica is valid, counted from when the machine requested it.
 	Grace = 400 * time.Millisecond
 
 	reportEvery = 500 * time.Millisecond

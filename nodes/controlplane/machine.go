@@ -229,7 +229,8 @@ func (m *machine) report(env nodes.Env) {
 	}
 }
 
-// parked reports whether this machine has been empty for long enough to sleep. Only its network card then stays on.
+// parked reports whether this machine is asleep to save power, which it is after more than 6 consecutive reports without
+// a replica or a volume. It still handles messages.
 func (m *machine) parked() bool { return m.idle > 6 }
 
 // runs returns this machine's ready replicas and volume copies.

@@ -55,8 +55,8 @@ type (
 	}
 )
 
-// Want sets the desired state of a service. If the field If is not 0, the request is accepted only if the service's last
-// accepted Want got that generation.
+// Want sets the desired state of a service. If the field If is not 0, the request is a compare-and-set: If must equal
+// the generation that the service's last accepted Want got.
 type Want struct {
 	ID      string   `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 	Service string   `json:"service" doc:"The service, as REGION/NAME."`
@@ -76,8 +76,8 @@ type Wanted struct {
 // Name returns the key by which retries of the request are deduplicated.
 func (w Want) Name() replicated.Once { return replicated.Once{Session: w.ID} }
 
-// Admin requests, in addition to those that every Raft group accepts. Each describes a desired state, and is answered
-// with replicated.Done once that state is reached.
+// Admin requests, in addition to those that every Raft group accepts. Drain, Drill and Switch are answered with
+// replicated.Done once they have taken effect. Wear is answered immediately.
 type (
 	// Drain empties a machine and keeps it out of use. With Off, it ends the drain.
 	Drain struct {
@@ -96,8 +96,8 @@ type (
 		What   string `json:"what" doc:"The mode: mute drops telemetry, freeze stops automation, and shadow lets another scaling policy report its decisions."`
 		On     bool   `json:"on" doc:"Whether the mode is to be on."`
 	}
-	// Wear makes machines start to wear out. The machine that receives the request forwards it to the other listed
-	// machines.
+	// Wear starts a simulated memory failure on machines: their memory errors rise until they die. The machine that
+	// receives the request forwards it to the other listed machines.
 	Wear struct {
 		Machines []nodes.ID `json:"machines" doc:"The machines."`
 		Drain    bool       `json:"drain,omitempty" doc:"Also drains the machines."`
@@ -207,7 +207,8 @@ type (
 	Lend struct {
 		Want Want `json:"want"`
 	}
-	// Expire ends a Lend, unless it has been renewed in the meantime.
+	// Expire removes the replicas that a region runs for another region's service, unless the Lend for them has been
+	// renewed since the leader proposed Expire.
 	Expire struct {
 		Service string `json:"service"`
 		Renewed uint64 `json:"renewed"`
@@ -224,8 +225,8 @@ type findVolume struct {
 	Volume string `json:"volume"`
 }
 
-// Lost is the request of a machine with an empty disk, before it does anything else. The machine cannot know whether it
-// had another disk before.
+// Lost requests the current plans for a machine that has started with an empty disk. The machine cannot know whether it
+// had another disk before, so the controllers determine whether it has lost volumes.
 type Lost struct {
 	ID      string   `json:"id"`
 	Machine nodes.ID `json:"machine"`

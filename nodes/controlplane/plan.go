@@ -172,8 +172,8 @@ func (s *state) settle(env nodes.Env, b Settle) {
 	})
 }
 
-// admit returns the plans for a machine with an empty disk. The machine has lost data only if it was admitted before, with
-// another disk.
+// admit records the empty disk of a machine, and returns the current plans. If the machine was admitted with another
+// disk before, or the request names no disk, admit first treats the machine's volume copies as lost.
 func (s *state) admit(env nodes.Env, b Lost) any {
 	m := s.machine(b.Machine)
 	if m == nil {

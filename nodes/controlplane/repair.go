@@ -42,8 +42,9 @@ func (s *state) record(symptom, remedy string) Record {
 	return s.Records[i]
 }
 
-// begin starts a repair, if the guardrails allow it. The circuit breaker stops only automatic repairs, so an
-// administrator can still drain a machine whose repairs have failed.
+// begin starts a repair, unless automation is frozen, another repair is in progress, the machine no longer needs one, or
+// its circuit breaker is open. The breaker stops only automatic repairs, so an administrator can still drain a machine
+// whose repairs have failed.
 func (s *state) begin(env nodes.Env, b Begin) any {
 	s.Clock = max(s.Clock, b.Clock)
 	m := s.machine(b.Machine)

@@ -7,8 +7,8 @@ import (
 	"faultlab/nodes"
 )
 
-// Starting a replica takes time, and takes longer on a parked machine. A replica that starts while its machine boots
-// sometimes hangs until it is restarted. The durations and the probability are synthetic.
+// Starting a replica takes time, and takes longer on a parked (sleeping) machine. A replica that starts while its
+// machine boots sometimes hangs until it is restarted. The durations and the probability are synthetic.
 const (
 	startLeast = 100 * time.Millisecond
 	startMost  = 300 * time.Millisecond

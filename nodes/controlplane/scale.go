@@ -150,8 +150,9 @@ func (c *controller) seen() (all Seen) {
 	return all
 }
 
-// help finds an overflow region for a bronze service that has lacked room for 1 s. It chooses the region with the lowest
-// cost by load and distance. The request to that region is renewed every 0.5 s, and expires once the renewals stop.
+// help finds an overflow region for a low-priority service that has lacked room for 1 s, and ends the overflow once the
+// service fits again. Among the regions with room, it chooses by load and round-trip time. The Lend to that region is
+// renewed every 0.5 s, and expires once the renewals stop.
 func (c *controller) help(env nodes.Env, x *Service) {
 	name, lacks := x.Want.Service, x.Target-len(x.plan().Replicas)
 	if x.Want.Class == "gold" {
@@ -190,7 +191,8 @@ func (c *controller) help(env nodes.Env, x *Service) {
 	}
 }
 
-// lend proposes Expire for another region's service if that region has not renewed its Lend for lentFor ticks.
+// lend proposes to stop the replicas that this region runs for another region's service, if that region has not renewed
+// its Lend for lentFor ticks.
 func (c *controller) lend(env nodes.Env, x *Service) {
 	name := x.Want.Service
 	if x.Renewed == 0 || x.Target == 0 {

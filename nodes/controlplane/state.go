@@ -121,7 +121,8 @@ func (x *Service) plan() (p Plan) {
 	return p
 }
 
-// number returns how many replicas a service should have now. A drill adds one.
+// number returns how many replicas a service should have now: its target, plus one while a test restart (drill) is
+// pending.
 func (x *Service) number() int {
 	if x.Drill != "" {
 		return x.Target + 1

@@ -73,8 +73,8 @@ func (m *machine) serves(v Volume, place int, me nodes.ID) *held {
 }
 
 // hold applies a new plan to this machine's volumes. It creates a new volume, and starts to fetch a volume that moves
-// here. If this machine is the source of a move, it advances its copy to the new epoch, so that the old pair can serve no
-// more requests.
+// here. If this machine is the source of a move, it advances its copy to the new epoch, so that the volume's old pair of
+// machines can serve no more requests.
 func (m *machine) hold(env nodes.Env, p *Plan) {
 	me := env.ID()
 	for _, v := range p.Volumes {

@@ -41,8 +41,8 @@ func (m *machine) begin(env nodes.Env, from nodes.ID, b Wear) {
 	env.Send(from, replicated.Done{})
 }
 
-// errors returns the number of memory errors since the last report. After wearsFor reports of wear, it makes the machine
-// die.
+// errors returns the number of memory errors since the last report. If the machine has been wearing out for wearsFor
+// reports, errors instead makes the machine die, and returns 0.
 func (m *machine) errors(env nodes.Env) int {
 	if m.worn > wearsFor {
 		had := m.runs()
