@@ -55,7 +55,8 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	return all
 }
 
-// immediate reports whether a client expects an immediate reply. Requests to S may have to wait for a job.
+// immediate reports whether a client expects an immediate reply to op. Run, Checkpoint and Move may have to wait for a
+// job or a move.
 func immediate(op *history.Op) bool {
 	switch op.In.(type) {
 	case graph.Run, graph.Checkpoint, graph.Move:
@@ -69,7 +70,8 @@ func readsResult(op *history.Op) bool {
 	return is
 }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered.
+// writeKinds returns the categories in which a valid Link or Unlink is counted, and nil for any other operation. These
+// writes must be acknowledged, and not merely answered.
 var writeKinds = judging.Writes(func(request any) bool {
 	switch request.(type) {
 	case graph.Link, graph.Unlink:
@@ -78,7 +80,8 @@ var writeKinds = judging.Writes(func(request any) bool {
 	return false
 })
 
-// across checks B20: most one-hop queries across a region partition must get not_now instead of timing out.
+// across checks B20: while a region is cut off, at least 90% of the one-hop queries across the partition must get
+// not_now instead of timing out.
 func (l limits) across(f *facts) history.Result {
 	judged := 0
 	for _, w := range f.h.Windows {
@@ -127,8 +130,9 @@ func (f *facts) stillRunning() (left []string) {
 	return left
 }
 
-// stuckJobs returns a message for each job that did not finish within the recovery time, according to the nodes' events.
-// It also reports if no job made progress although clients requested jobs.
+// stuckJobs returns a message for each job that started before the last heal and did not finish within the recovery
+// time, according to the nodes' events. It adds a message if, from halfway through the recovery time, clients requested
+// jobs but no job ran a step.
 func (f *facts) stuckJobs() (left []string) {
 	since, until := f.h.Healed+judging.Recovery/2, f.h.End-7*time.Second
 	stepped := slices.ContainsFunc(f.jobs, func(j *job) bool { return len(j.steps) > 0 && j.steps[len(j.steps)-1].at > since })
@@ -148,8 +152,8 @@ func (f *facts) stuckJobs() (left []string) {
 	return left
 }
 
-// backlog returns a message for the first shard whose outbox, after recovery, holds more edge updates than recent
-// writes explain.
+// backlog returns a message for the first shard whose outbox, after recovery, holds more than 20 edge updates, and more
+// than the number of writes that clients sent in the preceding 2 s.
 func backlog(h *history.History) []string {
 	const recently, spare = 2 * time.Second, 20
 	for _, e := range h.Events {

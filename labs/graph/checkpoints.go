@@ -10,15 +10,15 @@ import (
 	"faultlab/nodes/graph"
 )
 
-// Bounds on checkpoints, in steps.
+// Upper bounds on checkpoints and repeated work, in steps of a job.
 const (
 	saveLate      = 3                          // the delay from the start of a checkpoint until the log has it
 	checkpointAge = graph.SaveEvery + saveLate // the age of the newest checkpoint in the log
 	repeatedMost  = checkpointAge + 1          // the steps repeated after a failure, including the interrupted one
 )
 
-// saved checks B12: while no fault is active, a job has a recent checkpoint, and takes those that are requested. More
-// frequent checkpoints always pass.
+// saved checks B12: while no fault is active, a job's newest checkpoint is at most checkpointAge steps old, and a
+// requested checkpoint is taken within saveLate steps. More frequent checkpoints always pass.
 func (l limits) saved(f *facts) history.Result {
 	judged := 0
 	for _, j := range f.jobs {
@@ -74,7 +74,8 @@ func (l limits) ignoredRequest(f *facts, j *job, b begin, started map[int]time.D
 	return nil
 }
 
-// redone checks B7: after one node fails, a job repeats few steps and regains its progress in time.
+// redone checks B7: after one node fails, a job repeats at most repeatedMost steps, and reaches its previous step again
+// within l.regain.
 func (l limits) redone(f *facts) history.Result {
 	if r := f.resumed(); r.Verdict == history.Fail {
 		return r
@@ -127,8 +128,8 @@ func (j *job) progressBefore(attempt int) (reached int, regained time.Duration) 
 	return reached, regained
 }
 
-// resumed fails if a job restarted before its last complete checkpoint, although no disk was lost and all nodes were
-// reachable while the shards looked for the checkpoint.
+// resumed fails if a job restarted from an earlier step than that of its last complete checkpoint, although no disk was
+// lost and all nodes were reachable while the shards looked for the checkpoint.
 func (f *facts) resumed() history.Result {
 	reachable := judging.FaultFree{Of: judging.Harmful, Grace: graph.CheckpointWait}
 	disksKept := judging.FaultFree{Of: judging.LosesData}

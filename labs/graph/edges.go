@@ -18,7 +18,9 @@ func initial(from, to int) bool {
 		slices.ContainsFunc(graph.Founding()[from], func(t graph.Tie) bool { return t.Vertex == to })
 }
 
-// linearizable checks B1. It models a vertex as the set of neighbours by which it differs from the initial graph.
+// linearizable checks B1: links, unlinks and one-hop queries of outgoing edges are linearizable. It models a vertex as
+// the set of neighbours by which it differs from the initial graph. It skips a vertex that may have been dropped, or
+// that may have an edge to such a vertex.
 func linearizable(f *facts) history.Result {
 	shaky := map[int]bool{} // vertices that may be dropped, or that have such a neighbour
 	for v, ties := range graph.Founding() {
@@ -75,7 +77,8 @@ func linearizable(f *facts) history.Result {
 	return r
 }
 
-// bothEnds checks B6: it compares the final queries at the two ends of each edge.
+// bothEnds checks B6 on the one-hop queries of the final phase: the source and the target of an edge must agree that it
+// exists, and no edge may lead to a deleted vertex.
 func bothEnds(f *facts) history.Result {
 	type edge struct{ from, to int }
 	type end struct {

@@ -25,7 +25,7 @@ type facts struct {
 	jobs  []*job        // job n is at index n-1
 	moves map[int]bool  // communities that moved
 
-	shots []*shot // the cache of snapshots
+	shots []*shot // the cached result of the method snapshots
 }
 
 // A job holds the events that the nodes emitted about one job.
@@ -121,8 +121,8 @@ func (f *facts) named(name string) *job {
 	return f.jobs[n-1]
 }
 
-// stays returns the region that serves a request. one is false if the request may need several regions, or if its
-// community may have moved.
+// stays returns the region of the shard that serves a write or a one-hop query. one is false for any other request, and
+// if the vertex is invalid or may have moved to another shard.
 func (f *facts) stays(op *history.Op) (region string, one bool) {
 	w, _ := wants(op.In)
 	vertex := w.From

@@ -19,7 +19,8 @@ func (f *facts) results(job string) (ops []*history.Op) {
 	return ops
 }
 
-// starts returns the index of the first Run operation that was answered with the given job, or nil if there is none.
+// starts returns a list that holds only the index of the first Run operation that was answered with the given job, or
+// nil if there is no such operation.
 func (f *facts) starts(job string) []int {
 	for _, op := range f.runs() {
 		if op.Out.(graph.Running).Job == job {
@@ -29,8 +30,8 @@ func (f *facts) starts(job string) []int {
 	return nil
 }
 
-// right checks B3: it compares the values that clients read with the oracle's. Clients read a sample of the vertices,
-// so it also compares the checksum of all values where the nodes reported one.
+// right checks B3: the job results that clients read must equal those of a sequential program on the job's snapshot.
+// Clients read a sample of the vertices, so it also compares the checksum of all values where the nodes reported one.
 func right(f *facts) history.Result {
 	judged, restarted, kinds := 0, 0, map[string]bool{}
 	for _, s := range f.snapshots() {

@@ -61,7 +61,8 @@ func topology(n int) (nodes.Topology, error) {
 	return labs.ThreeRegions("graph", 9)
 }
 
-// coordinators is the role of all members of S. Half of the faults that are aimed at a role hit all three nodes.
+// coordinators is the role of the three nodes of S, the coordinator's Raft group. Half of the faults that are aimed at a
+// role target this one.
 var coordinators = labs.Crew{Role: "all of S", Has: func(id nodes.ID) bool { return id[1:] == "3" }}
 
 // isReadOnly reports whether a request changes no state.

@@ -24,7 +24,7 @@ const (
 type limits struct {
 	faultFree judging.FaultFree
 	settle    time.Duration // the time after a fault until it no longer affects the next one
-	regain    time.Duration // the time after a node failure until a job has repeated the steps that it lost
+	regain    time.Duration // the time allowed after a node failure for a job to repeat the steps that it lost
 }
 
 func limitsOf(t nodes.Topology) limits {
@@ -85,8 +85,8 @@ func (l limits) latency(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, jobs, 1, "jobs ran while no fault was active")
 }
 
-// queued reports whether op requests a job, and jobs ran back to back until its client gave up. The reply comes when the
-// job starts, and a long outage leaves a queue of jobs.
+// queued reports whether op is a Run that took longer than beginMost while jobs ran back to back, with gaps of at most
+// beginMost. A Run is acknowledged only when its job starts, and a long outage leaves a queue of jobs.
 func (f *facts) queued(op *history.Op) bool {
 	if _, runs := op.In.(graph.Run); !runs || op.Return-op.Call <= beginMost {
 		return false

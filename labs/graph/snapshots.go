@@ -10,7 +10,9 @@ import (
 	"faultlab/nodes/graph"
 )
 
-// exact checks B2: it compares the timestamps that clients got for their writes with those of the jobs' snapshots.
+// exact checks B2 by timestamps. A write must have a higher timestamp than any that its client had seen. A job's
+// snapshot must include the writes that were acknowledged before the job was requested, and none that started after the
+// job was acknowledged.
 func exact(f *facts) history.Result {
 	if r := f.stampsCoverReads(); r.Verdict == history.Fail {
 		return r
@@ -43,8 +45,8 @@ func exact(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, len(runs), 10, "jobs were started")
 }
 
-// stampsCoverReads fails if a query returns a stamp below one that its client has seen, or below that of an edge that
-// it returns. The client's next write could then precede its cause.
+// stampsCoverReads fails if a query's timestamp is below one that its client had seen, or below that of an edge in the
+// query's result. The client's next write could then get a lower timestamp than a write that the client has observed.
 func (f *facts) stampsCoverReads() history.Result {
 	writes, knownUntil := f.applied()
 	created := map[[2]int]uint64{} // the stamp of each edge's first link
@@ -110,8 +112,8 @@ type shot struct {
 	graph whole
 }
 
-// snapshots returns the jobs whose graph is known, in the order of their stamps. It includes jobs that only the nodes
-// reported, because the client's request timed out.
+// snapshots returns the jobs whose snapshot can be reconstructed from the known writes, each with that graph, sorted by
+// timestamp. It includes jobs that only the nodes reported, because the client's request timed out.
 func (f *facts) snapshots() []*shot {
 	if f.shots != nil {
 		return f.shots

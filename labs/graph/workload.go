@@ -73,7 +73,7 @@ func shardAtFirst(vertex int) string {
 	return graph.Shards[graph.CommunityOf(vertex)*len(graph.Shards)/graph.Communities]
 }
 
-// hot returns the vertices of a pool, in all regions.
+// hot returns the vertices of a pool, in all regions: those whose number modulo pools equals pool.
 func hot(pool int) (all []int) {
 	for v := pool; v <= graph.Vertices; v += pools {
 		all = append(all, v)
@@ -95,7 +95,7 @@ func (w *workload) pick(c *labs.Client, pool int) int {
 	}
 }
 
-// Roles returns the number of clients with a special role, which are the analysts.
+// Roles returns the number of clients with a special role: the analysts, which run jobs.
 func (w *workload) Roles() int { return analysts }
 
 // Next returns a client's next request.
@@ -163,8 +163,9 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return w.look(c, graph.Near{Of: from, Hops: 1, Seen: seen}), true
 }
 
-// analyse returns an analyst's next job request: occasionally a Run while no job runs, and otherwise sometimes a Result
-// for random vertices. ok is false if the analyst should send an ordinary request.
+// analyse returns the next request of a client that runs jobs. While no job runs, that is a Run with probability 1/idle.
+// While a job runs, it is a Result for random vertices with probability 1/2. ok is false if the client should send an
+// ordinary request.
 func (w *workload) analyse(c *labs.Client) (r labs.Request, ok bool) {
 	switch {
 	case w.asked != "", w.job.Job == "" && c.Rand.IntN(idle) > 0:

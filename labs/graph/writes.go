@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A write holds all operations that were sent under one id.
+// A write summarizes the operations that were sent under one id: the first one, and the first acknowledged one.
 type write struct {
 	graph.Wrote // Stamp is 0 if no operation was acknowledged
 
@@ -49,8 +49,9 @@ func (f *facts) collectWrites() {
 	}
 }
 
-// applied returns the writes that took effect, by stamp. The list is complete for the writes that started before
-// knownUntil. It comes from the clients' history, unless a write's outcome is unknown and the nodes reported their logs.
+// applied returns the writes that took effect, sorted by timestamp. The list is complete for the writes that started
+// before knownUntil. It comes from the clients' history, or from the shards' logs if a write's outcome is unknown and
+// the nodes reported their logs.
 func (f *facts) applied() (writes []graph.Wrote, knownUntil time.Duration) {
 	knownUntil = math.MaxInt64
 	for _, w := range f.writes {

@@ -28,7 +28,7 @@ func (s *shelf) read(env nodes.Env) {
 }
 
 func readSaves(log nodes.Log) *saves {
-	_, first, records, _ := log.Read() // a damaged record counts as never written; another node has a copy
+	_, first, records, _ := log.Read() // a damaged record counts as never written; another node may have a copy
 	x := &saves{last: first - 1, data: map[int][]byte{}}
 	for i, r := range records {
 		var b Keep

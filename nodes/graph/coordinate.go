@@ -32,7 +32,7 @@ type saving struct {
 	shards map[string]bool // the shards that have saved their part
 }
 
-// savingAt returns the checkpoint in progress at a place, or nil.
+// savingAt returns the checkpoint in progress for the job, attempt and step in p, or nil.
 func (d *driver) savingAt(p Place) *saving {
 	if i := slices.IndexFunc(d.saving, func(s saving) bool { return s.Place == p }); i >= 0 {
 		return &d.saving[i]

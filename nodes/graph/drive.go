@@ -9,8 +9,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A driver is the leader of S. It takes snapshots, moves communities and runs jobs. A new leader restarts these
-// operations from the replicated state.
+// A driver is the leader of S, the coordinator's Raft group. It takes snapshots, moves communities between shards and
+// runs jobs. A new leader restarts these operations from the replicated state.
 type driver struct {
 	s     *jobs
 	l     *replicated.Lead
@@ -20,7 +20,8 @@ type driver struct {
 	coordinator
 }
 
-// Lead returns the leader's logic when this member starts to lead S. If a job is running, it proposes a new attempt.
+// Lead returns the leader's logic when this node becomes the coordinator's leader. If a job is running, Lead proposes to
+// restart it as a new attempt.
 func (s *jobs) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 	d := &driver{s: s, l: l}
 	if n, j := s.current(); j != nil && j.Attempt > 0 {
@@ -38,8 +39,8 @@ func (d *driver) Resign(nodes.Env) { d.ends = true }
 // Busy always returns true, so that Tick is called even while no request is waiting.
 func (d *driver) Busy() bool { return true }
 
-// Asked handles a request to the leader of S. It queues a job for Run, schedules a checkpoint for Checkpoint, and
-// proposes any other request.
+// Asked handles a request to the coordinator's leader. It queues a job for Run, schedules a checkpoint for Checkpoint,
+// and proposes any other request.
 func (d *driver) Asked(env nodes.Env, a replicated.Asker, request any) {
 	switch b := request.(type) {
 	case Run:
@@ -100,7 +101,8 @@ func (d *driver) Applied(env nodes.Env) {
 // queuedTicks is how long a [Run] waits for earlier jobs until it gets not_yet. An HTTP client waits for 5 s.
 const queuedTicks = int(4 * time.Second / replicated.TickInterval)
 
-// answer replies to the waiting [Run] requests that have a snapshot, reuse an id, or have been queued for too long.
+// answer replies to waiting [Run] requests. A request gets Running once its job has a snapshot, a refusal if its id
+// belongs to a different job, and not_yet if it has waited queuedTicks for earlier jobs.
 func (d *driver) answer(env nodes.Env) {
 	d.l.Late(env, 0, func(id string, w *replicated.Waiter) any {
 		n := d.s.named(id)
@@ -161,7 +163,8 @@ func (d *driver) snapshot(env nodes.Env, job int) {
 	})
 }
 
-// bring moves a community: the old shard seals it, the new shard adopts it, and then S records the new location.
+// bring moves a community of vertices: the old shard stops serving it and hands it over, the new shard adopts it, and
+// then the coordinator records the new location.
 func (d *driver) bring(env nodes.Env, move int, b Move) {
 	d.insist(env, d.s.Places[b.Community], Seal{move, b.Community, b.To}, func(env nodes.Env, answer any) {
 		h, sealed := answer.(Handed)

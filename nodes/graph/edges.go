@@ -6,8 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// This file applies writes to edges. An edge is stored at its source vertex, and a Copy replicates it to its target
-// vertex.
+// This file applies writes to edges. An edge is stored at its source vertex, and an edge update (Copy) replicates it to
+// its target vertex.
 
 func (s *shard) link(env nodes.Env, from int, e Edge) {
 	env.Emit(Wrote{s.Name, e.Born, "link", from, e.Vertex, e.Weight})
@@ -55,8 +55,8 @@ func (s *shard) drop(env nodes.Env, n int, stamp uint64) {
 	}
 }
 
-// post applies an edge update at once if this shard holds the update's community. Otherwise it appends the update to
-// the outbox, for delivery to another shard.
+// post applies an edge update at once if this shard holds the vertex that the update changes. Otherwise it appends the
+// update to the outbox, for delivery to another shard.
 func (s *shard) post(env nodes.Env, c Copy) {
 	if s.Parts[c.community()] != nil {
 		s.take(env, c)
@@ -67,8 +67,8 @@ func (s *shard) post(env nodes.Env, c Copy) {
 	s.Outbox = append(s.Outbox, c)
 }
 
-// community returns the community that must apply the edge update: that of the source for a cut, and otherwise that of
-// the target.
+// community returns the community of the vertex that the edge update changes: the edge's source if Cut is set, and
+// otherwise its target.
 func (c Copy) community() int {
 	if c.Cut {
 		return CommunityOf(c.From)
@@ -76,7 +76,9 @@ func (c Copy) community() int {
 	return CommunityOf(c.To)
 }
 
-// take applies an edge update. Updates may arrive late, more than once and in any order.
+// take applies an edge update. It records a link or an unlink at the edge's target, unless a newer update is recorded
+// there. If Cut is set, it removes the edge at its source instead. A link to a dropped vertex is answered with such a
+// Cut. Updates may arrive late, more than once and in any order.
 func (s *shard) take(env nodes.Env, c Copy) {
 	p := s.Parts[c.community()]
 	if c.Cut {

@@ -16,8 +16,8 @@ import (
 // A past holds a shard's Stamp and Last at the previous call of Holds.
 type past struct{ stamp, last uint64 }
 
-// Holds panics if the timestamp or the counter of edge updates has decreased, if a community is both here and recorded
-// as moved, or if the outbox is out of order.
+// Holds panics if the shard's timestamp or its counter of edge updates has decreased, if the shard holds a community
+// that it records as moved away, or if the outbox is out of order.
 func (s *shard) Holds() {
 	if s.Stamp < s.stamp || s.Last < s.last {
 		panic(fmt.Sprintf("graph: shard %s went backwards: from timestamp %d and edge update %d to timestamp %d and "+
@@ -37,9 +37,9 @@ func (s *shard) Holds() {
 	}
 }
 
-// checkVertex panics if v is not a valid successor of old, the previous version of vertex n. An edge is created and
-// removed at most once, each time at the shard's current timestamp. A copy is replaced only by one that is at least as
-// new.
+// checkVertex panics if v is not a valid successor of old, the previous version of vertex n. An outgoing edge is created
+// and removed at most once, each time at the shard's current timestamp. The record of an incoming edge is replaced only
+// by one that is at least as new.
 func (s *shard) checkVertex(n int, old, v *Vertex) {
 	if s.bug != "" {
 		return
@@ -106,8 +106,8 @@ func (s *shard) checkTotal() {
 	}
 }
 
-// checkAdopted panics if an adopted community has a foreign vertex, or a drop or an outgoing edge with a timestamp above
-// this shard's.
+// checkAdopted panics if a community that has just moved here contains a vertex of another community, or a vertex whose
+// deletion or outgoing edge has a timestamp above this shard's.
 func (s *shard) checkAdopted(community int) {
 	for n, v := range s.Parts[community].Vertices {
 		if late := func(e Edge) bool { return max(e.Born, e.Died) > s.Stamp }; s.bug == "" && (CommunityOf(n) != community || v.Dropped > s.Stamp || slices.ContainsFunc(v.Out, late)) {
@@ -117,8 +117,8 @@ func (s *shard) checkAdopted(community int) {
 	}
 }
 
-// Holds panics if a community's location or move is invalid, if jobs do not run one at a time and in order, or if the
-// wrong results or checkpoints are kept.
+// Holds panics if a community's location or move is invalid, or if jobs do not run one at a time and in order. It also
+// panics unless exactly the last ResultsKept finished jobs have a result, and no finished job has a checkpoint.
 func (s *jobs) Holds() {
 	if m := s.Move; m != nil && s.Places[m.Community] == m.To {
 		panic(fmt.Sprintf("graph: community %d is moving to shard %s, which already holds it", m.Community, m.To))

@@ -13,7 +13,7 @@ import (
 // ResultsKept is the number of finished jobs whose results are kept.
 const ResultsKept = 8
 
-// A jobs is the replicated state of S: the locations of the communities, and all jobs.
+// A jobs is the replicated state of S, the coordinator's Raft group: the shard of each community, and all jobs.
 type jobs struct {
 	bug    string
 	Places []string // the shard of each community
@@ -74,7 +74,7 @@ func (s *jobs) begin(j *Job) (m Mark) {
 	return j.Whole[len(j.Whole)-1]
 }
 
-// Do applies a request from the log of S, and returns the reply.
+// Do applies a request from the coordinator's log, and returns the reply.
 func (s *jobs) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Run:
@@ -144,7 +144,8 @@ func (s *jobs) move(b Move) any {
 	return replicated.NotYet{Why: "it is on its way"}
 }
 
-// Read answers Result requests. A request for a job that has no snapshot yet waits.
+// Read answers a Result request with the job's values, or with Running until the job ends. For a job that has no
+// snapshot yet, it returns a nil answer, which makes the request wait.
 func (s *jobs) Read(request any) (answer any, reads bool) {
 	b, reads := request.(Result)
 	if !reads {

@@ -92,7 +92,8 @@ type (
 		Stamp    uint64 `json:"stamp"`
 		Missing  bool   `json:"missing,omitempty"` // one of the requested vertices has been dropped
 	}
-	// Gone replies that the shard does not hold a community. To is the shard to which it moved, if that is known.
+	// Gone is a shard's reply to a request for a community that the shard does not hold. To is the shard to which the
+	// community moved, if that is known.
 	Gone struct {
 		Community int    `json:"community"`
 		To        string `json:"to,omitempty"`
@@ -145,7 +146,7 @@ type (
 		Stamp uint64 `json:"stamp"`
 		Part  *Part  `json:"part"`
 	}
-	// Adopt hands a sealed community to its new shard.
+	// Adopt gives a moving community, as returned by Seal, to its new shard.
 	Adopt struct {
 		Move      int    `json:"move"`
 		Community int    `json:"community"`
@@ -156,7 +157,7 @@ type (
 	Entered struct{}
 )
 
-// Entries that the leader of S proposes to its log.
+// Entries that the leader of S, the coordinator's Raft group, proposes to its log.
 type (
 	// Shot records a job's snapshot, and starts its first attempt.
 	Shot struct {
@@ -224,7 +225,7 @@ type (
 		To string   `json:"to"`
 		By nodes.ID `json:"by"`
 	}
-	// Heard acknowledges a Go to the leader of S.
+	// Heard notifies the coordinator's leader that a shard has received a Go command.
 	Heard struct {
 		Place
 		By string `json:"by"`
@@ -243,7 +244,7 @@ type (
 		By      string `json:"by"`
 		Without bool   `json:"without,omitempty"`
 	}
-	// Saved reports that a shard's checkpoint from the start of a step is on enough nodes.
+	// Saved reports that a shard's checkpoint from the start of a step is on the disks of savesNeed nodes.
 	Saved struct {
 		Place
 		By string `json:"by"`

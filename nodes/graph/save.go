@@ -9,7 +9,8 @@ import (
 
 // This file holds the part of a shard's leader that stores checkpoints on the nodes of its region, and retrieves them.
 
-// askSaved requests the checkpoint for the pending attempt from the other nodes of the region.
+// askSaved requests the checkpoint from which the job is to restart (see worker.begins) from the other nodes of the
+// region.
 func (w *worker) askSaved(env nodes.Env) {
 	env.Reached("graph: a leader asked for what others had saved")
 	for _, id := range w.region(env) {
@@ -35,7 +36,8 @@ func (w *worker) save(env nodes.Env) {
 	}
 }
 
-// kept records a node's acknowledgement of a checkpoint, and notifies S once savesNeed nodes have the checkpoint.
+// kept records a node's acknowledgement of a checkpoint, and notifies the coordinator once savesNeed nodes have the
+// checkpoint.
 func (w *worker) kept(env nodes.Env, b Kept) {
 	if w.e == nil || w.e.Job != b.Job {
 		return

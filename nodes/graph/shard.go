@@ -50,8 +50,8 @@ type Vertex struct {
 	Back    []Edge `json:"back"`
 }
 
-// An Edge exists from the timestamp Born until the timestamp Died. For the copy of an incoming edge, the higher of the
-// two is its version.
+// An Edge exists from the timestamp Born until the timestamp Died. In the record of an incoming edge, the higher of the
+// two is the timestamp of the last update that was applied.
 type Edge struct {
 	_      struct{} `cbor:",toarray"`
 	Vertex int      `json:"vertex"`
@@ -166,8 +166,9 @@ func (s *shard) Do(env nodes.Env, request any) any {
 	return Entered{}
 }
 
-// write applies a client's write to a vertex at most once, by calling do with the write's timestamp. The parameter edge
-// serves to detect a reused id: it has no weight for an unlink, and is zero for a drop.
+// write applies a client's write to a vertex at most once, by calling do with the write's timestamp, and returns the
+// reply. The parameter edge serves only to detect an id that is reused for another write: its weight is 0 for an unlink,
+// and it is the zero Tie for a drop.
 func (s *shard) write(id string, vertex int, edge Tie, seen uint64, do func(stamp uint64)) any {
 	p := s.Parts[CommunityOf(vertex)]
 	if p == nil {
@@ -209,7 +210,8 @@ func nameOf(id string) (client string, number uint64) {
 	return client, number
 }
 
-// forget discards the sealed communities and the removed outgoing edges, which only earlier jobs needed.
+// forget discards the data that only earlier jobs needed: the communities that have moved away, and the removed outgoing
+// edges.
 func (s *shard) forget() {
 	clear(s.Sealed)
 	for _, p := range s.Parts {

@@ -55,7 +55,7 @@ func (m *mail) put(to int, message ...int64) {
 	m.at[to] = int32(len(b.Targets))
 }
 
-// join combines the message more with the message into, in place.
+// join combines two messages to the same vertex, by element-wise minimum or sum, and stores the result in into.
 func (m *mail) join(into, more []int64) {
 	for i, n := range more {
 		if m.least {

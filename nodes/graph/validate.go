@@ -46,8 +46,9 @@ func validate(_ *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 	return nil
 }
 
-// nearOverflow reports whether a client's stamp is too high to continue from. The limit rises by one per microsecond,
-// which is faster than stamps do. With a fixed limit, one write at the limit would make all later stamps invalid.
+// nearOverflow reports whether seen, a timestamp from a client, exceeds 2^63 plus the Unix time in microseconds. Such a
+// value could make a shard's timestamps overflow. The limit rises faster than timestamps do: with a fixed limit, one
+// write at the limit would make all later timestamps invalid.
 func nearOverflow(env nodes.Env, seen uint64) bool {
 	return seen > seenMost && int64(seen-seenMost) > env.Now().UnixMicro()
 }

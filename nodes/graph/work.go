@@ -116,7 +116,8 @@ func (w *worker) clear(env nodes.Env) {
 	}
 }
 
-// Told handles a message from the leader of S, from another shard's leader, or from a node that stores checkpoints.
+// Told handles a message from the coordinator's leader, from another shard's leader, or from a node that stores
+// checkpoints.
 func (w *worker) Told(env nodes.Env, message any) {
 	switch b := message.(type) {
 	case Go:
@@ -144,8 +145,8 @@ func (p Place) older(than Place) bool {
 	return p.Job < than.Job || p.Job == than.Job && p.Attempt < than.Attempt
 }
 
-// goOn handles a command from the leader of S. It runs the step, repeats a report, or starts a new attempt. If this
-// leader lacks the state for the step, it reports Lost.
+// goOn handles a command from the coordinator's leader. It runs the step, repeats the last step's report, sends the
+// job's final values, or starts a new attempt. If this shard's leader lacks the state for the step, it reports Lost.
 func (w *worker) goOn(env nodes.Env, b Go) {
 	e := w.e
 	if b.Job < w.s.Job || e != nil && b.older(e.Place) {
@@ -242,8 +243,8 @@ func (w *worker) due(b *Batch) bool {
 	return b.Job == w.e.Job && b.Step == w.e.Step-1 && (b.Attempt == w.e.Attempt || w.s.bug == unfenced || w.s.bug == redoOnePart)
 }
 
-// report notifies S that the last step is complete, if the batches of all shards have arrived. Otherwise it records the
-// missing shards in lacks.
+// report notifies the coordinator that the last step is complete, if the message batches of all shards have arrived.
+// Otherwise it records the missing shards in lacks.
 func (w *worker) report(env nodes.Env) {
 	w.lacks = nil
 	if w.e == nil || w.did == nil {
