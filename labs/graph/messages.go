@@ -26,7 +26,7 @@ func protocol() []labs.Endpoint {
 			graph.Result{Job: "j5", Of: []int{31}}, graph.Values{At: 920, Steps: 9, Values: [][]int64{{12}}}, graph.Running{Job: "j5", At: 920}),
 		standard.Operation("Moves a community to another shard (`--nemesis ops:move`).",
 			graph.Move{Community: 3, To: "s2"}),
-		standard.Operation("Checkpoints the running job after its next step (`--nemesis ops:checkpoint`).",
+		standard.Operation("Checkpoints the running job at the start of its next step (`--nemesis ops:checkpoint`).",
 			graph.Checkpoint{}),
 	}, standard.GroupOperations()...)
 }
