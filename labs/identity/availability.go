@@ -43,8 +43,8 @@ func available(t nodes.Topology) []labs.Guarantee {
 	}
 }
 
-// unreachable returns an outage as a guarantee that also fails if the group that is cut off or down serves a client in
-// another region.
+// unreachable returns the availability guarantee for the outage o, with one more check: the group that is cut off or
+// down must not serve a client in another region.
 func unreachable(o standard.Outage) labs.Guarantee {
 	g := o.Guarantee()
 	g.Checker = checker.Func(func(h *history.History) history.Result {
@@ -91,7 +91,8 @@ func askedOf(op *history.Op) string {
 	return identity.Authority
 }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered.
+// writeKinds returns the categories in which the availability checks require acknowledged writes, and not merely
+// replies. It returns nil for an operation that does not count as a write.
 var writeKinds = judging.Writes(func(request any) bool {
 	switch request.(type) {
 	case identity.Authorize, identity.Token, identity.Exchange, identity.Revoke, identity.Disable:

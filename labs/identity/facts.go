@@ -33,7 +33,7 @@ type facts struct {
 	sessions  map[string]*login
 	codes     map[string]int           // by authorization code, the index of the operation that returned it
 	refreshes map[string]string        // by issued refresh token, the client that received it
-	missing   map[int]string           // by operation index, the requirement that an invalid request fails
+	missing   map[int]string           // by operation index, what an invalid request lacks
 	buys      map[string][]purchase    // attempts to redeem, by code, refresh token or SAML assertion
 	asked     map[string]time.Duration // by request name, the time of the first attempt
 	signs     []signing
@@ -219,8 +219,8 @@ func (f *facts) ended() {
 	}
 }
 
-// cameOf returns the session of a credential, which is a key of f.buys. For an authorization code, that is the session
-// that redeeming the code opened.
+// cameOf returns the session id of a credential, which is a key of f.buys. For an authorization code, that is the
+// session that redeeming the code opened.
 func (f *facts) cameOf(what string) string {
 	for _, p := range f.buys[what] {
 		if out, ok := f.h.Ops[p.op].Out.(identity.Tokens); ok && out.RefreshToken != "" {
@@ -357,8 +357,8 @@ func describe(op *history.Op) string {
 	return fmt.Sprintf("client %s's %s at %s", op.Client, what, judging.Seconds(op.Call))
 }
 
-// minimum returns the number of samples that a check requires. That is n, or half of n for a history from before
-// edition 3, when the workload had fewer thefts and forgeries.
+// minimum returns the number of samples that a check requires. That is n, or half of n for a history that was recorded
+// before edition 3 of the workload, which added more thefts and forgeries.
 func (f *facts) minimum(n int) int {
 	if f.h.Edition < 3 {
 		return n / 2

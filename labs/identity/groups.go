@@ -24,8 +24,9 @@ const (
 	askedIn = 2 * identity.KeyLeadTime // from a rotation request until the new key signs, with one change of leader
 )
 
-// keysTakeTurns returns the checker of I10, which uses the Signs events of the groups. A rotation may be late after an
-// election, because a new leader restarts its count, and during any fault that affects the group.
+// keysTakeTurns returns the checker of I10: each group must replace its signing key on schedule or on request, and must
+// stop publishing the old key in time. A rotation may be late after an election, because a new leader restarts its
+// count, and during any fault that affects the group.
 func keysTakeTurns(groups []replicated.Group) func(*facts) history.Result {
 	return func(f *facts) history.Result {
 		judged := 0
@@ -97,7 +98,8 @@ func (f *facts) turns(g replicated.Group) (r history.Result, judged int) {
 }
 
 // keptTooLong returns an operation whose reply lists a key of the group after its retention has ended, and the id of
-// that key. kid is "" if there is no such operation. at has the time at which each key started to sign.
+// that key. kid is "" if there is no such operation. at has the time at which each key started to sign. A reply counts
+// only if quiet reports no fault or election since the key was replaced.
 func (f *facts) keptTooLong(group string, at []time.Duration, quiet func(from, to time.Duration) bool) (op int, kid string) {
 	for i := range f.h.Ops {
 		out, _ := f.h.Ops[i].Out.(identity.KeysOk)
@@ -119,7 +121,7 @@ func touches(w history.Window, members []nodes.ID) bool {
 			slices.ContainsFunc(slices.Concat(w.Cuts, w.Hurts), func(l history.Link) bool { return ours(l.From) && ours(l.To) }))
 }
 
-// leadersStay fails if a group elects a leader after recovery.
+// leadersStay fails if a group elects a leader more than judging.Recovery after the last fault has ended.
 func leadersStay(h *history.History) history.Result {
 	for _, e := range h.Events {
 		if b, is := e.Event.(raftlog.Leads); is && e.At > h.Healed+judging.Recovery {
@@ -158,7 +160,8 @@ func groupsWork(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	}
 }
 
-// votersReturn returns R3. It is the check that other labs call R2, an id that this lab uses for latency.
+// votersReturn returns R3, the check that every Raft group has all its voters after recovery. Other labs call it R2, an
+// id that this lab uses for latency.
 func votersReturn(t nodes.Topology) labs.Guarantee {
 	g := standard.CleansUp("every Raft group has all its voters.", standard.MissingVoters(identity.Groups(t)))
 	g.ID = "R3"

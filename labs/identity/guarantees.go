@@ -63,7 +63,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	})
 }
 
-// clocksHold returns why lifetimes cannot be judged under a schedule, or "" if they can.
+// clocksHold returns why token lifetimes cannot be judged if the schedule skews clocks, and "" otherwise.
 func clocksHold(s nemesis.Schedule) string {
 	if slices.ContainsFunc(s, func(f nemesis.Fault) bool { return judging.SkewsClocks.Has(f.Kind) }) {
 		return "this run skews clocks, and the lifetimes of tokens depend on clocks"
@@ -77,8 +77,9 @@ const (
 	revokedSurely = lives + time.Second
 )
 
-// sameTokens reports whether a retry got the same tokens. Once their signing key is gone, only the refresh token must match.
-// The age of the key counts from the request's first attempt, which was sent at the given time.
+// sameTokens reports whether a retry got the same tokens as an earlier attempt. sent is the time of the request's first
+// attempt. If the retry returned more than KeyRetention after that, the signing key may have been dropped, so only the
+// refresh token must match.
 func sameTokens(first, again *history.Op, sent time.Duration) bool {
 	a, b := first.Out.(identity.Tokens), again.Out.(identity.Tokens)
 	return a == b || a.RefreshToken != "" && a.RefreshToken == b.RefreshToken && again.Return > sent+identity.KeyRetention
@@ -160,7 +161,8 @@ func (f *facts) issuedAfter(id string, after time.Duration) int {
 	return -1
 }
 
-// noForgery checks I3.
+// noForgery checks I3: no forged, expired or misdirected token is accepted, and no authorization code is redeemed late
+// or by another client.
 func noForgery(f *facts) history.Result {
 	tried := map[string]int{}
 	granted, misused := 0, 0

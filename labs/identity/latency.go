@@ -51,7 +51,7 @@ func latencyBounds(t nodes.Topology) labs.Guarantee {
 	}
 }
 
-// sends returns the maximum number of messages between nodes that an operation needs.
+// sends returns the number of messages between nodes that R2 allows for an operation.
 func sends(op *history.Op) int {
 	switch op.In.(type) {
 	case identity.Access:

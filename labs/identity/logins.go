@@ -11,7 +11,8 @@ import (
 
 const codeLives = identity.CodeLifetime
 
-// validLoginsAccepted checks I8. Without it, a system that rejects every login would pass.
+// validLoginsAccepted checks I8: a login with valid credentials is never rejected. Without this check, a system that
+// rejects every login would pass.
 func validLoginsAccepted(f *facts) history.Result {
 	disabled := map[string]time.Duration{} // by user, when the first Disable was sent
 	logins := 0
@@ -57,8 +58,8 @@ func validLoginsAccepted(f *facts) history.Result {
 	return judging.Enough(r, logins, 50, "login requests succeeded")
 }
 
-// first reports whether op is the only request for a code or SAML assertion that was sent before op returned. Retries
-// of op do not count.
+// first reports whether no other request tried to redeem a code or SAML assertion before op returned. what is the
+// credential's key in f.buys. Retries of op do not count.
 func (f *facts) first(what string, op *history.Op) bool {
 	return !slices.ContainsFunc(f.buys[what], func(p purchase) bool { return p.id != f.nameOf(op) && f.h.Ops[p.op].Call <= op.Return })
 }

@@ -14,8 +14,8 @@ import (
 
 // This file generates invalid requests, as attackers and careless clients send them, and checks that they are rejected.
 
-// lacks returns the requirement that an operation's request fails, or "" if the request may be valid. A request that
-// fails a requirement must be rejected at any time, whatever the state of its session.
+// lacks returns what an invalid request is missing, such as "a known client", or "" if the request may be valid. An
+// invalid request must be rejected at any time, whatever the state of its session.
 func (f *facts) lacks(op *history.Op) string {
 	switch in := op.In.(type) {
 	case identity.Authorize:
@@ -85,7 +85,8 @@ func (f *facts) lacks(op *history.Op) string {
 	return ""
 }
 
-// shown returns the client that a client assertion authenticates, or the requirement that the assertion fails.
+// shown returns the client that a client assertion names. If the assertion is invalid, it returns what the assertion
+// lacks instead. It does not verify the signature.
 func (f *facts) shown(assertion, audience string) (client, lacks string) {
 	c, kid := f.read(assertion)
 	switch {
@@ -119,7 +120,8 @@ func codes(in any) []string {
 	return all
 }
 
-// invalidRequestsRejected checks I9.
+// invalidRequestsRejected checks I9: no invalid request is accepted, and every rejection has an OAuth error code that
+// fits the request.
 func invalidRequestsRejected(f *facts) history.Result {
 	sorts := map[string]bool{}
 	for i := range f.h.Ops {

@@ -15,7 +15,7 @@ import (
 	"faultlab/nodes/identity"
 )
 
-// tokenContents checks I13.
+// tokenContents checks I13: every issued token and SAML response has exactly the claims that follow from its request.
 func tokenContents(f *facts) history.Result {
 	for i := range f.h.Ops {
 		if what := f.misprint(&f.h.Ops[i]); what != "" {
@@ -62,8 +62,9 @@ func (f *facts) misprint(op *history.Op) string {
 	return ""
 }
 
-// differs describes how a token's claims differ from want, or returns "". A token lives for the full lifetime, or until
-// the token that it was exchanged for expires.
+// differs describes how the claims c differ from want, or how the token's lifetime is wrong. It returns "" if both are
+// right. The lifetime must equal expiresIn, in seconds. A token from an exchange may expire early, together with its
+// subject token, whose expiry is until. token names the token in the description.
 func differs(token string, c, want identity.Claims, until *jwt.NumericDate, expiresIn int) string {
 	want.IssuedAt, want.Expiry = c.IssuedAt, c.Expiry
 	if !reflect.DeepEqual(c, want) {
@@ -93,8 +94,8 @@ func (f *facts) clientOf(assertion string) string {
 // asker returns the issuer of an AuthnRequest, which is the requesting service.
 func asker(request string) string { return within(request, "<saml:Issuer>", "<") }
 
-// misprinted is like misprint, for a SAML response. The request determines all of its text except the session, the
-// times, the certificate and the signature.
+// misprinted describes how a SAML response differs from the one that the request must get, or returns "". It checks the
+// ids, the user, the audience, the scope and the lifetime, but not the signature.
 func misprinted(in identity.Saml, response string) string {
 	const instant = "2006-01-02T15:04:05.000Z"
 	id, session := within(in.Request, ` ID="`, `"`), within(response, `SessionIndex="`, `"`)

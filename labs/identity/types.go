@@ -17,7 +17,7 @@ const (
 	accessURN = "urn:ietf:params:oauth:token-type:access_token"
 )
 
-// tokenTypes checks I12.
+// tokenTypes checks I12: every reply with tokens declares their types correctly, in its fields and in the JWT headers.
 func tokenTypes(h *history.History) history.Result {
 	replies := 0
 	for i := range h.Ops {
@@ -65,7 +65,8 @@ func (w *workload) mistyped(c *labs.Client, p *person, name string) identity.Exc
 	}
 }
 
-// lacksType is like lacks, for an exchange whose token was issued as another type than it declares.
+// lacksType returns what a token exchange lacks if it declares an ID token as an access token, or the reverse. It
+// returns "" for any other operation.
 func (f *facts) lacksType(op *history.Op) string {
 	in, _ := op.In.(identity.Exchange)
 	subject := f.tokens[in.SubjectToken]

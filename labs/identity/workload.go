@@ -319,8 +319,8 @@ func (w *workload) leave(c *labs.Client, p *person, name string) any {
 	return identity.Revoke{Org: was.org, Token: was.refresh}
 }
 
-// forge returns an access with the least used kind of forged JWT that the client has the tokens for, or nil if there is
-// none.
+// forge returns an access with a forged JWT, of the least used kind that the client has the tokens for. It returns nil
+// if the client can make no kind, or only kinds that are more than 10 uses ahead of the least used one.
 func (w *workload) forge(c *labs.Client, p *person) any {
 	kinds := slices.Clone(forgeries[:6])
 	slices.SortStableFunc(kinds, func(a, b string) int { return w.forged[a] - w.forged[b] })
@@ -377,8 +377,8 @@ func (w *workload) forget() {
 
 func (p *person) reset() { *p = person{logins: p.logins} }
 
-// near addresses a request to the organisation's nodes in the client's region. The clients of a region start at
-// different nodes.
+// near addresses a request to the three nodes of the organisation in the client's region, whichever organisation the
+// request is for. The clients of a region start at different nodes.
 func (w *workload) near(c *labs.Client, body any) labs.Request {
 	all := w.t.In(c.Region)[:3]
 	first := c.Place() / 3 % 3

@@ -45,7 +45,7 @@ func (s *state) checkCode(name string) {
 	}
 }
 
-// checkReply panics if r, the outcome of the order o, is inconsistent with the state after o was applied.
+// checkReply panics if r, the outcome of the log command o, is inconsistent with the state after o was applied.
 func (s *state) checkReply(o order, r reply) {
 	if s.bug != "" {
 		return
@@ -79,7 +79,7 @@ func (s *state) checkReply(o order, r reply) {
 	}
 }
 
-// spentBy returns the id of the session that the order's subject token, authorization code or refresh token belongs to.
+// spentBy returns the id of the session that the subject token, authorization code or refresh token in o belongs to.
 func (s *state) spentBy(o order) string {
 	if o.Act != nil {
 		return o.Act.Session
@@ -93,7 +93,7 @@ func (s *state) spentBy(o order) string {
 	return id
 }
 
-// checkTurn panics if an order publishes, activates or drops a signing key out of sequence.
+// checkTurn panics if a log command publishes, activates or drops a signing key out of sequence.
 func (s *state) checkTurn(o order) {
 	last := 0
 	if len(s.Eras) > 0 {

@@ -13,8 +13,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// The phases of a signing key. A leader counts them in its own ticks, and a new leader starts again from 0, so a phase
-// may become longer but never shorter.
+// The durations of the phases of a signing key. A leader counts them in its own ticks, and a new leader counts again
+// from 0, so a failover may lengthen a phase but never shortens it.
 const (
 	KeyLeadTime  = 3 * time.Second               // published before its first use; longer than PollInterval
 	KeySignTime  = 15 * time.Second              // used for signing; includes the lead time of the next key
@@ -122,7 +122,7 @@ func (d *leader) token(env nodes.Env, client, id string, o order, b Token) {
 }
 
 // saml logs a user in with SAML. The ID of an AuthnRequest is not secret, so saml checks the password first, and
-// includes the user in the request's name. Otherwise, replaying the ID would return another user's stored response.
+// deduplicates by both the user and the ID. Otherwise, replaying the ID would return another user's stored response.
 func (d *leader) saml(env nodes.Env, a replicated.Asker, o order, b Saml) {
 	r := readAuthnRequest(b.Request)
 	why := d.s.barred(b.User, b.Password)
@@ -157,8 +157,8 @@ func (d *leader) rotate(env nodes.Env, a replicated.Asker, b Rotate) {
 	d.settle(env)
 }
 
-// named authenticates a request by its client assertion, and executes it at most once by calling do. The request's
-// name, id, consists of the client and the assertion's jti.
+// named authenticates a request by its client assertion, and executes it at most once by calling do. id is the name by
+// which retries are recognized: the client and the assertion's jti.
 func (d *leader) named(env nodes.Env, a replicated.Asker, request any, assertion string, do func(client, id string)) {
 	if client, id := asserts(assertion, d.s.org, env.Now()); client != "" {
 		id = client + " " + id
@@ -260,7 +260,7 @@ func (d *leader) exchanged(now time.Time, client string, b Exchange, c Claims) (
 	}, ""
 }
 
-// settle answers the waiting requests that have been applied, and the waiting rotations whose new key now signs.
+// settle answers the waiting requests that have been applied, and the waiting Rotate requests whose new key now signs.
 func (d *leader) settle(env nodes.Env) {
 	d.l.Late(env, 0, func(name string, w *replicated.Waiter) any {
 		if b, rotates := w.Request.(Rotate); rotates {
@@ -273,8 +273,9 @@ func (d *leader) settle(env nodes.Env) {
 	})
 }
 
-// signed converts a stored reply to the message for the client. k is the key that was current when the request was
-// applied, so every retry gets the same tokens, unless the session has ended since.
+// signed builds the reply for the client from the stored outcome r, and signs its tokens with k. k is the key that was
+// current when the request was applied, so every retry gets the same tokens. If the session has ended since, the reply
+// is a rejection.
 func (d *leader) signed(name string, r reply, k key) any {
 	private := d.private[k.Number]
 	if private == nil {

@@ -84,7 +84,7 @@ func (s *server) fetch(env nodes.Env, org string, then func(env nodes.Env, heard
 	})
 }
 
-// learn replaces the cached copy with a reply to Keys, unless the copy is at least as recent.
+// learn replaces the cached keys and ended sessions with those in b, unless the cached version is at least as recent.
 func (t *trust) learn(b KeysOk, bug string) {
 	if b.Version <= t.version {
 		return
@@ -161,14 +161,15 @@ func (s *server) check(env nodes.Env, token string, typ tokenType, audience []st
 	s.decide(env, nil, func(now time.Time) (Claims, string, string) { return s.verify(now, token, typ, audience) }, then)
 }
 
-// consume is like check, for a SAML response whose audience must be the authority.
+// consume is like check, but validates a SAML response, whose audience must be the authority. It does not mark the
+// response as redeemed.
 func (s *server) consume(env nodes.Env, response string, then func(nodes.Env, Claims, Decided)) {
 	s.decide(env, nil, func(now time.Time) (Claims, string, string) { return s.verifySAML(now, response) }, then)
 }
 
-// decide runs verify, and calls then with the result. If verify lacks a group's data, decide fetches the data and runs
-// verify again. asked lists the groups already fetched: a key that is still unknown after a fetch makes the token
-// invalid.
+// decide runs verify, and calls then with the result. If verify lacks a group's keys, decide fetches them and runs
+// verify again. asked lists the groups already fetched. A key that is still unknown after a fetch makes the token
+// invalid, and a failed fetch results in NotNow.
 func (s *server) decide(env nodes.Env, asked []string, verify func(now time.Time) (c Claims, lacks, why string), then func(nodes.Env, Claims, Decided)) {
 	c, lacks, why := verify(env.Now())
 	switch {

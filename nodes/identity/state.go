@@ -139,8 +139,9 @@ func (s *state) ended(id string) bool {
 	return slices.ContainsFunc(s.Eras, func(e era) bool { return e.Ended[id] })
 }
 
-// Do applies an order. It stores the outcome of a named request, unless one is already stored. The leader later sends
-// that outcome to the client.
+// Do applies an order, which is a command from the Raft log. For a token request, a SAML login or an exchange, it
+// stores the outcome under the request's name, unless one is already stored. The leader later sends that outcome to the
+// client.
 func (s *state) Do(env nodes.Env, request any) any {
 	o := request.(order)
 	switch {
@@ -226,8 +227,8 @@ func (s *state) authorize(o order, b *Authorize) any {
 	return Authorized{Code: name}
 }
 
-// buy redeems an authorization code: it opens a session and returns the first tokens. If another request has already
-// redeemed the code, buy ends that request's session.
+// buy redeems an authorization code: it opens a session and returns the first tokens, or a rejection. If another
+// request has already redeemed the code, buy ends that request's session.
 func (s *state) buy(env nodes.Env, o order) reply {
 	for _, e := range s.Eras {
 		c, known := e.Codes[o.Token.Code]
@@ -277,8 +278,10 @@ func (s *state) refresh(env nodes.Env, o order) reply {
 	return s.tokens(o, id)
 }
 
-// lateRetry answers the retry of a request whose stored reply was deleted with its key. n is the number of the spent refresh
-// token in the request, or 0 for a code. retried is false if the session never issued tokens for this request.
+// lateRetry answers the retry of a successful request whose stored outcome was deleted in a key rotation. The session's
+// latest request gets tokens again, and an earlier one is rejected without ending the session. n is the number of the
+// spent refresh token in the request, or 0 for a code. retried is false if the session id never issued tokens for this
+// request.
 func (s *state) lateRetry(o order, id string, n int) (r reply, retried bool) {
 	switch x := s.Sessions[id]; {
 	case s.bug == retryIsTheft:
@@ -357,8 +360,8 @@ func (s *state) changed() {
 	s.published = nil
 }
 
-// turn applies one step of a key rotation: it publishes the next key, starts an era with that key, or drops the oldest
-// era.
+// turn applies one step of a key rotation: it publishes the next key, starts to sign with that key, or drops the oldest
+// key with its records.
 func (s *state) turn(env nodes.Env, o order) {
 	s.checkTurn(o)
 	s.changed()

@@ -37,7 +37,8 @@ func validate(_ *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 	return limits.Check(request)
 }
 
-// lostInXML reports whether a SAML assertion would replace a character, and so name another user.
+// lostInXML reports whether r is a character that may not survive encoding as XML. A SAML assertion for a user name
+// with such a character could name another user.
 func lostInXML(r rune) bool { return r < ' ' && r != '\t' && r != '\n' || r == 0xfffe || r == 0xffff }
 
 // digest returns a hash of the fields that a retry must repeat. It omits the client assertion, which a client may sign
@@ -54,6 +55,6 @@ func digest(request any) intake.Digest {
 	return 0
 }
 
-// spaceEscaper escapes the spaces in a name, because the first space of a request's name separates the sender from its
-// id.
+// spaceEscaper escapes the spaces in a part of a request's deduplication name. The first space of that name separates
+// the sender from the request's id.
 var spaceEscaper = strings.NewReplacer("%", "%25", " ", "%20")
