@@ -12,7 +12,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// acknowledged checks T9.
+// acknowledged checks T9 against the catalog's events: acknowledged commits and admin operations took effect as
+// reported, and a commit whose only attempt got NotNow was not applied.
 func acknowledged(f *facts) history.Result {
 	made, commits := map[string]entry{}, 0
 	for _, e := range f.log {
@@ -53,14 +54,16 @@ func acknowledged(f *facts) history.Result {
 	return judging.Enough(r, commits+operations, 20, "commits and admin operations were acknowledged")
 }
 
-// onlyAttempt reports whether op is the only request for its commit that any engine got before the given time.
+// onlyAttempt reports whether op is definitely the only request for its commit that any engine got before the given
+// time. That requires that no other operation had the commit's id, that the client did not fail over to another engine,
+// and that no fault duplicated messages.
 func (f *facts) onlyAttempt(op *history.Op, before time.Duration) bool {
 	other := slices.ContainsFunc(f.commits[commitOf(op.In)], func(o *history.Op) bool { return o != op && o.Call <= before })
 	return !other && op.Return-op.Call < commitWait && judging.FaultFree{Of: judging.Repeats}.During(f.h, op)
 }
 
 // missingEffect describes the effect of an acknowledged admin operation that the catalog's events lack, or returns "".
-// judged is false for the operations that all designs have.
+// judged is false for an operation that is not specific to the lakehouse, such as one on the Raft group.
 func (f *facts) missingEffect(w history.Window) (missing string, judged bool) {
 	unless := func(done bool, missing string) (string, bool) {
 		if done {

@@ -65,8 +65,9 @@ var losesCatalog = alone("separates an engine from the catalog", 7*time.Second, 
 	return f.Is("partition:region") || f.Role == catalog.Role && judging.Crashes.Has(f.Kind)
 })
 
-// alone returns a [labs.Guarantee.Exercised] that requires a matching fault of a minimum duration, with no other
-// harmful fault during it or shortly before. does describes the fault in the reason, as in "cuts off a region".
+// alone returns a [labs.Guarantee.Exercised] that requires a fault that satisfies is and lasts for the duration least
+// or longer. No other harmful fault may be active during that fault, or in the period grace before it. does describes
+// the fault in the reason, as in "cuts off a region".
 func alone(does string, least time.Duration, is func(nemesis.Fault) bool) func(nemesis.Schedule) string {
 	return func(s nemesis.Schedule) string {
 		for i, f := range s {
@@ -120,7 +121,8 @@ func (f *facts) duringOutage(settle time.Duration) (ops []*history.Op) {
 	return ops
 }
 
-// servesCached checks A3.
+// servesCached checks A3: an engine that cannot reach the catalog must still answer 95% of the queries on snapshots
+// that it served within the last cachedFor.
 func servesCached(f *facts) history.Result {
 	queries := 0
 	var missed []*history.Op
@@ -149,7 +151,8 @@ func servesCached(f *facts) history.Result {
 		"queries on recently served snapshots were made while the catalog was unreachable")
 }
 
-// reportsOutage checks T17.
+// reportsOutage checks T17: an engine that cannot reach the catalog must reply to 99% of requests before the client's
+// timeout, if only with an error.
 func reportsOutage(f *facts) history.Result {
 	ops := f.duringOutage(time.Second)
 	late := slices.DeleteFunc(slices.Clone(ops), func(op *history.Op) bool { return op.Return <= op.Call+waitFor(op.In) })
@@ -185,7 +188,8 @@ func engineOf(members []history.Member, region string) string {
 // sorted returns the keys of a map in ascending order.
 func sorted[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered.
+// writeKinds returns the categories in which the availability checks require acknowledged writes, and not merely
+// replies. It returns nil for any operation other than a valid append or delete.
 var writeKinds = judging.Writes(func(request any) bool {
 	switch request.(type) {
 	case l.Append, l.Delete:

@@ -14,14 +14,17 @@ import (
 
 import l "faultlab/nodes/lakehouse"
 
-// Bounds on the catalog's housekeeping. They allow for a leader's clock that is 10% fast or slow.
+// Bounds on the catalog's housekeeping. keptMost is the longest time for which a superseded snapshot may be retained,
+// and openLeast is the shortest time after which a commit may be aborted. Both allow for a leader's clock that is 10%
+// fast or slow.
 const (
 	keptMost  = (l.ExpiresWithin*10/9/time.Second + 1) * time.Second
 	openLeast = l.Open * 9 / 10
 	cleanUp   = l.Open + l.SweptWithin // from a commit's start until its objects are deleted, if it is abandoned
 )
 
-// expiry checks T16.
+// expiry checks T16: snapshots and unfinished commits expire on time, retained snapshots stay readable, and an engine
+// rejects a snapshot that it knows to have expired.
 func expiry(f *facts) history.Result {
 	for _, check := range []func() history.Result{f.objectsExist, f.snapshotsExpire, f.expiredAreRejected, f.commitsExpire, f.readsAlike} {
 		if r := check(); r.Verdict == history.Fail {
@@ -32,7 +35,8 @@ func expiry(f *facts) history.Result {
 	return judging.Enough(history.Passed("%s expired on time", judging.Count(expired, "snapshot")), len(f.log), 1, "log entries were reported")
 }
 
-// objectsExist fails if an engine finds an object of a retained snapshot in no store, or rejects a query of one.
+// objectsExist fails if an engine finds that no store has an object of a retained snapshot, or if it rejects a valid
+// query on a retained snapshot.
 func (f *facts) objectsExist() history.Result {
 	for _, e := range f.h.Events {
 		if b, is := e.Event.(l.Lacking); is {
@@ -56,7 +60,8 @@ func (f *facts) objectsExist() history.Result {
 	return history.Passed("retained snapshots were readable")
 }
 
-// snapshotsExpire fails if a snapshot expires too early without an admin request, or too late.
+// snapshotsExpire fails if a superseded snapshot expires after less than l.Kept without an admin request, or if it is
+// still retained after the catalog's leader has counted keptMost.
 func (f *facts) snapshotsExpire() history.Result {
 	requested := slices.IndexFunc(f.h.Windows, func(w history.Window) bool { return w.Form == "expire" })
 	born, newest, oldest := map[uint64]time.Duration{}, uint64(0), uint64(0)
@@ -78,8 +83,8 @@ func (f *facts) snapshotsExpire() history.Result {
 	return history.Passed("snapshots expired on time")
 }
 
-// counted returns how much of the time between from and to the catalog's leader has counted. A new leader starts at 0,
-// and a paused one does not count.
+// counted returns the part of the interval from..to that counts towards the expiry of a snapshot: the time since the
+// last election, less the pauses of catalog nodes. An interval of at most keptMost counts in full.
 func (f *facts) counted(from, to time.Duration) time.Duration {
 	if to-from <= keptMost {
 		return to - from // too short to matter, so the events need not be searched
@@ -98,7 +103,8 @@ func (f *facts) counted(from, to time.Duration) time.Duration {
 	return counted
 }
 
-// expiredAreRejected fails if an engine answers at an expired snapshot after it has read the newest one from the catalog.
+// expiredAreRejected fails if an engine answers a query on a snapshot that it knows to have expired. An engine knows
+// that once it has answered a query for the newest snapshot that started after the expiry.
 func (f *facts) expiredAreRejected() history.Result {
 	type learned struct {
 		at     time.Duration
@@ -121,7 +127,8 @@ func (f *facts) expiredAreRejected() history.Result {
 	return history.Passed("expired snapshots were rejected")
 }
 
-// commitsExpire fails if the catalog abandons a commit too early, or applies one that it has abandoned.
+// commitsExpire fails if the catalog aborts a commit less than openLeast after its first attempt, or applies a commit
+// that it has aborted.
 func (f *facts) commitsExpire() history.Result {
 	closed := map[string]time.Duration{}
 	for _, e := range f.log {
@@ -154,7 +161,9 @@ func (f *facts) readsAlike() history.Result {
 	return history.Passed("repeated queries read the same bytes")
 }
 
-// leaks checks T7. It allows a store to hold the objects of a snapshot that has only just expired.
+// leaks checks T7: after the final garbage collection, each store holds exactly its share of the objects of the
+// retained snapshots. A store may still hold the objects of a snapshot that expired too recently to have been
+// collected.
 func leaks(f *facts) history.Result {
 	const followUp = 3 * time.Second // time after a commit in which a resulting compaction may commit
 	clean := f.h.Healed + judging.Failover(f.t) + cleanUp
@@ -206,7 +215,7 @@ func leaks(f *facts) history.Result {
 }
 
 // objects returns the names of the objects in the snapshots that were retained at a given time. A name maps to true if
-// the object's table was cold.
+// the object's table had reduced replication.
 func (f *facts) objects(at time.Duration) map[string]bool {
 	oldest, log := f.until(at)
 	cold := map[string]bool{}

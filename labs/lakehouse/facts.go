@@ -94,8 +94,9 @@ func factsOf(h *history.History) *facts {
 	return f
 }
 
-// orderCommits sets f.applied and f.unknown from the clients' history. If the outcome of a commit is unknown, it
-// uses the catalog's log, if the nodes reported it.
+// orderCommits sets f.applied to the clients' commits that took effect, in the order of their snapshots. The catalog's
+// events decide the outcome of a commit that got no definite reply. If the nodes reported no events, such a commit goes
+// into f.unknown.
 func (f *facts) orderCommits() {
 	logged := map[string]uint64{}
 	for _, e := range f.log {

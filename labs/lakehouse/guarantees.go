@@ -101,8 +101,8 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 	})
 }
 
-// listed returns the sale numbers that a listing shows for one table: "1" is sales, and "2" is stock. ok is false if op
-// is not a successful listing.
+// listed returns the sale numbers of one table in the result of the query listing, which reads both tables. table is
+// "1" for sales, and "2" for stock. ok is false if op is not a successful run of that query.
 func listed(op *history.Op, table string) (sales []int64, ok bool) {
 	in, _ := op.In.(l.SQL)
 	out, ok := op.Out.(l.Rows)
@@ -177,8 +177,8 @@ func appends(op *history.Op) (ops []txn.Op, ok bool) {
 	return ops, true
 }
 
-// newest returns the snapshot that a commit created, or that a query without a pinned snapshot read. A retried commit
-// is left out, because its snapshot may be much older than the retry.
+// newest returns the snapshot that a commit created, or that a query for the newest snapshot read. ok is false for
+// other operations, and for the retry of another client's commit, whose snapshot may be much older than the retry.
 func newest(op *history.Op) (r checker.Reading, ok bool) {
 	switch op.Out.(type) {
 	case l.Committed, l.Rows, l.Model:
@@ -238,7 +238,8 @@ func queries(f *facts) []checker.Answer {
 
 func models(f *facts) []checker.Answer { return f.asked(func(a *answered) bool { return a.models }) }
 
-// enoughChanges requires a delete and a compaction. A snapshot that no known commit made counts as a compaction.
+// enoughChanges passes if the run committed at least one delete and one compaction, and is inconclusive otherwise. A
+// snapshot that no known commit made counts as a compaction.
 func enoughChanges(f *facts) history.Result {
 	last := f.seenBefore(math.MaxInt64)
 	deletes, compactions := 0, int(last)

@@ -12,8 +12,8 @@ import (
 
 import l "faultlab/nodes/lakehouse"
 
-// Latency budgets while no fault is active. A query takes at most three round trips of 120 ms. A commit takes more, and
-// may wait for other commits.
+// Latency budgets while no fault is active. The budget of a query allows for three round trips of 120 ms. A commit
+// needs more round trips, and may wait for other commits.
 const (
 	queryMost    = 500 * time.Millisecond
 	commitMedian = 800 * time.Millisecond
@@ -23,7 +23,8 @@ const (
 // settling returns how long after a fault the budgets apply again.
 func settling(t nodes.Topology) time.Duration { return judging.Elections(t, 5*time.Second) }
 
-// latency checks T12.
+// latency checks T12: while no fault is active, the p99 of queries, and the median and p99 of commits, must be within
+// their budgets.
 func latency(f *facts) history.Result {
 	faultFree := judging.FaultFree{Of: judging.Any, Grace: settling(f.t)}
 	var queries, commits []*history.Op

@@ -174,8 +174,8 @@ next:
 	return m
 }
 
-// determinant returns the determinant of the first n rows and columns of m. Column n replaces the column with the index
-// instead, unless that index is -1.
+// determinant returns the determinant of the first n rows and columns of m. If the parameter instead is not -1, the
+// column with that index is replaced by column n, as Cramer's rule requires.
 func determinant(m [][]*big.Rat, n, instead int) *big.Rat {
 	sum := new(big.Rat)
 	var add func(row int, taken []int, sign int64, product *big.Rat)

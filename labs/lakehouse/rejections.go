@@ -37,7 +37,8 @@ const (
 	valueMost = 64 << 10 // bytes per value
 )
 
-// spoil makes an append invalid in one random way. The rows that it adds are not lasting sales.
+// spoil makes an append invalid in one random way. The rows that it adds have sale numbers that the set and atomicity
+// checks ignore: see lasting.
 func spoil(c *labs.Client, b l.Append) l.Append {
 	switch c.Rand.IntN(9) {
 	case 0:
@@ -103,9 +104,10 @@ func fits(t l.Table, row []l.Value) bool {
 	return true
 }
 
-// rejections checks T8. T4 judges the rejections of queries that name a snapshot.
+// rejections checks T8: invalid requests are never accepted, and valid ones are not rejected, except for a commit that
+// timed out or a model with too few rows. T4 judges the rejections of queries that name a snapshot.
 func rejections(f *facts) history.Result {
-	const fitNeeds = 30 // commits after which a table definitely has enough distinct rows for a model
+	const fitNeeds = 30 // commits after which a table is assumed to have enough distinct rows for a model
 	invalid := 0
 	var acked []time.Duration
 	for i := range f.h.Ops {

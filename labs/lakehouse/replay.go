@@ -10,8 +10,8 @@ import (
 
 import l "faultlab/nodes/lakehouse"
 
-// A replayer applies commits to the oracle's tables in the order of their snapshots. It learns the effect of a commit
-// with an unknown outcome from the next listing.
+// A replayer applies commits to the oracle's tables in the order of their snapshots. It infers the effect of a commit
+// with an unknown outcome from the next query that lists both tables.
 type replayer struct {
 	*plain
 	pending, unknown []applied
@@ -40,8 +40,8 @@ func (r *replayer) advance(to uint64) {
 	}
 }
 
-// reconcile applies the unknown commits whose effect a listing of the current snapshot shows. Any other difference
-// remains, so the listing still fails the comparison.
+// reconcile applies each commit with an unknown outcome whose effect op shows. op is a query that lists both tables at
+// the current snapshot. Any other difference remains, so op still fails the comparison with the oracle.
 func (r *replayer) reconcile(op *history.Op) {
 	shown := map[string][]int64{}
 	shown["sales"], _ = listed(op, "1")

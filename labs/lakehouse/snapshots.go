@@ -11,7 +11,8 @@ import (
 
 import l "faultlab/nodes/lakehouse"
 
-// stays checks T4.
+// stays checks T4: a snapshot stays readable while it must be retained, and a repeated query returns the same rows,
+// even across a compaction.
 func stays(f *facts) history.Result {
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
@@ -60,7 +61,9 @@ func stays(f *facts) history.Result {
 	return r
 }
 
-// mustBeKept reports whether the clients' history proves that the snapshot of a query existed throughout the query.
+// mustBeKept reports whether the history proves that a query's snapshot had to be retained throughout the query. The
+// snapshot must have existed, must not have been superseded l.Kept or more before the query returned, and no admin
+// request may have expired it.
 func (f *facts) mustBeKept(query *history.Op) bool {
 	newestUntil := query.Call // the snapshot was not superseded before this time
 	if at := pinnedAt(query); at > 0 {
@@ -79,8 +82,8 @@ func (f *facts) mustBeKept(query *history.Op) bool {
 	})
 }
 
-// inFlightUntil returns the last time at which a request of an admin operation may take effect. A fault can hold a
-// request back, so that is the end of the next fault-free period of a failover's length.
+// inFlightUntil returns the last time at which the request of the admin operation w may take effect. A fault can delay
+// the request, so that time is the end of the first fault-free period after w that lasts as long as a failover.
 func (f *facts) inFlightUntil(w history.Window) time.Duration {
 	faultFree, period := judging.FaultFree{Of: judging.Harmful | judging.Reorders}, judging.Failover(f.t)
 	from := w.End

@@ -22,7 +22,8 @@ const (
 	queryWait  = l.QueryTimeout + 200*time.Millisecond
 	commitWait = l.CommitTimeout + 500*time.Millisecond
 
-	// settled is the number of the request, counted from the last heal, with which a client stops writing.
+	// settled limits the writes in the recovery phase: a client writes only before its settled-th request of that
+	// phase.
 	settled = 8
 	// together is the spacing of sale numbers. The sales of one append start at a multiple of together, plus 1. The
 	// first sale of an append is never deleted.
@@ -32,7 +33,8 @@ const (
 	// aged sets the age of the old queries that are repeated. The target age is random, from aged to 2.25 times aged,
 	// so some of their snapshots have expired.
 	aged = l.Kept * 2 / 3
-	// over is the delay before a commit with an unknown outcome is retried. By then it has been applied or aborted.
+	// over is the minimum delay before a commit with an unknown outcome is retried. By then a stable leader has applied
+	// or aborted the commit.
 	over = l.Open + 3*time.Second
 )
 
@@ -267,8 +269,8 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
-// findCompactions notes a commit's snapshot. An earlier snapshot that no client's commit made is probably a compaction,
-// so the same query is queued for that snapshot and the one before it.
+// findCompactions records the snapshot of an acknowledged commit. An earlier snapshot that no client's commit made is
+// probably a compaction, so two queries are queued, each to run on that snapshot and on the one before it.
 func (w *workload) findCompactions(c *labs.Client, snapshot uint64) {
 	const inFlight = 3 // snapshots whose acknowledgements may still arrive
 	w.made[snapshot] = true
@@ -292,8 +294,8 @@ func commitOf(in any) string {
 	return ""
 }
 
-// due reports whether client c should retry the oldest commit with an unknown outcome. The commit must be older than
-// over, and must come from another client.
+// due reports whether client c should retry the oldest commit with an unknown outcome. That commit must come from
+// another client, and must have ended more than the delay over before the last answered query.
 func (w *workload) due(c *labs.Client) bool {
 	return len(w.lost) > 0 && len(w.past) > 0 && w.past[len(w.past)-1].when > w.lost[0].when+over && !strings.HasPrefix(commitOf(w.lost[0].body), string(c.ID)+"/")
 }

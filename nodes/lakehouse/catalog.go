@@ -22,7 +22,7 @@ type catalog struct {
 	Done     map[string]uint64    // by commit id, the snapshot that the commit created; 0 if it was aborted
 	Cold     map[string]bool      // tables with reduced replication
 
-	// Digests has the first [Begin.Digest] of each commit.
+	// Digests has the first [Begin.Digest] of each commit, by id, to detect an id that is reused for another request.
 	Digests map[string]uint64 `cbor:",omitempty"`
 }
 

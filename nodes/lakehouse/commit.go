@@ -33,7 +33,8 @@ type commit struct {
 	checks promised
 }
 
-// digestOf returns the digest of an [Append] or a [Delete]. The catalog stores it, so it must not change.
+// digestOf returns a hash of an [Append] or a [Delete]. The catalog stores these hashes, so the way in which they are
+// computed must not change.
 func digestOf(request any) uint64 { return pack.Hash(fmt.Sprintf("%+q", request)) }
 
 // append validates the rows of an Append, encodes them as data files, and starts the commit.

@@ -33,10 +33,11 @@ type waiting struct {
 
 func (w *waiting) vacant() bool { return w.Asker == replicated.Asker{} }
 
-// first reports whether a waiting commit still blocks the commits behind it. A vacant entry does so for backFor ticks.
+// first reports whether a queued commit still blocks the commits behind it. After its engine has got NotYet, the commit
+// does so for only backFor ticks, unless the engine retries.
 func (d *leader) first(w *waiting) bool { return !w.vacant() || d.ticks-w.since < backFor }
 
-// answer replies to the pending request of a waiting commit, which makes its entry vacant.
+// answer replies to the pending request of a queued commit, and marks the entry as having no pending request.
 func (d *leader) answer(env nodes.Env, w *waiting, said any) {
 	d.l.Answer(env, w.Asker, said)
 	w.Asker, w.since = replicated.Asker{}, d.ticks
@@ -47,7 +48,8 @@ type turn struct {
 	until int
 }
 
-// queue adds a commit to the end of the queue, or puts a retry back in its vacant entry.
+// queue adds a commit to the end of the queue. A retry after NotYet gets its old position back, if that entry still
+// exists.
 func (d *leader) queue(a replicated.Asker, b Commit) {
 	i := slices.IndexFunc(d.waiting, func(o waiting) bool { return o.ID == b.ID && o.vacant() })
 	if i < 0 {
@@ -109,7 +111,8 @@ func (d *leader) hold(env nodes.Env, w waiting, awaited map[string]bool) {
 	}
 }
 
-// leave releases the reservations and the vacant queue entry of a commit that its engine has abandoned.
+// leave releases the table reservations of a commit that its engine has abandoned, and removes the commit from the
+// queue unless it has a pending request. It then admits the next commits.
 func (d *leader) leave(env nodes.Env, id string) {
 	d.waiting = slices.DeleteFunc(d.waiting, func(w waiting) bool { return w.ID == id && w.vacant() })
 	maps.DeleteFunc(d.turn, func(_ string, t turn) bool { return t.id == id })

@@ -91,8 +91,8 @@ func (e *engine) compact(env nodes.Env, name string) {
 	e.begin(env, c)
 }
 
-// compacted writes the undeleted rows of a table to new data files, which are uploaded with the next version. It
-// returns nil if objects are missing from the view.
+// compacted encodes the undeleted rows of a table as new data files, adds the files to the uploads of c, and returns
+// their metadata. It returns nil if objects are missing from the view.
 func (e *engine) compacted(c *commit, v *view, table *Snapshot) []File {
 	if !v.ready() {
 		return nil

@@ -18,7 +18,7 @@ const (
 	QueryTimeout  = 1800 * time.Millisecond // for the catalog's reply
 )
 
-// WhyLost is the text of a not_now for a query that needs an object which no store has.
+// WhyLost is the reason in the NotNow reply to a query that needs an object which no store has.
 const WhyLost = "no store has an object"
 
 const (
@@ -188,8 +188,9 @@ func (e *engine) answer(env nodes.Env, q *query, tip Tip) {
 	}
 }
 
-// lacks handles a query that failed to fetch an object. name is that object if no store has it. A cached snapshot has
-// then probably expired, so lacks checks with the catalog first. Otherwise the client gets NotNow.
+// lacks handles a query that failed to fetch an object. name is the object if no store has it, and "" if the stores
+// were only unreachable. If no store has it and the snapshot came from the engine's cache, the snapshot has probably
+// expired, so lacks looks it up in the catalog and runs the query again. In all other cases the client gets NotNow.
 func (e *engine) lacks(env nodes.Env, q *query, tip Tip, name string, err error) {
 	if name != "" && !q.asked {
 		q.at, q.asked = tip.Number, true

@@ -21,7 +21,8 @@ type promised struct {
 	unsure map[string]bool // proposed versions that may have been committed
 }
 
-// checkHeard records the catalog's answer to an attempt. After a conflict the attempt can no longer take effect.
+// checkHeard records the catalog's answer to a proposal, for checkEnd. After a conflict the proposal can no longer take
+// effect.
 func (c *commit) checkHeard(changes []Change, answer any) {
 	switch answer.(type) {
 	case Tip:

@@ -43,7 +43,8 @@ func Stores(t nodes.Topology) []nodes.ID { return slices.Concat(at(t, 1), at(t, 
 // Engines returns the query engines, one per region.
 func Engines(t nodes.Topology) []nodes.ID { return at(t, 3) }
 
-// Homes returns the stores that should hold an object: one in each region, or one fewer if the object's table is cold.
+// Homes returns the stores that should hold an object: one in each region, or one fewer if cold is true, which means
+// that the object's table has reduced replication.
 func Homes(t nodes.Topology, name string, cold bool) []nodes.ID {
 	all := at(t, 1+int(name[0])%2)
 	if cold {

@@ -8,8 +8,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// Kept is the minimum time for which a snapshot is retained after a newer one is committed. Open is the time after
-// which an unfinished commit is aborted.
+// Kept is the minimum time for which a snapshot is retained after a newer one is committed, unless an administrator
+// expires it. Open is how long a commit may stay unfinished, by the leader's clock, before the leader aborts it.
 const (
 	Kept = 30 * time.Second
 	Open = 10 * time.Second
@@ -102,7 +102,8 @@ func (d *leader) Tick(env nodes.Env) {
 	}
 }
 
-// tend proposes to expire the snapshots and abort the open commits whose time is up.
+// tend proposes to expire the snapshots that were superseded more than keepFor ticks ago, and to abort the commits that
+// have been open for more than openFor ticks.
 func (d *leader) tend(env nodes.Env) {
 	var b Tend
 	open := map[string]int{}
@@ -194,8 +195,8 @@ func (d *leader) judge(env nodes.Env) {
 }
 
 // needs reports whether a store must keep an object, because the object's commit is open or a retained snapshot
-// contains it. The surplus replica of a cold table's object is kept until all of the object's homes are in has, the
-// stores that hold it.
+// contains it. has lists the stores that hold the object. If the table has reduced replication, the surplus replica is
+// needed only until all stores that should hold the object are in has.
 func (c *catalog) needs(t nodes.Topology, store nodes.ID, item Item, has []nodes.ID) bool {
 	if c.Open[item.Commit] && c.bug != takesUnborn {
 		return true

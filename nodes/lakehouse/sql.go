@@ -74,8 +74,8 @@ func (e *engine) sql() *session {
 	return s
 }
 
-// allows is SQLite's authorizer. A query may only read the tables and call deterministic functions. A predicate may
-// read only its own table, have no subquery, and call only the functions in total.
+// allows is SQLite's authorizer. A query may only read the tables and call deterministic functions. A delete predicate
+// may read only its own table, must have no subquery, and may call only the functions that the variable total lists.
 func (n *now) allows(action sqlite3.AuthorizerActionCode, first, second, _, _ string) sqlite3.AuthorizerReturnCode {
 	fine := false
 	switch action {

@@ -43,7 +43,8 @@ func validate(n *replicated.Node, t nodes.Topology, request any) any {
 	return nil
 }
 
-// refusal returns the reply for an error, which may quote a long part of the request.
+// refusal returns the rejection for an error. It truncates the text, because the error may quote a long part of the
+// request.
 func refusal(err error) replicated.Refused {
 	return replicated.Refused{Why: fmt.Sprintf("%.300s", err)}
 }
