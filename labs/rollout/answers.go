@@ -15,8 +15,8 @@ import (
 // This file judges the answers that users got.
 
 const (
-	forgotten      = r.Lease + time.Second                 // time after a rollback until no user gets the version
-	comparedWithin = r.JudgedWithin + 250*time.Millisecond // time after the shadow step until all differences are known
+	forgotten      = r.Lease + time.Second                 // how long a version may answer after its rollback
+	comparedWithin = r.JudgedWithin + 250*time.Millisecond // time allowed for a difference to reach the controllers
 )
 
 // wrongly returns a failed result for an answer. Its reason names the user and the version, and ends with the
@@ -27,8 +27,8 @@ func (f *facts) wrongly(a *ask, format string, args ...any) history.Result {
 		seconds(op.Call), op.Node, a.in.User, op.Client, a.out.Version, fmt.Sprintf(format, args...))
 }
 
-// oneVersion checks V1. It skips the versions whose programs are unknown: those that an administrator released to
-// third-party nodes.
+// oneVersion checks V1: each answer must equal the output of the version and variant that it names. It skips the
+// versions whose programs are unknown: those that an administrator released to third-party nodes.
 func oneVersion(f *facts) history.Result {
 	versions, answers := map[int]bool{}, 0
 	for i := range f.asks {
@@ -128,7 +128,7 @@ func ringBound(f *facts) history.Result {
 		judging.Count(len(f.asks), "answer"), judging.Count(far, "version"))
 }
 
-// hasTrialFlags reports whether the proven version answered with the flags of the version that was being rolled out.
+// hasTrialFlags reports whether the stable version answered with the flags of the version that was being rolled out.
 func (f *facts) hasTrialFlags(a *ask) bool {
 	if f.run(a.out.Version, a.variant, a.in.Input, false).output == a.out.Output {
 		return false
@@ -215,7 +215,8 @@ func differencesAreReal(f *facts) history.Result {
 	return judging.Enough(res, listed, 5, "differences were listed in shadow test reports")
 }
 
-// differs reports whether d, an input and two outputs, is a difference between the proven version and a shadow version.
+// differs reports whether d is a real difference between the stable version, whose number is proven, and a version that
+// runs without its flags. d has an input, the stable version's output and the other version's output.
 func (f *facts) differs(proven, version int, d [3]string) bool {
 	gives := func(version int, output string, off bool) bool {
 		return slices.ContainsFunc([]string{"a", "b"}, func(variant string) bool {
@@ -226,7 +227,9 @@ func (f *facts) differs(proven, version int, d [3]string) bool {
 	return d[1] != d[2] && gives(proven, d[1], false) && gives(version, d[2], true)
 }
 
-// missing returns a difference that a user's request must have revealed, and that the comparison op does not list.
+// missing returns a difference that a user's request must have revealed in the shadow test of t, but that the reply to
+// the Compare request op does not list. It finds none if op was sent less than comparedWithin after the shadow step
+// ended, or if a fault was active.
 func (f *facts) missing(t *trial, op *history.Op, listed [][3]string) (d [3]string, found bool) {
 	if len(t.steps) < 2 || op.Call < t.steps[1].at+comparedWithin || !f.faultFree(t.steps[0].at, op.Return) {
 		return d, false

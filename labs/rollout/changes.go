@@ -44,8 +44,8 @@ func entryOf(out any) uint64 {
 	return 0
 }
 
-// configLinearizable checks V7 on the replies that operators got. If the controllers have reported their log, it also
-// compares the replies with the log.
+// configLinearizable checks V7: the log entries in the replies to operators must agree with real time. If the
+// controllers have reported their log, it also checks that the replies and the log are linearizable.
 func configLinearizable(f *facts) history.Result {
 	res := repliesInOrder(f.h)
 	if res.Verdict == history.Fail || !f.logged {
@@ -98,7 +98,8 @@ func repliesInOrder(h *history.History) history.Result {
 	return judging.Enough(res, replies, 50, "requests of operators were answered")
 }
 
-// changedOnce checks that each change in the log was requested, and was made once.
+// changedOnce checks that each log entry with the ID of a client's request was really requested, and that no such
+// request made two entries.
 func changedOnce(f *facts) history.Result {
 	by, made := map[string]*history.Op{}, map[string]uint64{}
 	for i := range f.h.Ops {

@@ -104,8 +104,8 @@ func isCompare(in any) bool {
 	return compares
 }
 
-// isControl reports whether an operation is for the controllers. All such operations count as writes for faults that a
-// write triggers, because real changes happen only every few seconds.
+// isControl reports whether an operation is for the controllers. Even the reads among these operations count as writes
+// for the faults that a write triggers, because real changes happen only every few seconds.
 func isControl(op *history.Op) bool {
 	_, byUser := op.In.(r.Ask)
 	return !byUser

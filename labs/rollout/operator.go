@@ -14,9 +14,9 @@ const (
 	patience     = 450
 )
 
-// A releaser is an operator that releases a version about every 10 s, and monitors its rollout. Every third version is
-// bad. The releaser rolls a version back if its shadow test shows unintended differences, or if the rollout takes too
-// long.
+// A releaser is an operator that releases a version about every 10 s at the default request rate, and monitors its
+// rollout. Every third version is bad. The releaser rolls a version back if its shadow test shows unintended
+// differences, or if the rollout takes too long.
 type releaser struct {
 	rand    *rand.Rand
 	n       int
@@ -102,8 +102,8 @@ func freezes(c *labs.Client) any {
 	return nil
 }
 
-// meddles is an operator whose requests should usually be refused: it rolls back and starts version 1, which is one of
-// the founding versions. It returns nil if no request is due.
+// meddles is an operator whose requests should usually be refused: it rolls back and starts version 1, the oldest
+// version that a cluster starts with. It returns nil if no request is due.
 func meddles(c *labs.Client) any {
 	switch c.Number % 300 {
 	case 100:

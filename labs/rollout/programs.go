@@ -85,8 +85,8 @@ func version(rand *rand.Rand, f fault) (program string, config r.Config) {
 	return strings.Join(append(lines, "    return sum", ""), "\n"), config
 }
 
-// meant reports whether a difference in a program's output for an input is intended. Only the two inputs that the
-// defect wrong affects are unintended, and the releaser looks for them in the results of the shadow test.
+// meant reports whether a program is intended to differ from the stable version on an input. It returns false only if
+// the program has the defect that returns wrong output, and the input is one of the two that this defect affects.
 func meant(program, input string) bool {
 	return !strings.Contains(program, "n % 50 == 17") || !slices.Contains([]string{"k17", "k67"}, input)
 }

@@ -95,8 +95,8 @@ func sameTried(a, b r.Tried) bool {
 	return a.Since == b.Since && same(a.New, b.New) && same(a.Proven, b.Proven)
 }
 
-// given returns how many requests a version can have run in the step that ended with the entry end. Requests without an
-// answer are included.
+// given returns an upper bound on the user requests that the new version ran in the rollout step that ended with the
+// entry end. The entry step is the one before end. Requests without an answer are included.
 func (f *facts) given(step, end *entry) (n int) {
 	started := f.entry(step.Since).at
 	for i := range f.h.Ops {
@@ -220,7 +220,7 @@ func waitsForRegions(f *facts) history.Result {
 	return judging.EnoughInFault(res, judged, 1, "faults cut off a region or stopped all controllers")
 }
 
-// behind describes each server that lags behind the log at the end of the run.
+// behind describes each server that, at the end of the run, still lacks a log entry that is older than followsWithin.
 func (f *facts) behind() (all []string) {
 	last, due := map[string]uint64{}, uint64(0)
 	for i := range f.entries {

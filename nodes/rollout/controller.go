@@ -117,8 +117,9 @@ func (c *controller) decide(s *state) any {
 	return nil
 }
 
-// silent reports whether no server of a region has reported recently. It returns false just after the controller has
-// started. A new version with users in a silent region is rolled back, because it may have caused the outage.
+// silent reports whether no server of a region has reported in the last liveTicks ticks. It returns false for the
+// controller's first 2*liveTicks ticks. A new version with users in a silent region is rolled back, because it may have
+// caused the outage.
 func (c *controller) silent(region string) bool {
 	return c.ticks > 2*liveTicks && len(c.live(region, 0))+len(c.live(region, 1)) == 0
 }
@@ -132,7 +133,7 @@ func (c *controller) used(s *state) []int {
 }
 
 // follows reports whether a rollout may enter a step: the pool that will serve the step's users must have loaded the
-// new version. The version becomes stable only if no region is silent.
+// new version. To pass the last step and become stable, the version instead needs recent reports from every region.
 func (c *controller) follows(s *state, step int) bool {
 	if step == whole+len(s.regions) {
 		return !slices.ContainsFunc(s.regions, c.silent)
@@ -141,8 +142,9 @@ func (c *controller) follows(s *state, step int) bool {
 	return c.ready(s, region, 1-s.Pools[region], s.Trial.Number)
 }
 
-// returned reports whether a rollback of the stable version can finish, because every region's idle pool has loaded the
-// previous version. It does not wait for a pool that has no live server, but at least one pool must be ready.
+// returned reports whether a rollback of the stable version can finish: in every region, the pool without regular
+// traffic must have loaded the previous version. It does not wait for a pool that has stopped reporting, but at least
+// one pool must be ready.
 func (c *controller) returned(s *state) bool {
 	ready := 0
 	for _, region := range s.regions {
@@ -161,7 +163,7 @@ func (c *controller) returned(s *state) bool {
 	return ready > 0
 }
 
-// live returns the latest report of each live server in a pool.
+// live returns the latest report of each server in a pool that has reported in the last liveTicks ticks.
 func (c *controller) live(region string, pool int) (all []*report) {
 	for _, id := range c.layout.Pools[region][pool] {
 		if r := c.reports[id]; r != nil && c.ticks-r.at <= liveTicks {

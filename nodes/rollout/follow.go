@@ -9,11 +9,11 @@ import (
 
 const (
 	renewEvery = time.Second // interval between lease renewals during a rollout
-	keepMost   = 16          // pictures in a server's log before the log is compacted
+	keepMost   = 16          // rollout states in a server's log before the log is compacted
 )
 
-// A follower is the part of a server that follows the controllers' rollout state. It syncs each picture to disk before
-// the server uses or reports it.
+// A follower is the part of a server that follows the controllers' rollout state. It syncs each new state to disk
+// before the server uses or reports it.
 type follower struct {
 	log  nodes.Log
 	kept int
@@ -26,7 +26,7 @@ type follower struct {
 	awaited bool
 }
 
-// recover restores the server's last picture from disk.
+// recover restores the server's last rollout state from disk.
 func (s *server) recover(env nodes.Env) {
 	s.log = env.Disk().Log("picture")
 	snapshot, _, records, err := s.log.Read()
@@ -47,7 +47,8 @@ func (s *server) recover(env nodes.Env) {
 	s.adopt(env, p)
 }
 
-// take persists and adopts a picture, if it is newer than the server's current one.
+// take persists and adopts the rollout state p, and reports it to the controllers. It ignores a state that is not newer
+// than the server's current one.
 func (s *server) take(env nodes.Env, p Picture) {
 	if p.Entry <= s.p.Entry {
 		return
@@ -70,8 +71,8 @@ func (s *server) take(env nodes.Env, p Picture) {
 	s.report(env)
 }
 
-// adopt makes p the server's current picture. If p starts the rollout of another version, the server has no lease for
-// it yet, and requests one.
+// adopt makes p the server's current rollout state. If p starts the rollout of another version, the server has no lease
+// for that version yet, and requests one.
 func (s *server) adopt(env nodes.Env, p Picture) {
 	before := s.p
 	s.p = p
@@ -84,8 +85,8 @@ func (s *server) adopt(env nodes.Env, p Picture) {
 	s.tryEarly()
 }
 
-// follow long-polls the leader for the next picture, and repeats after every reply. After a timeout, it also tries to
-// catch up from a neighbour.
+// follow long-polls the leader for the next rollout state, and repeats after every reply. After a timeout, it also
+// tries to catch up from another server of the region.
 func (s *server) follow(env nodes.Env) {
 	asked := env.Now()
 	s.n.Ask(env, Controllers, Follow{After: s.p.Entry, Wait: true}, func(env nodes.Env, answer any) {
@@ -100,8 +101,8 @@ func (s *server) follow(env nodes.Env) {
 	})
 }
 
-// renew requests a new lease on the version being rolled out from the leader. It repeats every renewEvery until the
-// rollout ends.
+// renew sends the leader a request for a new lease on the version being rolled out. It repeats every renewEvery until
+// the rollout ends.
 func (s *server) renew(env nodes.Env) {
 	if s.p.Trial == nil {
 		return
@@ -124,7 +125,7 @@ func (s *server) renew(env nodes.Env) {
 }
 
 // grant starts a lease on the version being rolled out. The lease counts from asked, when the request was sent. A
-// quorum confirmed the leader after that time, so the reply reflects every rollback that was committed before it.
+// quorum confirmed the leader after that time, so the reply reflects every rollback that was committed before asked.
 func (s *server) grant(env nodes.Env, asked time.Time) {
 	until := asked.Add(Lease)
 	left := until.Sub(env.Now())
@@ -139,8 +140,8 @@ func (s *server) grant(env nodes.Env, asked time.Time) {
 // leased reports whether the server holds a valid lease on the version being rolled out.
 func (s *server) leased(env nodes.Env) bool { return s.held && env.Now().Before(s.until) }
 
-// catchUp requests the picture of another server of the region. Successive calls go through the servers in turn, and
-// send nothing on this server's own turn.
+// catchUp requests the rollout state from another server of the region. Successive calls go through the servers in
+// turn, and send nothing on this server's own turn.
 func (s *server) catchUp(env nodes.Env) {
 	mates := s.layout.Servers(s.region)
 	s.turn++
@@ -149,8 +150,8 @@ func (s *server) catchUp(env nodes.Env) {
 	}
 }
 
-// told adopts a neighbour's picture if it is newer. That grants no lease, because only the leader knows whether a
-// rollout is still in progress.
+// told adopts a rollout state from another server, if it is newer. That grants no lease, because only the leader knows
+// whether a rollout is still in progress.
 func (s *server) told(env nodes.Env, p Picture) {
 	if s.bug == leaseFromMate && p.Entry >= s.p.Entry {
 		s.take(env, p)

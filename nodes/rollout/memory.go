@@ -36,7 +36,7 @@ type loaded struct {
 }
 
 // needs returns the versions that this server must load: the version being rolled out, and the stable version. During a
-// rollback of the stable version, a server of the idle pool also needs the previous version.
+// rollback of the stable version, a server of the pool without regular traffic also needs the previous version.
 func (s *server) needs() (all []*Version) {
 	if s.p.Trial != nil {
 		all = append(all, &s.p.Trial.Version)
@@ -47,8 +47,9 @@ func (s *server) needs() (all []*Version) {
 	return append(all, &s.p.Proven)
 }
 
-// remember starts loading the versions that a new picture needs, and unloads the others. If the server missed the
-// rollout of the new stable version, it counts as not up until it has loaded the needed versions.
+// remember starts loading the versions that a new rollout state needs. If the stable version is loaded, it also unloads
+// the versions that are no longer needed. A server that missed the rollout of the new stable version ignores forwarded
+// requests until it has loaded the needed versions. before is the previous state.
 func (s *server) remember(env nodes.Env, before Picture) {
 	if s.loaded == nil {
 		s.loaded = map[int]*loaded{}

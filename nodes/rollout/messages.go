@@ -148,7 +148,7 @@ type (
 		After uint64 `json:"after"`
 		Wait  bool   `json:"wait,omitempty"`
 	}
-	// Current is the reply to a Follow without Wait if there is no newer picture.
+	// Current is the reply to a Follow without Wait if there is no newer rollout state.
 	Current struct {
 		Entry uint64 `json:"entry"`
 	}
@@ -203,14 +203,15 @@ type (
 		Output  string `json:"output"`
 		Steps   int    `json:"steps"`
 	}
-	// Catch requests a neighbour's picture. The neighbour replies only if its picture's entry is at least After.
+	// Catch requests the [Picture] of another server of the region. That server replies only if its entry is at least
+	// After.
 	Catch struct {
 		After uint64 `json:"after"`
 	}
 )
 
 // A Report is the status that a server sends to all controllers, twice per second and after it loads a version or
-// adopts a picture.
+// adopts a new rollout state.
 type Report struct {
 	Region string      `json:"region"`
 	Entry  uint64      `json:"entry"`
@@ -260,7 +261,7 @@ type Changed struct {
 	Good   int            `json:"good"` // the value of At.Score
 }
 
-// Follows is the event that a server emits when it has persisted a newer picture.
+// Follows is the event that a server emits when it has persisted a newer rollout state.
 type Follows struct {
 	Entry uint64 `json:"entry"`
 }

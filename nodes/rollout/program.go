@@ -71,8 +71,9 @@ func execMetered(thread *starlark.Thread, text string) (starlark.StringDict, err
 	return globals, starmeter.Freeze(globals)
 }
 
-// execLogged runs the top level of a program in the log. Only the gateway limits the work, so that a change of the limit
-// does not change how a log replays.
+// execLogged runs the top level of a program when a Publish is applied from the Raft log. Unlike execMetered, it does
+// not limit the work of built-ins and operators. That limit is checked before the request is proposed, so that changing
+// it does not change how a log replays.
 func execLogged(thread *starlark.Thread, text string) (starlark.StringDict, error) {
 	return starlark.ExecFileOptions(&syntax.FileOptions{}, thread, "program", text, nil)
 }

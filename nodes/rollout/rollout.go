@@ -7,8 +7,9 @@
 // version. One log entry switches a region from one half to the other. The leader of the controllers advances or stops
 // a version, based on that version's responses (controller.go, score.go).
 //
-// A server uses a version that has not passed its last step for at most [Lease] after its last request to the leader. A
-// rollback therefore takes effect even on servers that do not hear of it. The stable version needs no lease.
+// A server uses a version that has not passed its last step for at most [Lease] after its last successful request to
+// the leader. A rollback therefore takes effect even on servers that do not hear of it. The stable version needs no
+// lease.
 package rollout
 
 import (

@@ -13,8 +13,8 @@ import (
 const (
 	reportEvery = 500 * time.Millisecond
 	serverTick  = 50 * time.Millisecond // the timer runs only while requests are pending
-	waitTicks   = 8                     // ticks to wait for a picture or a lease; clients retry elsewhere sooner
-	hopsMost    = 2                     // a region may switch pools while a request is being forwarded
+	waitTicks   = 8                     // ticks to wait for newer state or a lease; clients retry elsewhere sooner
+	hopsMost    = 2                     // maximum forwards of a request; a pool switch may require a second
 	silentTicks = 2                     // ticks without a reply after which a forwarded request goes to another server
 	avoidFor    = 2                     // report intervals for which a server that timed out is avoided
 )
@@ -34,7 +34,7 @@ type server struct {
 	trials
 
 	next    uint64
-	jobs    []*job           // requests that wait for a picture, a lease or another server
+	jobs    []*job           // requests that wait for newer state, a lease or another server
 	turn    int              // round-robin counter for choosing another server
 	avoid   map[nodes.ID]int // for each server that timed out, the value of reports until which it is avoided
 	reports int
@@ -47,7 +47,7 @@ type job struct {
 	client nodes.ID   // the client, or the server that forwarded the request
 	number uint64     // the forwarding server's number for the request
 	hops   int        // how often the request was forwarded before it arrived
-	waits  int        // remaining ticks that it may wait for a picture or a lease
+	waits  int        // remaining ticks that it may wait for newer state or a lease
 	own    uint64     // this server's number for the forwarded request; 0 if it was not forwarded
 	asked  []nodes.ID // servers that it was forwarded to
 	quiet  int        // ticks since it was last forwarded
@@ -62,7 +62,7 @@ func newServer(bug string, n *replicated.Node, l *Layout, env nodes.Env) *server
 	return s
 }
 
-// Start restores the server's picture from disk, and starts following the leader and sending reports.
+// Start restores the server's rollout state from disk, and starts following the leader and sending reports.
 func (s *server) Start(env nodes.Env) {
 	s.next = env.Rand().Uint64() >> 16 // random, so that no reply from before a restart matches
 	s.recover(env)
@@ -122,9 +122,9 @@ func (s *server) rest(env nodes.Env) {
 	}
 }
 
-// see starts to handle a request. The request waits if the server lags behind the entry that the user has seen, or if
-// the user is due for a new version whose first lease is pending. If the server still lags after the wait, it rejects
-// the request.
+// see starts to handle a request. The request waits if the server lags behind the log entry that the user has seen, or
+// if the rollout includes the user and the server still awaits its first lease. If the server still lags after the
+// wait, it rejects the request.
 func (s *server) see(env nodes.Env, j *job) {
 	behind := j.Seen > s.p.Entry && s.bug != forgetsSeen || s.p.Entry == 0
 	switch {
@@ -177,9 +177,9 @@ func (s *server) serve(env nodes.Env, j *job) {
 	s.answer(env, j, Passed{Answer: *a})
 }
 
-// pass forwards a request to a server of a pool that has not been tried yet, and reports whether it found one. It
-// raises Seen to this server's entry, so that a lagging receiver catches up instead of forwarding the request back.
-// Servers that recently timed out are skipped, unless all is true.
+// pass forwards a request to an untried server of the given pool. It returns false if there is none, or if the request
+// has been forwarded hopsMost times. It raises Seen to this server's entry, so that a lagging receiver catches up
+// instead of forwarding the request back. Servers that recently timed out are skipped, unless all is true.
 func (s *server) pass(env nodes.Env, j *job, pool int, all bool) (ok bool) {
 	mates := s.layout.Pools[s.region][pool]
 	ask := j.Ask
@@ -225,8 +225,8 @@ func (s *server) answer(env nodes.Env, j *job, result Passed) {
 	}
 }
 
-// tick handles timeouts. It resumes the requests that have waited too long for a picture or a lease, and serves a
-// forwarded request again if the other server has not replied.
+// tick handles timeouts. It resumes the requests that have waited too long for a newer rollout state or a lease, and
+// serves a forwarded request again if the other server has not replied.
 func (s *server) tick(env nodes.Env) {
 	for _, j := range slices.Clone(s.jobs) {
 		if j.own == 0 {
@@ -250,7 +250,7 @@ func (s *server) retry(env nodes.Env, j *job) {
 	s.see(env, j)
 }
 
-// woken retries all requests that were waiting for a picture or a lease.
+// woken retries all requests that were waiting for a newer rollout state or a lease.
 func (s *server) woken(env nodes.Env) {
 	for _, j := range slices.Clone(s.jobs) {
 		if j.own == 0 {

@@ -256,7 +256,8 @@ func (s *state) flip(b Flip, refused func(string, ...any) any) any {
 	return replicated.NotYet{Why: "it turns once the pool is ready"}
 }
 
-// Read answers State with a summary of the rollout, and Follow with the whole picture.
+// Read answers State with a summary of the rollout. It answers Follow with the [Picture] if that is newer than the
+// request's entry. Otherwise it returns Current, or no answer yet if the request waits.
 func (s *state) Read(request any) (answer any, reads bool) {
 	switch b := request.(type) {
 	case State:

@@ -15,7 +15,7 @@ type trials struct {
 	differ map[[3]string]bool
 	news   [][3]string // differences found since the last report
 	copies int         // shadow requests run since the last report
-	early  []Copy      // shadow requests that wait for a picture or for their version to load
+	early  []Copy      // shadow requests that wait for newer state or for their version to load
 }
 
 const earlyMost = 1000
@@ -34,7 +34,7 @@ func (s *server) begin() {
 
 // run executes a request on this server. It always runs the stable version. If trial is set, it also runs the new
 // version, whose answer it returns unless that version fails or is not loaded. It returns an error if neither version
-// answers.
+// answers. During a shadow test, it also sends a shadow request if the user is in the first region.
 func (s *server) run(env nodes.Env, j *job, trial bool) (*Answer, error) {
 	v := &s.p.Proven
 	output, steps, err := s.ask(v, j.Ask)
@@ -89,7 +89,7 @@ func (s *server) try(l *loaded, a Ask) *Answer {
 	return &Answer{Output: output, Version: l.version.Number, Variant: variant, Entry: s.p.Entry}
 }
 
-// copy sends a shadow request to a server of the region's idle pool.
+// copy sends a shadow request to a server of the region's pool that has no regular traffic.
 func (s *server) copy(env nodes.Env, c Copy) {
 	idle := s.layout.Pools[s.region][1-s.p.Pools[s.region]]
 	s.turn++
