@@ -55,8 +55,9 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	}.Guarantee()}
 }
 
-// inOrder excludes the time in which messages are reordered from an outage. Reordering delays a message by up to ten
-// times its latency, and a query needs six messages between regions in sequence.
+// inOrder returns o, changed so that it does not judge the time during or just after a fault that reorders messages.
+// Reordering delays a message by up to ten times its latency, and a query needs six messages between regions in
+// sequence.
 func inOrder(o standard.Outage) standard.Outage {
 	o.Unless = append(o.Unless, standard.FaultRule{
 		Assumption: history.Assumption{Name: "in-order", Text: "No fault reorders messages, or has just done so."},
@@ -65,7 +66,8 @@ func inOrder(o standard.Outage) standard.Outage {
 	return o
 }
 
-// reaches reports whether a request needs no link across the cut.
+// reaches reports whether op is an upload or a query that can complete while the region cut is partitioned from the
+// others.
 func reaches(_ *history.History, op *history.Op, cut string, _ checker.Faults) bool {
 	switch b := op.In.(type) {
 	case a.Events, a.Shared:
@@ -93,7 +95,8 @@ func (f *facts) unanswered() (left []string) {
 	return left
 }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered.
+// writeKinds returns the categories in which the availability checks count a valid upload, or nil for any other
+// operation. An upload must be acknowledged, and not merely answered.
 var writeKinds = judging.Writes(func(request any) bool {
 	switch request.(type) {
 	case a.Events, a.Shared:

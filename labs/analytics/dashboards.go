@@ -12,7 +12,7 @@ import (
 // spread is how long an answer may take to reach every node: two rounds in which a node pulls from its eight peers.
 const spread = 2*8*a.Tick + 2*time.Second
 
-// dashboardsConverge checks P15.
+// dashboardsConverge checks P15: a dashboard read shows every matching answer that has had time to reach all nodes.
 func dashboardsConverge(f *facts) history.Result {
 	required := 0
 	for i := range f.h.Ops {
@@ -40,7 +40,9 @@ func dashboardsConverge(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, required, 1, "query results were old enough to be required on a dashboard")
 }
 
-// mustShow reports whether a dashboard read must include an answer that a consumer received at the time answered.
+// mustShow reports whether a dashboard read must include an answer that a consumer received at the time answered. The
+// answer must be older than spread. In addition, either no fault interfered, or this is a final read after recovery and
+// no fault can have destroyed the answer's only copy.
 func (f *facts) mustShow(dashboard *history.Op, answered time.Duration) bool {
 	if dashboard.Call <= answered+spread {
 		return false

@@ -26,7 +26,7 @@ type facts struct {
 	twice   int                // number of repeated reports by one person for a metric in a window
 	cheats  int
 	sent    []*sending                 // batches, in the order of their first request
-	unknown []batch                    // without events: batches of unknown outcome, each with its earliest possible window
+	unknown []batch                    // if nodes emit no events: batches of unknown outcome, with their earliest window
 	closed  map[string][]time.Duration // by region: when each window closed, from window 1; 0 if no event reported it
 	others  []int                      // indexes of the operations that reuse the ID of a different query
 }
@@ -57,7 +57,7 @@ type tally struct {
 	cheats int
 	seen   map[string]batch // the batch that counts for each person
 
-	// Without events, the history may not determine which reports count.
+	// If the nodes emit no events, the history may not determine which reports count.
 	unordered int // people with two concurrent reports, either of which may count
 	unknown   int // reports that may or may not have been counted
 }
@@ -153,7 +153,7 @@ func factsOf(h *history.History) *facts {
 	return f
 }
 
-// batchesFromReplies sets f.batches and f.unknown for nodes that do not report their logs.
+// batchesFromReplies derives f.batches and f.unknown from the replies to uploads. It is for nodes that emit no events.
 func (f *facts) batchesFromReplies() {
 	for _, s := range f.sent {
 		region := s.first.Region
@@ -235,7 +235,7 @@ func (f *facts) count(b batch, metric, user string, bucket int) {
 	switch {
 	case seen:
 		f.twice++
-		// Only a person's first report counts, and without events concurrent batches have no known order.
+		// Only a person's first report counts, and concurrent batches have no known order if the nodes emit no events.
 		if len(f.h.Events) == 0 && b.first.Call < before.acked.Return {
 			t.unordered++
 		}
@@ -250,7 +250,7 @@ func (f *facts) count(b batch, metric, user string, bucket int) {
 	t.seen[user] = b
 }
 
-// on returns the tally of a query's metric and window for each of the query's regions.
+// on returns the true counts for a query's metric and window, with one tally for each queried region.
 func (f *facts) on(b *answer) (all []tally) {
 	for _, region := range b.Regions {
 		t := tally{counts: make([]int, a.Buckets)}

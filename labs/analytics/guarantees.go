@@ -76,8 +76,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			standard.MissingVoters(groups)), standard.GroupsCommit(groups)})
 }
 
-// budgetHolds checks P1. Each answer implies which units of its consumer's budget it spent, and no unit may be spent
-// twice.
+// budgetHolds checks P1: no consumer spends more than its privacy budget. An answer's cost and its reported remainder
+// also identify the units of the budget that it spent, and no unit may be spent twice.
 func budgetHolds(f *facts) history.Result {
 	type unit struct {
 		consumer string
@@ -129,7 +129,8 @@ func budgetHolds(f *facts) history.Result {
 	return judging.Enough(judging.Enough(r, len(used), 10, "budgets were used up"), both, 1, "budgets were used up from several regions")
 }
 
-// oneAnswer checks P2.
+// oneAnswer checks P2: every retry of a query and every dashboard shows the query's first result, and the history
+// justifies each refusal.
 func oneAnswer(f *facts) history.Result {
 	repeated := 0
 	for _, id := range f.order {
@@ -348,9 +349,10 @@ func (f *facts) rekeyed(op *history.Op) bool {
 	})
 }
 
-// announcedBy returns when a region's log must have the keys that their owners created at the given time. An owner needs
-// its region's leader for that, so the time limit starts again after each fault in the region. If only one other node is
-// down, the region keeps its quorum, and the limit starts again after the failover.
+// announcedBy returns the deadline by which a region's log must hold the new keys that the nodes owners generated at
+// the time created. The deadline is spread after that time. An owner needs its region's leader, so that period starts
+// again after each fault in the region that interrupts it. If only one other node is down, the region keeps its quorum,
+// and the period starts again after the failover.
 func (f *facts) announcedBy(region string, owners []string, created time.Duration) time.Duration {
 	faults := slices.DeleteFunc((judging.Harmful &^ judging.HitsClients).Windows(f.h.Windows), func(w history.Window) bool {
 		return !w.Took || !hitsRegion(w, region)
@@ -387,7 +389,8 @@ func reported(estimate []int) (counts []int) {
 	return counts
 }
 
-// smallCohorts checks P4.
+// smallCohorts checks P4: a query is never answered if one of its regions has fewer than 20 people (few), and never
+// rejected as too_few if each has at least 70 (many).
 func smallCohorts(f *facts) history.Result {
 	small, large, cheated := 0, 0, 0
 	for _, id := range f.order {
@@ -427,7 +430,8 @@ func smallCohorts(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, cheated, 1, "queries were about a small cohort with 40 invalid reports")
 }
 
-// staysHome checks P5, using the results of the nodes' searches of their own disks.
+// staysHome checks P5: no disk holds a user name or an event of another region. It relies on the nodes' searches of
+// their own disks.
 func staysHome(f *facts) history.Result {
 	l, found := f.looksFor(), map[string]bool{}
 	for i := range f.h.Ops {
@@ -442,7 +446,7 @@ func staysHome(f *facts) history.Result {
 	return judging.Enough(r, len(found), 500, "events were found on disks")
 }
 
-// noNodeAlone checks P6.
+// noNodeAlone checks P6: the keys on one node's disk never decrypt both shares of a report.
 func noNodeAlone(f *facts) history.Result {
 	opened := 0
 	for i := range f.h.Ops {
@@ -457,7 +461,8 @@ func noNodeAlone(f *facts) history.Result {
 	return judging.Enough(r, opened, 100, "secret shares were decrypted in the search of the disks")
 }
 
-// auditTrail checks P7.
+// auditTrail checks P7: each region's audit trail is one append-only Merkle log, its proofs verify, and its entries
+// match the answers and the closed windows.
 func auditTrail(f *facts) history.Result {
 	type size struct {
 		region string

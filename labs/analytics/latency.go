@@ -24,7 +24,7 @@ const (
 	sharedMedian = 2*farOff + 50*time.Millisecond // a short run may query only the farthest regions, which take 0.34 s
 )
 
-// latencyBounds returns A4, the budgets for latency and messages after recovery.
+// latencyBounds returns guarantee A4, which bounds the latency of requests and the number of messages after recovery.
 func latencyBounds(t nodes.Topology) labs.Guarantee {
 	pulls := int(time.Duration(2*len(t.Members)) * time.Second / a.Tick)
 	perSecond := judging.Heartbeats(a.System(), t, a.Groups(t)) + pulls + spare
@@ -40,7 +40,8 @@ func latencyBounds(t nodes.Topology) labs.Guarantee {
 	}
 }
 
-// latencies judges each kind of request separately, so that a frequent kind does not hide a rare one.
+// latencies returns the checker of the latency bounds and of the message rate. It judges each kind of request
+// separately, so that a frequent kind does not hide a rare one.
 func latencies(perSecond int) checker.Checker {
 	of := func(class string, perMille, atLeast int, within func(op *history.Op) time.Duration) checker.Checker {
 		return checker.Calm{

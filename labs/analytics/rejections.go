@@ -21,7 +21,7 @@ const (
 )
 
 // invalidRequest returns a request with one defect. Successive calls cycle through the defects. It returns nil if the
-// defect needs an answered query and the client has none.
+// defect is a reused ID, and none of the client's queries has a final reply yet.
 func (w *workload) invalidRequest(c *labs.Client, x *app) any {
 	w.wrong++
 	id, home := invalidPrefix+w.id(c), name(c.Region, c.Rand.IntN(people), false)
@@ -98,7 +98,8 @@ func isInvalid(in any) bool {
 	return strings.HasPrefix(batchID(in), invalidPrefix)
 }
 
-// refusedWithCause checks P9.
+// refusedWithCause checks P9: a malformed request is rejected as invalid, and a query that reuses the ID of a different
+// query is rejected as other_question.
 func refusedWithCause(f *facts) history.Result {
 	refused := 0
 	for i := range f.h.Ops {

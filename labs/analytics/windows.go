@@ -16,8 +16,8 @@ import (
 const (
 	lasts   = a.WindowLength
 	atLeast = lasts / 2                     // the minimum length of a window if another region is ahead
-	heard   = 7 * a.Tick                    // time until a node of one region has pulled from a node of another region
-	late    = a.Tick + 200*time.Millisecond // a node notices at its next tick, and then writes to the log
+	heard   = 7 * a.Tick                    // time limit for a node to pull from a given other region
+	late    = a.Tick + 200*time.Millisecond // allowed delay of a close: one tick, and one write to the log
 )
 
 func windowsEnd(f *facts) history.Result {

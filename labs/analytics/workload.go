@@ -69,7 +69,7 @@ func (w *workload) app(c *labs.Client) *app {
 func (w *workload) Roles() int { return max(len(w.t.Members), 2*len(w.names)) }
 
 // Next returns a client's next request: an upload, a query, a dashboard read, a proof request or an invalid request. In
-// the final phase, it returns the requests of look.
+// the final phase, it returns the final retries, dashboard reads and disk searches.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	x := w.app(c)
 	if phase == history.Final {
@@ -233,8 +233,8 @@ func (w *workload) ask(c *labs.Client, x *app, phase history.Phase) any {
 	return b
 }
 
-// proof returns a request for the audit proof of an answered query or of the last closed window. It returns nil if the
-// client picks the window and no window has closed yet.
+// proof returns a request for the audit proof of a query that got a final reply, or of the last window that is known to
+// be closed. It returns nil if it picks the window and no closed window is known yet.
 func (w *workload) proof(c *labs.Client, x *app) any {
 	b := a.Proof{Region: c.Region, ID: fmt.Sprint("window ", w.windows[c.Region]-1)}
 	if n := len(x.asked); n > 0 && c.Rand.IntN(4) > 0 {

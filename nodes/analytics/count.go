@@ -62,7 +62,7 @@ func (c *counter) Asked(env nodes.Env, a replicated.Asker, request any) {
 }
 
 // ask sends [Verify] to the pair of nodes that is assigned to q's metric. If the metric has no pair yet, or if other is
-// true, it proposes a new pair instead.
+// true, it proposes a new pair instead. If no sum is needed or possible any more, it ends the aggregation.
 func (c *counter) ask(env nodes.Env, q *question, other bool) {
 	m := c.s.metric(q.Window, q.Metric)
 	if m == nil || c.s.Parts[q.ID] != nil || len(c.s.able(m)) < 2 {

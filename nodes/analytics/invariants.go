@@ -98,7 +98,8 @@ func (s *region) Holds() {
 }
 
 // whole reports whether m is consistent. In an open window, its counts or reports must add up to the number of people
-// seen. In a closed window, it must no longer list those people.
+// seen. In a closed window, it must no longer list those people. m must not have both counts and secret-shared reports,
+// and only a closed window may have a pair of aggregators.
 func (m *metric) whole(open bool) bool {
 	people, reports := 0, 0
 	for _, n := range m.Counts {
@@ -234,8 +235,8 @@ func (c *counter) check() {
 	}
 }
 
-// checkTimers panics unless Tick has moved each open question to a later stage. The stages are finite, so every question
-// is answered.
+// checkTimers panics unless the timeout counters (silent, ticks) of each pending query have advanced since the last
+// call, and are within their limits. This ensures that no query waits forever.
 func (c *counter) checkTimers() {
 	for _, q := range c.open {
 		stage := []int{q.silent, q.ticks}

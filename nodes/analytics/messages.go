@@ -84,7 +84,7 @@ type (
 // Requests of administrators and auditors.
 type (
 	// Close closes a region's open window if that window has the number Window, or if Early is set and the window is
-	// not empty.
+	// not empty. With Lookup, it closes nothing, and only reports the window that it would close.
 	Close struct {
 		Region string `json:"region" doc:"The region."`
 		Window int    `json:"window,omitempty" doc:"The window to close, if it is open."`
@@ -105,8 +105,9 @@ type (
 	}
 )
 
-// Again returns the request to send next, given the reply to this one. After a lookup, the request names its window, so
-// that retries and delayed attempts close no later window.
+// Again returns the request to send after the given reply to c. If c is a Lookup and the reply names the open window,
+// Again returns a Close of exactly that window, so that retries and delayed attempts close no later window. Otherwise
+// it returns c.
 func (c Close) Again(reply any) any {
 	if open, is := reply.(replicated.NotYet); is && c.Lookup && open.Changed > 0 {
 		return Close{Region: c.Region, Window: int(open.Changed)}
@@ -153,7 +154,7 @@ type (
 	Paid struct {
 		Left int `json:"left"`
 	}
-	// Count makes a region compute and record its part of the answer to a query.
+	// Count makes a region compute and record its noisy counts for a query.
 	Count struct {
 		Region string `json:"region"`
 		Ask

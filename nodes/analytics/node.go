@@ -13,7 +13,8 @@ import (
 // Tick is the interval at which a node pulls answers from one peer and checks the age of the open window.
 const Tick = 500 * time.Millisecond
 
-// WindowLength is how long a window stays open. A region that is behind another one closes it after half that time.
+// WindowLength is how long a window normally stays open. If another region has already closed the window with that
+// number, a region closes it after as little as half that time.
 const WindowLength = 10 * time.Second
 
 const lasts = int(WindowLength / Tick)

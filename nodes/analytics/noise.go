@@ -17,7 +17,7 @@ const (
 	forFloor  = 0.5 // the part of each query's ε that is spent on the noisy number of people
 	floorMost = 25  // the noise of the number of people is clamped to this, which costs δ = 2.4×10⁻⁶ per answer
 	floor     = 45  // the minimum noisy number of people that a region needs for an answer
-	cheapest  = 1   // the lowest ε of a query; its table is for ε = 0.5, so it also serves for the floor
+	cheapest  = 1   // the lowest ε of a query; its noise table is for ε = 0.5, which equals forFloor
 )
 
 // A table holds, at index k-1, the probability that the absolute value of the noise is at least k. The unit is 2⁻⁶⁴.
@@ -32,7 +32,8 @@ func newTable(decay, first uint64) (t table) {
 	return t
 }
 
-// tables maps the ε of a query to the noise table for ε - forFloor. The first table also serves for the floor.
+// tables maps the ε of a query to the noise table for ε - forFloor. The table for ε = 1 also provides the noise for the
+// number of people.
 var tables = map[int]func() table{
 	1: func() table { return newTable(0x9b4597e37cb04ff3, 0xc14d02b2cbc6f41d) }, // ε = 0.5
 	2: func() table { return newTable(0x391f0ee496b83ac8, 0x5d66e0d5686ebec6) }, // ε = 1.5
@@ -66,8 +67,8 @@ func (s source) noise(epsilon int, t table) (n int) {
 	return n * (1 - 2*int(side&1))
 }
 
-// enough reports whether the number of people, after noise is added, reaches the floor that a region needs for an
-// answer.
+// enough reports whether a region has enough people to answer a query: people, plus noise of at most ±floorMost, must
+// be at least floor.
 func (s source) enough(people int) bool {
 	n := s.noise(cheapest, tables[cheapest]())
 	return people+max(-floorMost, min(n, floorMost)) >= floor

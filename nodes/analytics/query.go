@@ -9,7 +9,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// ask answers a query. It refuses an invalid query, or one about a distant window, before the consumer is charged.
+// ask answers a query. Before the consumer is charged, it refuses a query that is invalid, or whose window is more than
+// aheadMost windows after the open window.
 func (x *node) ask(env nodes.Env, from nodes.ID, b Ask) {
 	if !b.valid(env.Topology()) {
 		env.Send(from, replicated.Refused{Why: WhyInvalid})
@@ -19,7 +20,8 @@ func (x *node) ask(env nodes.Env, from nodes.ID, b Ask) {
 		x.answer(env, from, b)
 		return
 	}
-	// This node may lag behind, so the region decides. It refuses a proof only for a distant window.
+	// This node's replica may lag, so ask the first queried region. It refuses this Proof only if the window is too far
+	// ahead.
 	x.n.Ask(env, b.Regions[0], Proof{Region: b.Regions[0], ID: windowID(b.Window)}, func(env nodes.Env, answer any) {
 		if _, distant := answer.(replicated.Refused); distant {
 			env.Send(from, intake.Malformed("window is more than %d windows ahead of the open window", aheadMost))
@@ -29,7 +31,8 @@ func (x *node) ask(env nodes.Env, from nodes.ID, b Ask) {
 	})
 }
 
-// answer charges a query to its consumer's budget, requests each region's part, and replies with the sum of the parts.
+// answer charges a query to its consumer's budget, requests the noisy counts of each queried region, and replies with
+// their sum.
 func (x *node) answer(env nodes.Env, from nodes.ID, b Ask) {
 	x.n.Ask(env, budgetGroup, Pay{Ask: b}, func(env nodes.Env, answer any) {
 		paid, ok := answer.(Paid)
@@ -55,9 +58,9 @@ func reply(env nodes.Env, to nodes.ID, answer any) {
 	}
 }
 
-// sum adds up the regions' parts, stores the answer in the warehouse, and returns it. If a region returned no counts,
-// sum returns the reply of the first such region in b.Regions instead, so that a retry gets the same refusal. The
-// result is nil if that region's outcome is unknown.
+// sum adds up the regions' noisy counts, corrects a health metric for randomized response, and stores and returns the
+// answer. If a region returned no counts, sum returns the reply of the first such region in b.Regions instead, so that
+// a retry gets the same refusal. The result is nil if that region's outcome is unknown.
 func (x *node) sum(b Ask, paid Paid, parts []any) any {
 	counts := make([]int, Buckets)
 	for _, answer := range parts {

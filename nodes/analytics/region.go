@@ -22,7 +22,8 @@ const (
 	idWindows = 360
 )
 
-// A region is the state of a region's group: its users' events, its part of each answer, and its audit trail.
+// A region is the replicated state of a region's Raft group: its users' events, the noisy counts that it contributed to
+// each query, and its audit trail.
 type region struct {
 	bug, name string
 	index     uint64 // index of the last applied log entry
@@ -35,7 +36,8 @@ type region struct {
 	Parts   map[string]*part      // this region's part of each answer, by query ID
 	Trail   trail
 
-	// Digests has a digest for each id in Batches. An old snapshot lacks them, so they affect only replies.
+	// Digests holds a hash of the contents of each batch in Batches, to detect a reused ID. An old snapshot lacks the
+	// hashes, so they may affect only replies, never the counts.
 	Digests map[string]uint64 `cbor:",omitempty"`
 }
 
@@ -176,8 +178,8 @@ func (b Batch) digest() uint64 {
 	return pack.Hash(string(data))
 }
 
-// close closes the window w, discards its pseudonyms, and opens the next window. It deletes the oldest window if the
-// region then has more than Keeps.
+// close closes the window w, records it in the audit trail, discards its pseudonyms, and opens the next window. It
+// deletes the oldest window if the region then has more than Keeps windows.
 func (s *region) close(env nodes.Env, w *window) {
 	w.Entry = s.Trail.add(w.entry())
 	for _, m := range w.Metrics {
@@ -245,7 +247,8 @@ func (s *region) count(env nodes.Env, b Count) any {
 	return p.Part
 }
 
-// able returns the nodes whose announced keys can open all of m's reports.
+// able returns the nodes that can decrypt their shares of all of m's reports, judging by the public keys that the nodes
+// last announced.
 func (s *region) able(m *metric) []nodes.ID {
 	ids := slices.Clone(m.Reports[0].To)
 	for _, r := range m.Reports {

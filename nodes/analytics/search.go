@@ -82,8 +82,8 @@ func names(data []byte) (found []string) {
 	}
 }
 
-// open tries keys on at most opensMost batches of secret-shared reports, newest window first. It adds the results to
-// f.Opened and f.Read.
+// open tries keys on at most opensMost batches of secret-shared reports, newest window first. It counts a report in
+// f.Opened if the keys decrypt the shares of at least one node, and also in f.Read if they decrypt those of two nodes.
 func (f *Found) open(s *region, keys []key) {
 	tried := 0
 	for i := len(s.Windows) - 1; i >= 0; i-- {

@@ -74,8 +74,8 @@ func (s *Sealed) nonce(report, pair int) *histogram.Nonce {
 }
 
 // Split creates one secret-shared report for each element of buckets, sealed to the given public keys. A negative
-// bucket creates an invalid report, as a malicious client would. The boxes open only in the batch with this id, so they
-// cannot be replayed in another batch.
+// bucket creates an invalid report, as a malicious client would. The encrypted shares are bound to the batch ID id, so
+// they cannot be replayed in another batch.
 func Split(r *rand.Rand, id string, keys map[nodes.ID][]byte, buckets []int) (s Sealed) {
 	s.To = slices.Sorted(maps.Keys(keys))
 	shares := make([][][]byte, len(s.To))
@@ -119,9 +119,9 @@ func Split(r *rand.Rand, id string, keys map[nodes.ID][]byte, buckets []int) (s 
 
 const head = 32 // bytes of the HPKE encapsulated key at the start of a box
 
-// open decrypts the box for the node at position at, and returns its shares, two for each report. fits reports whether
-// the box was sealed to one of keys. shares is nil if no key fits, or if a malicious client sent a box that cannot be
-// decrypted.
+// open decrypts the shares that were encrypted for the node s.To[at], and returns them, two for each report. fits
+// reports whether they were encrypted to one of keys. shares is nil if no key fits, or if a malicious client sent a
+// ciphertext that cannot be decrypted.
 func (s *reports) open(at int, keys []key) (shares [][]byte, fits bool) {
 	for _, k := range keys {
 		if string(k.public) != string(s.Keys[at]) {
@@ -145,7 +145,8 @@ func (s *reports) open(at int, keys []key) (shares [][]byte, fits bool) {
 	return nil, false
 }
 
-// pairOf returns the index in pairs of the pair of the positions me and other, and the index of me within that pair.
+// pairOf takes the positions of two nodes in their region. It returns the index of their pair in pairs, and the index
+// of me within that pair.
 func pairOf(me, other int) (pair int, as uint8) {
 	for p, x := range pairs {
 		if x == [2]int{me, other} {

@@ -13,7 +13,7 @@ const pullMost = 64 // the maximum number of answers in one Pulled
 // A warehouse stores the answers that consumers have received, for dashboards. Each node pulls from its peers in turn,
 // so it also gets the answers that other nodes returned.
 type warehouse struct {
-	life  uint64 // random incarnation, new at each boot, because a restart may lose answers
+	life  uint64 // random ID of this boot; a restart may lose answers, which invalidates the peers' positions in shelf
 	shelf []Kept
 	has   map[string]bool
 	seen  map[nodes.ID]Pull // the next Pull to send to each peer
@@ -58,8 +58,8 @@ func (w *warehouse) of(b Dashboard) (all []Kept) {
 	return all
 }
 
-// give returns the reply to a [Pull]. If the request refers to another incarnation of this warehouse, the reply starts
-// at position 0.
+// give returns the reply to a [Pull]: at most pullMost answers from position b.From, and the number of the open window.
+// If b.From refers to another boot of this node, the answers start at position 0.
 func (w *warehouse) give(b Pull, window int) Pulled {
 	from := b.From
 	if b.Life != w.life {
