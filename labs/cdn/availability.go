@@ -15,10 +15,10 @@ import (
 
 const (
 	heldFor   = 5 * time.Second // an edge is assumed to keep a part for this long after serving it
-	spreadFor = 3 * time.Second // a change has reached all caches after this time
+	spreadFor = 3 * time.Second // a change is assumed to reach all caches within this time
 )
 
-// availability returns A1 to A3 and R1.
+// availability returns the guarantees of availability under faults (A1 to A3) and of recovery (R1).
 func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	gets := standard.Requests{Name: "reads", Of: standard.Matching(isGet), Deadline: deadline}
 	outside, withWrites := gets, gets
@@ -53,8 +53,9 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	}
 }
 
-// alone reports whether the outage o was the only fault from shortly before its start to the time until. Clock skew and
-// a resized disk count as faults here, because leases and cached copies depend on the clock and the disk.
+// alone reports whether the outage o was the only fault from one failover time (3 s by default) before its start to the
+// time until. Clock skew and a resized disk count as faults here, because leases and cached copies depend on the clock
+// and the disk.
 func (f *facts) alone(o outage, until time.Duration) bool {
 	other := func(w history.Window) bool {
 		same := w.Kind == o.Kind && w.Form == o.Form && w.Surely().Start == o.Start
@@ -95,8 +96,9 @@ func publishesAroundCut(f *facts) history.Result {
 	return judging.EnoughInFault(r, n, 1, "publishes started early enough in a partition to be checked")
 }
 
-// servesCopies checks that edges answer from their caches while they cannot reach the core. If cut is true, it examines
-// the partitions of a region (A2); otherwise it examines the outages of all core nodes (A3).
+// servesCopies checks that edges answer 99% of the gets for recently served, unchanged content while they cannot reach
+// the origin. If cut is true, it examines the partitions of a region (A2); otherwise it examines the outages of all
+// origin nodes (A3).
 func servesCopies(f *facts, cut bool) history.Result {
 	var missed []int
 	total := 0
@@ -121,7 +123,8 @@ func servesCopies(f *facts, cut bool) history.Result {
 	return judging.EnoughInFault(r, total, 20, "reads requested cached content while the origin was unreachable")
 }
 
-// cachedGets returns the gets during an outage for unchanged parts that their edge had served shortly before the outage.
+// cachedGets returns the gets that an edge should answer from its cache during the outage o. They start at most
+// cdn.Stale into the outage, and read unchanged parts that the same edge served less than heldFor before the outage.
 func (f *facts) cachedGets(o outage) (ops []*history.Op) {
 	type part struct {
 		node, name, lang string
@@ -158,5 +161,6 @@ func (f *facts) cachedGets(o outage) (ops []*history.Op) {
 	return ops
 }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered.
+// writeKinds returns the categories in which the availability checks count a valid publish or purge, or nil for any
+// other operation. Such a write must be acknowledged, and not merely answered.
 var writeKinds = judging.Writes(func(in any) bool { return isWrite(in) && !invalid(in) })

@@ -57,7 +57,7 @@ func oneFetch(f *facts) history.Result {
 	return r
 }
 
-// cacheable reports whether a cache may store the part that the core served.
+// cacheable reports whether a cache may store the part that the origin served.
 func cacheable(b cdn.Served) bool { return !b.Once && b.User == "" }
 
 // bursts counts how often ten clients requested one object within 200 ms while no fault was active.

@@ -132,7 +132,8 @@ func (f *facts) mayChange(name string, from, to time.Duration) bool {
 		slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Form == purgeAll && w.Start <= to && w.End >= from })
 }
 
-// faultFree reports whether the first election is over, and no fault was active between from and to or shortly before.
+// faultFree reports whether no fault was active between from and to, or in a grace period before from (4 s by default).
+// The run's first grace period does not count as fault-free, because of the first election.
 func (f *facts) faultFree(from, to time.Duration) bool {
 	grace := judging.Elections(f.t, 4*time.Second)
 	return from >= grace && judging.FaultFree{Of: judging.Any, Grace: grace}.Between(f.h, from, to)

@@ -11,7 +11,8 @@ import (
 
 // This file keeps the verdicts of N16 for runs stored before edition 2, whose origin served every duplicate of a fetch.
 
-// backlogFor is how long after a pause, a delay, an election or the loss of its quorum such an origin served duplicates.
+// backlogFor is how long the origin of a run before edition 2 may serve duplicate fetches after a pause, a delay, an
+// election or the loss of its quorum.
 const backlogFor = 2 * cdn.FollowEvery
 
 // formerBacklog reports whether e belongs to a run before edition 2, and occurred while the origin may have had a
@@ -24,7 +25,8 @@ func (f *facts) formerBacklog(e *history.Event, elected time.Duration) bool {
 	return e.At < elected+backlogFor || !undelayed.Between(f.h, e.At, e.At) || f.lackedQuorum(e.Node, e.At)
 }
 
-// lackedQuorum reports whether a core node could not reach a majority of the core shortly before the given time.
+// lackedQuorum reports whether faults separated an origin node from a majority of the origin nodes at the time at, or
+// up to backlogFor earlier.
 func (f *facts) lackedQuorum(node string, at time.Duration) bool {
 	voters, reached := cdn.Groups(f.t)[0].Voters, 0
 	for _, id := range voters {

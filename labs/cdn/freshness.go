@@ -134,10 +134,10 @@ func staleIsBounded(f *facts) history.Result {
 	return judging.EnoughInFault(r, stale, 20, "replies were stale")
 }
 
-// An outage is a window in which edges definitely cannot reach the core.
+// An outage is a window in which edges definitely cannot reach the origin.
 type outage struct {
 	history.Window
-	region string // the region that is cut off; "" if all core nodes are down
+	region string // the region that is cut off; "" if all origin nodes are down
 }
 
 func (o outage) affects(op *history.Op) bool { return o.region == "" || o.region == op.Region }

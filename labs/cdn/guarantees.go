@@ -14,7 +14,7 @@ import (
 	"faultlab/nodes/cdn"
 )
 
-// The longest times for which an edge may serve a copy, as fresh and as stale, after it last reached the core.
+// The longest times for which an edge may serve a copy, as fresh and as stale, after it last reached the origin.
 var (
 	freshFor = withDrift(cdn.Lease)
 	staleFor = withDrift(cdn.Lease + cdn.Stale)
@@ -87,8 +87,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 }
 
 // clocksHold returns the reason why a lease may expire too late under this schedule, or "" if it cannot. A pause stops
-// the lease's timer. A clock that is set back during the pause, or shortly before, also hides the expiry from the wall
-// clock.
+// the lease's timer. A clock that is set back during the pause, or up to cdn.Lease + cdn.Stale before it, also hides
+// the expiry from the wall clock.
 func clocksHold(s nemesis.Schedule) string {
 	for _, p := range s {
 		for _, c := range s {
@@ -103,7 +103,7 @@ func clocksHold(s nemesis.Schedule) string {
 }
 
 // keepsFromCore returns the reason why this schedule cannot be expected to cause stale replies. It returns "" if a
-// fault cuts off a region or stops all core nodes.
+// fault cuts off a region or stops all origin nodes.
 func keepsFromCore(s nemesis.Schedule) string {
 	if labs.CutsRegion(s) != "" && killsCore(s) != "" {
 		return "no fault of this run cuts off a region or stops all origin nodes"

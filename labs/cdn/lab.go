@@ -57,8 +57,8 @@ func Lab() labs.Lab {
 	})
 }
 
-// topology returns three regions, each with two edges, a cluster and a core node. It fails unless n is 12, or 0 for the
-// default.
+// topology returns three regions, each with two edges, a regional cache and an origin node. It fails unless n is 12, or
+// 0 for the default.
 func topology(n int) (nodes.Topology, error) {
 	if n != 0 && n != 12 {
 		return nodes.Topology{}, errors.New("cdn needs exactly 12 nodes: 2 edge caches, " +
@@ -67,7 +67,7 @@ func topology(n int) (nodes.Topology, error) {
 	return labs.ThreeRegions("cdn", 12)
 }
 
-// core is the role of all core nodes. Most faults that target a role hit these three nodes together.
+// core is the role of all origin nodes. Most faults that target a role hit these three nodes together.
 var core = labs.Crew{Role: "all core nodes", Has: func(id nodes.ID) bool { return isCore(string(id)) }}
 
 func ground(t nodes.Topology) nemesis.Ground { return core.Ground(t, cdn.Groups(t), 4) }

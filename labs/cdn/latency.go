@@ -16,17 +16,17 @@ import (
 
 const (
 	settled     = 6 * time.Second            // the bounds apply from this long after the last heal
-	nearAgain   = cdn.AvoidFor + time.Second // time after the last heal until edges use their own region's cluster again
-	refilled    = 10 * time.Second           // time that emptied caches need to fill again
+	nearAgain   = cdn.AvoidFor + time.Second // after the last heal, edges avoid no regional cache for longer than this
+	refilled    = 10 * time.Second           // time that emptied caches are given to fill again
 	fromEdge    = 2 * time.Millisecond
-	fromCluster = 8 * time.Millisecond // for one part from the region's own cluster
+	fromCluster = 8 * time.Millisecond // for one part from the region's own regional cache
 	fromCore    = 700 * time.Millisecond
 	usualWrite  = 600 * time.Millisecond
 	queuedWrite = 1500 * time.Millisecond // for a write that may wait for another publish of its object
 	giveUpSlack = 5 * time.Millisecond
 
 	edgeLeast = 400 // minimum share of gets that an edge answers from its cache, per mille
-	coreMost  = 420 // maximum share of gets that the core answers, per mille
+	coreMost  = 420 // maximum share of gets that the origin answers, per mille
 
 	perOperation = 2 // budget of messages between nodes for each operation
 )
@@ -40,7 +40,8 @@ func latencyStatement() string {
 		judging.Limit(fromCluster), judging.Limit(usualWrite))
 }
 
-// perSecond returns the budget of messages between nodes that does not depend on the number of operations.
+// perSecond returns the number of messages per second that nodes may exchange, in addition to those allowed for each
+// operation.
 func perSecond(t nodes.Topology) int {
 	const (
 		fetches = 402 // messages per second for cache misses and prefetches, beyond perOperation
@@ -55,7 +56,7 @@ func extraMessages(t nodes.Topology, op *history.Op) int {
 	const (
 		entry  = 8 // an append and a commit notice to each of two followers, and the replies
 		notice = 4 // the notice of a change to one cache, and its confirmation
-		miss   = 8 // a fetch from an edge through a cluster to the core, with a read index
+		miss   = 8 // a fetch from an edge through a regional cache to the origin, with a read index
 	)
 	if isWrite(op.In) {
 		return 2*entry + len(cdn.Caches(t))*(notice+miss)
@@ -66,7 +67,8 @@ func extraMessages(t nodes.Topology, op *history.Op) int {
 	return 0
 }
 
-// latency judges each source of replies separately, so that a frequent source does not hide a rare one.
+// latency judges N8: the latencies, hit rates and message rate after the last fault. Reads have a separate latency
+// bound for each tier that can answer them, so that a frequent tier does not hide a rare one.
 func latency(f *facts) history.Result {
 	of := func(class string, after time.Duration, perMille int, within func(op *history.Op) time.Duration) checker.Calm {
 		return checker.Calm{Class: class, Within: within, PerMille: perMille, AtLeast: 5, After: after}
@@ -79,7 +81,7 @@ func latency(f *facts) history.Result {
 			}
 			large := func(h cdn.Header) bool { return h.Size > cdn.PartSize }
 			if source == "cluster" && slices.ContainsFunc(f.headers(version{in.Name, out.Version}), large) {
-				return 4*within + 2*farthest(f.t, op.Region) // two round trips to the cluster that a hash selects
+				return 4*within + 2*farthest(f.t, op.Region) // two round trips to the regional cache that a hash selects
 			}
 			return within
 		}
@@ -102,7 +104,8 @@ func latency(f *facts) history.Result {
 	}.Check(f.h)
 }
 
-// deadlines checks the latency of each write, and of each get with a timeout of its own, while no fault is active.
+// deadlines checks that, while no fault is active, each valid write succeeds within queuedWrite, and each get with a
+// Wait returns within that time plus giveUpSlack.
 func deadlines(f *facts) history.Result {
 	n := 0
 	for i := range f.h.Ops {
@@ -123,7 +126,8 @@ func deadlines(f *facts) history.Result {
 	return history.Passed("%s met their deadlines", judging.Count(n, "request"))
 }
 
-// hitRates checks the shares of users' gets that the edges and the core answer after recovery.
+// hitRates checks that, after recovery, edge caches answer at least edgeLeast per mille of the users' gets, and the
+// origin at most coreMost per mille.
 func hitRates(h *history.History) history.Result {
 	from, all := map[string]int{}, 0
 	for i := range h.Ops {
@@ -143,8 +147,9 @@ func hitRates(h *history.History) history.Result {
 	return judging.Enough(r, all, 300, "reads were answered after recovery")
 }
 
-// coldCaches reports whether the caches are still filling in the recovery phase, because all objects were purged or most
-// nodes lost power shortly before it. The cache on disk survives a kill.
+// coldCaches reports whether the caches may still be filling in the recovery phase. That is so if all objects were
+// purged, or most nodes lost power, less than the time refilled before the last heal. A kill does not count, because
+// the cache on disk survives it.
 func coldCaches(h *history.History) bool {
 	crashed := map[string]bool{}
 	for _, w := range h.Windows {

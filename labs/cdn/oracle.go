@@ -88,7 +88,8 @@ func difference(body, want string) string {
 	return fmt.Sprintf("the body contains %.24q instead of %.24q", body[at:], want[at:])
 }
 
-// rightEtags checks that the bodies of an object and their etags correspond one to one, and counts the samples of N3.
+// rightEtags checks that the bodies of an object and their etags correspond one to one. A pass also needs 50 edge cache
+// hits, 50 private pages and 50 byte ranges.
 func rightEtags(f *facts, headers map[version][]cdn.Header) history.Result {
 	type key struct{ name, text string }
 	type reply struct {

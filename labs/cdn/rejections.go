@@ -9,7 +9,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// rejections judges N9. Clients publish only objects that exist at the start, so no other object ever exists.
+// rejections judges N9: a request is refused if and only if it is invalid or reads an object that does not exist.
+// Clients publish only objects that exist at the start, so no other object ever exists.
 func rejections(f *facts) history.Result {
 	n := 0
 	for i := range f.h.Ops {

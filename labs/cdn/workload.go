@@ -25,9 +25,9 @@ const (
 
 var langs = []string{"de", "en", "fr"}
 
-// A workload makes users read objects with Zipf-distributed popularity: a byte range, a whole page, or a film part by
-// part. After a page, a user often reads the next object. Periodically, many users read the same unpopular object in a
-// burst.
+// A workload makes users read objects with Zipf-distributed popularity: a byte range, a whole page, or a large object
+// (film) part by part. After a page, a user often reads the next object. Periodically, many users read the same
+// unpopular object in a burst.
 type workload struct {
 	t     nodes.Topology
 	ranks map[nodes.ID]*rand.Zipf
@@ -57,8 +57,8 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 // Roles returns the number of clients that a run needs in order to include all lease testers.
 func (w *workload) Roles() int { return testersEnd }
 
-// Next returns a client's next request as a user, an editor or a lease tester. In the final phase, each client sends
-// one get.
+// Next returns a client's next request. Most clients only read, the first few also publish and purge, and the last ones
+// test leases. In the final phase, each client sends one get.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if w.ranks[c.ID] == nil {
 		w.ranks[c.ID] = rand.NewZipf(c.Rand, 1.1, 3, cdn.Founding-1)
@@ -107,7 +107,7 @@ func (w *workload) get(c *labs.Client) cdn.Get {
 	if w.asked%burstEvery == 0 {
 		n := w.asked / burstEvery
 		if w.burst, w.edited = cdn.Name(cdn.Founding-n*7%300), n%2 == 0; !w.edited {
-			// This object is a film, so it often comes through a distant cluster, and its fetch overlaps with the
+			// This object is large, so it often comes through a distant regional cache, and its fetch overlaps with the
 			// publish.
 			w.burst = cdn.Name(cdn.Founding - 2 - n*6%300)
 		}
@@ -134,7 +134,7 @@ func (w *workload) get(c *labs.Client) cdn.Get {
 	last := w.last[c.ID]
 	h := cdn.Founded(last.Name)
 	if h.Size > cdn.PartSize && len(last.Range) == 2 && last.Range[1]+cdn.PartSize < h.Size {
-		last.Range = []int{last.Range[0] + cdn.PartSize, last.Range[1] + cdn.PartSize} // continues the film
+		last.Range = []int{last.Range[0] + cdn.PartSize, last.Range[1] + cdn.PartSize} // the next part
 		last.Wait = 0
 		return last
 	}
@@ -197,8 +197,8 @@ func invalid(in any) bool {
 	return internal(in)
 }
 
-// some returns a get for an object. For a page, it requests a random range or the whole body. For a film, it requests a
-// range that crosses the end of the first part.
+// some returns a get for an object. For an object of one part, it requests a random range or the whole body. For a
+// larger object, it requests a range that crosses the end of the first part.
 func (w *workload) some(c *labs.Client, name string) cdn.Get {
 	get := w.user(c, name)
 	h := cdn.Founded(name)
@@ -252,7 +252,7 @@ func (w *workload) edge(c *labs.Client, body any) labs.Request {
 	return labs.Request{Body: body, To: []nodes.ID{all[first], all[1-first]}, Wait: 700 * time.Millisecond, Deadline: deadline}
 }
 
-// Done passes an operation to the lease testers.
+// Done passes a completed operation to the clients that test leases, which track the changed pages.
 func (w *workload) Done(c *labs.Client, op *history.Op) { w.testers.note(c, op) }
 
 // Foreign limits the workload to the requests that protocol.md documents.

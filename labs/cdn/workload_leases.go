@@ -17,7 +17,7 @@ import (
 //
 // Publishers and purgers continually change a few watched pages. A monitor at each edge reads a page right after each
 // acknowledged change, which also caches the page for the next change. A publish that stalls is usually waiting for the
-// lease of an unreachable cache. A monitor then transfers the core's leadership, so that the new leader inherits that
+// lease of an unreachable cache. A monitor then transfers the origin's leadership, so that the new leader inherits that
 // lease.
 
 // The indexes of the lease testers among the clients. Each group is spread evenly over the regions.
@@ -50,7 +50,8 @@ var watched = func() (names []string) {
 	return names
 }()
 
-// leaseTesters is the state that monitors, publishers and purgers share.
+// leaseTesters is the shared state of the clients that test leases. Publishers and purgers change a few pages, and
+// monitors read each changed page at every edge.
 type leaseTesters struct {
 	now       time.Duration      // when the last operation of any client returned
 	unread    [monitors][]string // by monitor: the pages that changed since it read them, the latest last
@@ -89,8 +90,9 @@ func (w *workload) work(c *labs.Client, phase history.Phase) (r labs.Request, ok
 	return r, false
 }
 
-// monitor returns a leadership handover to the monitor's region if one is due. Otherwise it returns a get of the most
-// recently changed page that the monitor has not read yet, if there is one.
+// monitor returns the next request of a client that reads changed pages at one edge. That is a transfer of the origin's
+// leadership to the client's region, if one is due. Otherwise it is a get of the most recently changed page that the
+// client has not read yet, if there is one.
 func (w *workload) monitor(c *labs.Client, phase history.Phase) (r labs.Request, ok bool) {
 	s := &w.testers
 	if cores := cdn.Groups(w.t)[0].Voters; s.moving && phase == history.Safety && !w.thirdParty {
@@ -111,7 +113,8 @@ func (w *workload) monitor(c *labs.Client, phase history.Phase) (r labs.Request,
 	return w.edge(c, get), true
 }
 
-// note records an operation that has returned.
+// note updates s after an operation has returned. It marks a changed page as unread for every monitor, and schedules a
+// leadership transfer if a publish has been pending for stalledAfter.
 func (s *leaseTesters) note(c *labs.Client, op *history.Op) {
 	s.now = op.Return
 	changed := ""

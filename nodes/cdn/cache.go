@@ -22,7 +22,7 @@ type cache struct {
 	bug     string
 	n       *replicated.Node
 	edge    bool
-	drained bool // this cluster rejects fetches from edges
+	drained bool // this regional cache rejects fetches from edges
 	store   *store
 	follower
 	fetcher
@@ -33,7 +33,8 @@ type cache struct {
 	jobs    []*job // gets that may be unanswered, for checkJobs
 }
 
-// Start initializes the role that the node's position in its region determines. On a core node, the cache stays idle.
+// Start sets the node up as an edge or as a regional cache, depending on its position in its region, and starts to poll
+// the origin. On an origin node, it does nothing.
 func (c *cache) Start(env nodes.Env) {
 	t := env.Topology()
 	me, _ := t.Member(env.ID())
@@ -116,8 +117,8 @@ func (c *cache) Wake(env nodes.Env, timer string) {
 	}
 }
 
-// hand handles an edge's [Fetch] at a cluster. It replies without a part if the cluster is drained or cannot get the
-// part.
+// hand handles an edge's [Fetch] at a regional cache. It replies without a part if the regional cache is drained or
+// cannot get the part.
 func (c *cache) hand(env nodes.Env, to nodes.ID, b Fetch) {
 	told := false
 	give := func(env nodes.Env, p *Part, stored bool) {

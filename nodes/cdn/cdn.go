@@ -18,7 +18,7 @@ import (
 // Core is the name of the origin's Raft group, which stores the versions of objects.
 const Core = "core"
 
-// Groups returns the only Raft group, the core. It has one node in each region.
+// Groups returns the only Raft group, [Core]. It has one origin node in each region.
 func Groups(t nodes.Topology) []replicated.Group {
 	return []replicated.Group{{Name: Core, Voters: At(t, coreAt)}}
 }
@@ -29,8 +29,8 @@ const (
 	coreAt    = 3
 )
 
-// At returns the node at the given position in each region. The edges are at 0 and 1, the cluster at 2, and the core
-// node at 3.
+// At returns the node at the given position in each region. The edges are at 0 and 1, the regional cache at 2, and the
+// origin node at 3.
 func At(t nodes.Topology, place int) (all []nodes.ID) {
 	for _, region := range t.Regions() {
 		all = append(all, t.In(region)[place])
@@ -38,7 +38,7 @@ func At(t nodes.Topology, place int) (all []nodes.ID) {
 	return all
 }
 
-// Caches returns all edges and clusters.
+// Caches returns all edges and regional caches.
 func Caches(t nodes.Topology) []nodes.ID { return slices.Concat(At(t, 0), At(t, 1), At(t, clusterAt)) }
 
 // System returns the content delivery network, including its known bugs.

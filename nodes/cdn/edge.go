@@ -10,8 +10,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// roundsMost limits how often an edge tries to gather a body. It must start over whenever the parts have different
-// versions.
+// roundsMost is the maximum number of attempts to collect the parts of one body. An edge starts a new attempt whenever
+// the parts have different versions.
 const roundsMost = 4
 
 const waitMillisMax = 3_600_000 // longer than any fetch, and far from overflowing a time.Duration
@@ -88,13 +88,14 @@ func (c *cache) gather(env nodes.Env, j *job, part int) {
 	}})
 }
 
-// take adds a part to j, and replies once the body is complete. p is nil if the fetch failed. After the first part,
-// take requests the remaining parts. If two parts have different versions, it starts a new round.
+// take adds a part to j, and replies to the user once the requested range is complete. After the first part, take
+// requests the remaining parts. If two parts have different versions, it starts a new round. p is nil if the fetch
+// failed, which ends j.
 func (c *cache) take(env nodes.Env, j *job, p *Part) {
 	switch {
 	case p == nil && c.lost() && c.avoid[c.clusters[0]] > c.reports:
-		// Neither the core nor the region's own cluster replies, so this edge is probably isolated. Without a reply,
-		// the user tries the other edge.
+		// Neither the origin nor the region's own regional cache replies, so this edge is probably isolated. Without a
+		// reply, the user tries the other edge.
 		env.Reached("cdn: an edge that is cut off left its users to the other one")
 		c.end(env, j, nil)
 		return

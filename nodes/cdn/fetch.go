@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	fetchTick   = 50 * time.Millisecond // interval of the timer that runs while an edge waits for a cluster
-	silentTicks = 8                     // ticks without a reply after which an edge tries the next cluster
+	fetchTick   = 50 * time.Millisecond // interval of the timer that runs while an edge waits for a regional cache
+	silentTicks = 8                     // ticks without a reply after which an edge tries the next regional cache
 
-	// AvoidFor is the time for which an edge tries a cluster last after that cluster timed out.
+	// AvoidFor is the time for which an edge tries a regional cache last after that regional cache timed out.
 	AvoidFor = 10 * time.Second
 )
 
@@ -20,9 +20,9 @@ type fetcher struct {
 	fetches  []*fetch
 	next     uint64
 	awake    bool                // the timer "fetches" is set
-	clusters []nodes.ID          // all clusters, nearest first
-	avoid    map[nodes.ID]int    // for each cluster that timed out: the value of cache.reports until which it is tried last
-	heard    map[nodes.ID]uint64 // for each cluster: the value of next when its last reply arrived
+	clusters []nodes.ID          // all regional caches, nearest first
+	avoid    map[nodes.ID]int    // by regional cache that timed out: it is tried last until cache.reports has this value
+	heard    map[nodes.ID]uint64 // for each regional cache: the value of next when its last reply arrived
 }
 
 // A fetch is one request for a part. All waiters for that part share it.
@@ -30,10 +30,10 @@ type fetch struct {
 	key     Want
 	id      uint64
 	waiters []waiter   // the first waiter started the fetch
-	to      []nodes.ID // the cluster being tried, followed by the untried ones; empty if the core is being read
+	to      []nodes.ID // the regional cache being tried, then the untried ones; empty for a read of the origin
 	asked   uint64     // the value of fetcher.next when the request was sent to to[0]
 	quiet   int        // ticks since that request
-	drained int        // clusters that rejected it because they are drained
+	drained int        // regional caches that rejected it because they are drained
 	ahead   bool       // this is a prefetch
 }
 
@@ -41,10 +41,10 @@ type fetch struct {
 // if the part came from this cache's store.
 type waiter struct {
 	Want
-	job  *job // the user's get; nil for a fetch by an edge and for a prefetch
+	job  *job // the user's get; nil for a prefetch, and at a regional cache
 	then func(env nodes.Env, p *Part, stored bool)
 	// again is true if this waiter has already joined a fetch that failed. One such failure is not final, because that
-	// fetch may have started while the core had no leader.
+	// fetch may have started while the origin had no leader.
 	again bool
 }
 
@@ -74,9 +74,9 @@ func (c *cache) header(name string) Header {
 	return Founded(name)
 }
 
-// part gets a part for w. It uses the store if this cache holds a lease. Otherwise, or on a miss, w joins the fetch
-// that is in flight for the part, or starts a fetch. A cluster that has lost contact with the core fails the request
-// immediately.
+// part obtains the part that w requests, and passes it to w.then. It uses the store if this cache holds a lease.
+// Otherwise, or on a miss, w joins the fetch that is in flight for the part, or starts a fetch. A regional cache that
+// has lost contact with the origin fails the request immediately.
 func (c *cache) part(env nodes.Env, w waiter) {
 	k := c.key(w.Want, c.header(w.Name))
 	if c.leased(env) || c.bug == staleRefills && !c.edge {
@@ -99,7 +99,8 @@ func (c *cache) part(env nodes.Env, w waiter) {
 	c.fetches[i].waiters = append(c.fetches[i].waiters, w)
 }
 
-// fetch starts a fetch of the part k, from the clusters or from the core: see viaClusters. ahead marks a prefetch.
+// fetch starts a fetch of the part k, from the regional caches or from the origin: see viaClusters. ahead marks a
+// prefetch.
 func (c *cache) fetch(env nodes.Env, k Want, w waiter, ahead bool) {
 	c.next++
 	f := &fetch{key: k, id: c.next, waiters: []waiter{w}, ahead: ahead}
@@ -122,18 +123,18 @@ func (c *cache) askCore(env nodes.Env, f *fetch) {
 	})
 }
 
-// viaClusters reports whether this cache fetches an object from clusters rather than from the core. Only edges do. An
-// edge reads private objects directly from the core, unless it has lost contact with the core.
+// viaClusters reports whether this cache fetches an object from regional caches rather than from the origin. Only edges
+// do. An edge reads private objects directly from the origin, unless it has lost contact with the origin.
 func (c *cache) viaClusters(name string) bool {
 	return c.edge && (c.lost() || !c.private(name, c.header(name)))
 }
 
-// route returns the clusters to try for an object, in order. For an object of one part, the region's own cluster comes
-// first. For a larger object, a hash determines the order, so that each cluster stores a third of such objects.
-// Clusters that recently timed out come last.
+// route returns the regional caches to try for an object, in order. For an object of one part, the region's own
+// regional cache comes first. For a larger object, a hash determines the order, so that each regional cache stores a
+// third of such objects. Regional caches that recently timed out come last.
 //
-// An edge that has lost contact with the core tries only its own region's cluster. The other clusters are either behind
-// the same partition or have lost the core too.
+// An edge that has lost contact with the origin tries only its own region's regional cache. The other regional caches
+// are either behind the same partition or have lost the origin too.
 func (c *cache) route(name string) []nodes.ID {
 	if c.lost() {
 		return c.clusters[:1]
@@ -146,12 +147,12 @@ func (c *cache) route(name string) []nodes.ID {
 	return all
 }
 
-// avoided returns the number of report intervals for which a cluster is still tried last. If all clusters are slow,
-// this number ranks a cluster that never replies behind the others.
+// avoided returns the number of report intervals for which a regional cache is still tried last after a timeout, or 0.
+// If all regional caches have timed out, the one with the latest timeout has the highest number.
 func (c *cache) avoided(id nodes.ID) int { return max(0, c.avoid[id]-c.reports) }
 
-// ask sends a fetch to its next cluster, or to the core if all clusters are drained. If no cluster is left to try, the
-// fetch fails.
+// ask sends a fetch to its next regional cache, or to the origin if all regional caches are drained. If no regional
+// cache is left to try, the fetch fails.
 func (c *cache) ask(env nodes.Env, f *fetch) {
 	if f.drained == len(c.clusters) {
 		c.askCore(env, f)
@@ -170,15 +171,15 @@ func (c *cache) ask(env nodes.Env, f *fetch) {
 	}
 }
 
-// tick moves each fetch that has timed out to its next cluster. It sets the timer again while any fetch waits for a
-// cluster.
+// tick moves each fetch that has timed out to its next regional cache. It sets the timer again while any fetch waits
+// for a regional cache.
 func (c *cache) tick(env nodes.Env) {
 	waits := func(f *fetch) bool { return len(f.to) > 0 }
 	for _, f := range slices.Clone(c.fetches) {
 		if f.quiet++; waits(f) && f.quiet > silentTicks {
 			env.Reached("cdn: a cluster was silent")
-			// Avoid the cluster only if it has sent no reply at all since this request. Otherwise it is alive and is
-			// waiting for the core, which can be slow while an object changes.
+			// Avoid the regional cache only if it has sent no reply at all since this request. Otherwise it is alive
+			// and is waiting for the origin, which can be slow while an object changes.
 			if c.heard[f.to[0]] < f.asked {
 				c.avoid[f.to[0]] = c.reports + int(AvoidFor/reportEvery)
 			}
@@ -195,8 +196,8 @@ func (c *cache) elsewhere(env nodes.Env, f *fetch) {
 	c.ask(env, f)
 }
 
-// given handles a cluster's reply. A part completes the fetch. If the cluster being tried has no part, the fetch moves
-// to the next cluster.
+// given handles a regional cache's reply. A part completes the fetch. If the regional cache being tried has no part,
+// the fetch moves to the next regional cache.
 func (c *cache) given(env nodes.Env, from nodes.ID, b Given) {
 	c.heard[from] = c.next
 	i := slices.IndexFunc(c.fetches, func(f *fetch) bool { return f.id == b.ID })
@@ -265,7 +266,7 @@ func (c *cache) arrived(env nodes.Env, f *fetch, p *Part) {
 }
 
 // keeps reports whether a part may be stored. The part must be cacheable and public, and this cache must know of no
-// change to the object since the core served the part.
+// change to the object since the origin served the part.
 func (c *cache) keeps(env nodes.Env, p *Part) bool {
 	switch {
 	case p.Once || c.private(p.Name, p.Header):

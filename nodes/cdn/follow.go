@@ -12,7 +12,7 @@ const (
 	// FollowEvery is the interval at which a cache renews its lease and fetches the changes.
 	FollowEvery = 500 * time.Millisecond
 	// Lease is how long a cache may serve its copies as fresh, counted from when it sent its last successful poll to
-	// the core.
+	// the origin.
 	Lease = 2 * time.Second
 	// Stale is how long an edge may still serve its copies, marked as stale, after its lease has expired.
 	Stale = 10 * time.Second
@@ -20,9 +20,9 @@ const (
 	never time.Duration = -1 // the duration that cancels a timer
 )
 
-// A follower holds a cache's knowledge of the core's changes, and the cache's lease. The lease expires by its timer or
-// by the wall clock, whichever comes first. Both are needed, because a pause stops the timer, and a clock jump can set
-// the wall clock back.
+// A follower holds a cache's knowledge of the origin's changes, and the cache's lease. The lease expires by its timer
+// or by the wall clock, whichever comes first. Both are needed, because a pause stops the timer, and a clock jump can
+// set the wall clock back.
 type follower struct {
 	position uint64            // the cache knows all changes up to this position
 	changed  map[string]Change // the last known change of each object
@@ -35,7 +35,7 @@ type follower struct {
 	stale   bool      // the lease timer fired less than Stale ago
 }
 
-// follow polls the core for changes and for a new lease. The lease timer starts when the poll is sent.
+// follow polls the origin for changes and for a new lease. The lease timer starts when the poll is sent.
 func (c *cache) follow(env nodes.Env) {
 	c.asks++
 	n, asked := c.asks, env.Now()
@@ -79,12 +79,12 @@ func (c *cache) leased(env nodes.Env) bool {
 	return c.caught && (c.granted > c.over || c.bug == leaseByDate) && env.Now().Before(c.until)
 }
 
-// lost reports whether this cache has lost contact with the core: the timer of its last lease has fired. The wall clock
-// is ignored.
+// lost reports whether this cache has lost contact with the origin: the timer of its last lease has fired. The wall
+// clock is ignored.
 func (c *cache) lost() bool { return c.caught && c.granted <= c.over }
 
-// mayStale reports whether this cache may serve its copies marked as stale. That ends Stale after the lease expires, by
-// the timer or by the wall clock.
+// mayStale reports whether this cache may serve its copies marked as stale. It may do so until the duration Stale has
+// passed since its lease expired, by its timer or by the wall clock, whichever is first.
 func (c *cache) mayStale(env nodes.Env) bool {
 	return c.caught && (c.stale || c.granted > c.over) && env.Now().Before(c.until.Add(Stale))
 }

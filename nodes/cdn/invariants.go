@@ -96,7 +96,7 @@ func (c *cache) check() {
 	}
 }
 
-// checkHanded panics if a cluster has neither replied to an edge's request nor added the request to a fetch.
+// checkHanded panics if a regional cache has neither replied to an edge's request nor added the request to a fetch.
 func (c *cache) checkHanded(w Want, told bool) {
 	if !told && !slices.ContainsFunc(c.fetches, func(f *fetch) bool {
 		return slices.ContainsFunc(f.waiters, func(o waiter) bool { return o.Want == w })
@@ -166,7 +166,7 @@ func (s *store) checkLog() {
 }
 
 // checkRead panics if a starting cache restored fewer parts than its log holds, although the log is intact and all its
-// parts fit.
+// parts fit in the disk tier.
 func (s *store) checkRead(snapshot []byte, records [][]byte, damage error) {
 	if damage != nil || s.disk.bug != "" {
 		return

@@ -22,8 +22,8 @@ const (
 // shorter than the time after which a cache retries, so the retry that follows a lost reply is served.
 const inFlightTicks = 4
 
-// A leader is the core's leader-only logic. It tracks each cache's lease and the changes that the cache has confirmed.
-// A new leader assumes the worst case, in which every cache has just been granted a lease.
+// A leader is the origin's leader-only logic. It tracks each cache's lease and the changes that the cache has
+// confirmed. A new leader assumes the worst case, in which every cache has just been granted a lease.
 type leader struct {
 	s      *state
 	l      *replicated.Lead
@@ -43,7 +43,7 @@ type leader struct {
 	finished map[string]bool
 }
 
-// Lead returns the core's leader-only logic: see [replicated.Leader].
+// Lead returns the origin's leader-only logic: see [replicated.Leader].
 func (s *state) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 	d := &leader{
 		s: s, l: l, caches: Caches(env.Topology()), told: s.Position,
@@ -92,10 +92,10 @@ func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	}
 }
 
-// admit reports whether to serve a part, and if so records it as in flight. A cache has only one fetch of a part at a time.
-// A fetch of a part that is in flight is therefore usually a duplicate: a pause, a delay or a lost quorum has queued it
-// together with its retries. A cache that still lacks the part retries. A dropped fetch does not extend the time in flight,
-// so no cache starves.
+// admit reports whether to serve a part. It returns false if the leader served the same cacheable part to the same
+// cache less than inFlightTicks ago. A cache has only one fetch of a part at a time, so such a fetch is usually a
+// duplicate: a pause, a delay or a lost quorum has queued it together with its retries. A cache that still lacks the
+// part retries. A dropped fetch does not restart the period, so no cache starves.
 func (d *leader) admit(s Served) bool {
 	if s.Once || s.User != "" || d.s.bug == fetchesEach { // each request needs a fetch of its own
 		return true
@@ -179,7 +179,7 @@ func (d *leader) Applied(env nodes.Env) {
 	if news := d.s.changes(d.told); len(news.Objects) > 0 {
 		for _, id := range d.caches {
 			if d.s.bug == edgesFirst && slices.Contains(At(env.Topology(), clusterAt), id) {
-				continue // the clusters learn of the change at their next poll
+				continue // the regional caches learn of the change at their next poll
 			}
 			env.Send(id, news)
 		}

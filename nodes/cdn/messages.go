@@ -51,7 +51,7 @@ type (
 
 // Admin requests to a cache. Their effect lasts until the cache restarts.
 type (
-	// Drain makes a cluster reject fetches, so that edges use the next cluster.
+	// Drain makes a regional cache reject fetches, so that edges use the next regional cache.
 	Drain struct {
 		Off bool `json:"off,omitempty" doc:"Ends the drain."`
 	}
@@ -67,9 +67,10 @@ type (
 	Finish struct {
 		ID string `json:"id"`
 	}
-	// purgeEntry is the entry of a purge whose digest is stored. An old log has a plain Purge instead.
+	// purgeEntry is the log entry of a purge. Applying it also stores a hash of the request, to detect a reused ID. An
+	// old log has a plain Purge instead, which stores no hash.
 	purgeEntry Purge
-	// Follow is a cache's poll. It requests a lease from the core, and the changes after the position Since.
+	// Follow is a cache's poll. It requests a lease from the origin, and the changes after the position Since.
 	Follow struct {
 		Cache nodes.ID `json:"cache"`
 		Since uint64   `json:"since"`
@@ -99,17 +100,17 @@ type (
 		User   string `json:"user,omitempty"`
 		Number int    `json:"number"` // index of the part, from 0
 	}
-	// Read requests a part from the core.
+	// Read requests a part from the origin.
 	Read struct {
 		Want
 		By nodes.ID `json:"by"`
 	}
-	// Fetch requests a part from a cluster.
+	// Fetch requests a part from a regional cache.
 	Fetch struct {
 		Want
 		ID uint64 `json:"id"`
 	}
-	// Given is the reply to [Fetch]. Part is nil if the cluster is drained or could not get the part.
+	// Given is the reply to [Fetch]. Part is nil if the regional cache is drained or could not get the part.
 	Given struct {
 		ID      uint64 `json:"id"`
 		Part    *Part  `json:"part,omitempty"`
@@ -119,7 +120,7 @@ type (
 	Part struct {
 		Want            // Lang and User are empty unless the body depends on them
 		Header          // the header of the version
-		Position uint64 `json:"position"` // the core's position when it served the part
+		Position uint64 `json:"position"` // the origin's position when it served the part
 		Once     bool   `json:"once"`     // uncacheable: only the request that started the fetch may use the part
 		From     string `json:"from"`
 		Body     string `json:"body"`
@@ -128,7 +129,7 @@ type (
 
 // Events that nodes emit.
 type (
-	// Changed reports that a core node has applied a step of a publish, or a purge.
+	// Changed reports that an origin node has applied a step of a publish, or a purge.
 	Changed struct {
 		What     string   `json:"what"` // "begun", "current" or "purged"
 		ID       string   `json:"id"`
@@ -137,7 +138,7 @@ type (
 		Header   Header   `json:"header,omitzero"`
 		Names    []string `json:"names,omitempty"` // the purged objects
 	}
-	// Served reports that the core served a part to a cache.
+	// Served reports that the origin served a part to a cache.
 	Served struct {
 		Want
 		By      nodes.ID `json:"by"`

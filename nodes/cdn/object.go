@@ -27,7 +27,7 @@ type Header struct {
 	Tags    []string `json:"tags,omitempty"`
 }
 
-// A share selects the initial objects whose number modulo by equals rest.
+// A share is a subset of the initial objects: those whose number n has n%by == rest.
 type share struct{ by, rest int }
 
 func (s share) has(n int) bool { return n%s.by == s.rest }

@@ -11,8 +11,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A state is the core's replicated state. Objects omits the objects that have never changed; [Founded] returns their
-// headers.
+// A state is the origin's replicated state. A position numbers a change: a purge, or the start or the finish of a
+// publish. Objects omits the objects that have never changed; [Founded] returns their headers.
 type state struct {
 	bug      string
 	Position uint64 // the position of the last change
@@ -118,8 +118,8 @@ func (s *state) names() []string {
 	return slices.Compact(all)
 }
 
-// Read reports that no request is a plain read. The requests of caches go to the leader's Asked, because the leader
-// must track the leases.
+// Read reports that the state serves no request by itself. [Follow] and [Read] go to leader.Asked instead, because the
+// leader must track the leases.
 func (s *state) Read(any) (answer any, reads bool) { return nil, false }
 
 // changes returns the objects that changed after the position since, each once, sorted by position. An object with a

@@ -26,7 +26,7 @@ type store struct {
 }
 
 // open restores a store from the node's disk. The restored parts may be outdated, so the cache serves none of them
-// until a poll of the core has succeeded.
+// until a poll of the origin has succeeded.
 func open(env nodes.Env, bug string, memory, disk int) *store {
 	s := &store{memory: newFIFO(bug, memory), disk: newFIFO(bug, disk), log: env.Disk().Log("parts")}
 	snapshot, first, records, err := s.log.Read()

@@ -22,7 +22,8 @@ func validate(_ *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 	return nil
 }
 
-// reusesID reports whether the id of a publish or a purge belongs to another request, which is applied or waiting.
+// reusesID reports whether a publish or a purge has the same id as an applied or waiting request with different
+// contents.
 func (d *leader) reusesID(id string, request any) bool {
 	first, known := d.s.Works[id]
 	if waiters := d.l.Waiters(id); !known && len(waiters) > 0 {
