@@ -15,7 +15,7 @@ import (
 	p "faultlab/nodes/edge"
 )
 
-// availability returns A1 to A3 and R1.
+// availability returns the guarantees of availability under faults (A1 to A3) and of recovery (R1).
 func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	users := standard.Requests{
 		Name: "requests", Writes: writeKinds, Of: standard.Matching(func(op *history.Op) bool { return !administers(op) }),
@@ -76,7 +76,7 @@ func lacksCopy(h *history.History, op *history.Op, away string, f checker.Faults
 	})
 }
 
-// noWritesInCut returns E19.
+// noWritesInCut returns E19: the PoPs of a region that is cut off acknowledge no key-value write and no deployment.
 func noWritesInCut(t nodes.Topology) labs.Guarantee {
 	requests := standard.Requests{Name: "writes in the partitioned region",
 		Of: standard.Matching(writes), Deadline: deadline, AtLeast: 5}
@@ -91,7 +91,8 @@ func noWritesInCut(t nodes.Topology) labs.Guarantee {
 	return g
 }
 
-// writeKinds names the writes that must be acknowledged, and not merely answered.
+// writeKinds returns the categories in which the availability checks count a put or a call of add, or nil for any other
+// operation. Such a write must be acknowledged, and not merely answered.
 var writeKinds = judging.Writes(func(request any) bool {
 	call, calls := request.(p.Call)
 	_, puts := request.(p.KVPut)

@@ -13,7 +13,8 @@ import (
 )
 
 // views translates the operations on objects into operations on counters, and returns them by operation index. Only the
-// first request with each call ID is included.
+// first request with each call ID is included. Invalid calls, calls of the method dive and the requests of the tenant
+// runaway are left out.
 func (f *facts) views() map[int][]linear.Op {
 	views, seen := map[int][]linear.Op{}, map[string]bool{}
 	for i := range f.h.Ops {

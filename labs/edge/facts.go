@@ -11,7 +11,8 @@ import (
 	p "faultlab/nodes/edge"
 )
 
-// settleTime returns how long after a fault every group has a leader and every PoP has caught up: 5 s by default.
+// settleTime returns the time that the checks allow, after a fault, for every group to elect a leader and every PoP to
+// catch up: 5 s by default.
 func settleTime(t nodes.Topology) time.Duration { return judging.Failover(t) + 2*shownWithin }
 
 // facts holds the data that the checks derive from a history. acted, failed and moves come from the events of nodes,
@@ -26,8 +27,8 @@ type facts struct {
 	moves    []move
 }
 
-// A move is the period from when an object's old region sealed it until core recorded its new region. region is "" if
-// the move never finished.
+// A move is the period from when an object's old region stopped accepting calls until the control nodes recorded its
+// new region. region is "" if the move never finished.
 type move struct {
 	object   string
 	region   string
@@ -97,8 +98,9 @@ func (f *facts) mayHaveMoved(object string, by time.Duration) bool {
 		})
 }
 
-// region returns the region in which an object lives at the given time, or "" if the object is about to move, is moving
-// or has just moved. Without events, the region is known only until the first request to move the object.
+// region returns the region in which an object lives at the given time. It returns "" from 1 s before a move until
+// f.settle after it. If the nodes emit no events, the region is known only until the time patience before the first
+// request to move the object.
 func (f *facts) region(object string, at time.Duration) string {
 	if len(f.h.Events) == 0 && f.mayHaveMoved(object, at+patience) {
 		return ""
@@ -156,7 +158,8 @@ func administers(op *history.Op) bool {
 	return false
 }
 
-// unaffected reports whether no disruptive fault hit the PoP or core in the settle time before the time at.
+// unaffected reports whether no disruptive fault hit the PoP, a control node or the clients' links at the time at, or
+// up to f.settle earlier.
 func (f *facts) unaffected(pop string, at time.Duration) bool {
 	concerns := func(id string) bool { return id == pop || slices.Contains(f.controls, id) }
 	ends := func(l history.Link) bool {

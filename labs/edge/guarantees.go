@@ -20,11 +20,11 @@ import (
 )
 
 const (
-	shownWithin  = p.FollowEvery + 700*time.Millisecond // until a change reaches every PoP, even in several pages
-	servedWithin = 2 * shownWithin                      // time until every PoP serves a new release
+	shownWithin  = p.FollowEvery + 700*time.Millisecond // time limit for a change to reach every PoP
+	servedWithin = 2 * shownWithin                      // time limit for every PoP to serve a new release
 )
 
-// keepsUpWithin returns the time in which a put reaches a PoP although a control node or a link is down.
+// keepsUpWithin returns the time limit for a put to reach a PoP while one other node or one link is down.
 func keepsUpWithin(t nodes.Topology) time.Duration { return judging.Elections(t, 3*shownWithin) }
 
 func guarantees(t nodes.Topology) []labs.Guarantee {
@@ -102,7 +102,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 }
 
 func fresh(f *facts) history.Result {
-	after, last := 0, map[string]string{} // by PoP: the tenant whose guest ran last
+	after, last := 0, map[string]string{} // last holds, by PoP, the tenant whose program ran last
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		in, invokes := op.In.(p.Invoke)
@@ -136,20 +136,22 @@ func bounded(f *facts) history.Result {
 		}
 	}
 	least := 50
-	if f.h.Edition == 0 { // clients in edition 0 ran fewer runaway guests
+	if f.h.Edition == 0 { // clients in edition 0 ran fewer programs that exceed their limits
 		least = 20
 	}
 	r := history.Passed("%d programs exceeded their step or memory limit, and all were stopped", stopped)
 	return judging.Enough(r, stopped, least, "runaway programs were stopped")
 }
 
-// isStopped reports whether an operation ran a runaway guest that was stopped.
+// isStopped reports whether op is a definitely failed invocation of the tenant runaway, whose programs always exceed
+// their step or memory limit.
 func isStopped(op *history.Op) bool {
 	in, _ := op.In.(p.Invoke)
 	return in.Tenant == runaway && op.Outcome == history.Failed
 }
 
-// linearizable checks E3, with each object modelled as a counter. A retry counts as the same call.
+// linearizable checks E3: the calls to each object are linearizable, with the object modelled as a counter. A retry
+// counts as the same call.
 func linearizable(f *facts) history.Result {
 	views := f.views()
 	judge := func(views map[int][]linear.Op) history.Result {
@@ -201,7 +203,8 @@ func callOnce(f *facts) history.Result {
 	return judging.Enough(r, again, 20, "calls were retried")
 }
 
-// effectsOnce checks that the nodes report each acknowledged call once, and no other call more than once.
+// effectsOnce checks, from the nodes' events, that each acknowledged call took effect exactly once, and every other
+// call at most once.
 func effectsOnce(f *facts) history.Result {
 	all := *f.h
 	all.Ops = slices.Clone(all.Ops)
@@ -377,7 +380,8 @@ func (f *facts) releases() map[string][]change {
 	return all
 }
 
-// safeDeploy returns the checker of E7. A busy machine can excuse a late release, but not a broken one.
+// safeDeploy returns the checker of E7: no PoP serves a release that fails its test, and PoPs switch to a new release
+// within servedWithin. A stall of the machine that runs the lab can excuse only the second kind of violation.
 func safeDeploy(known *labs.Facts[*facts]) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		f := known.In(h)

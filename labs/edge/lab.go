@@ -35,8 +35,8 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		// Edition 1 added more runaway guests, and puts throughout the recovery phase. Edition 2 judges R1 for each
-		// kind of request.
+		// Edition 1 added more programs that exceed their limits, and puts throughout the recovery phase. Edition 2
+		// judges R1 for each kind of request.
 		Edition: 2,
 		Outcome: labs.ToldBut(looks),
 		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },

@@ -24,7 +24,7 @@ const (
 	atCore       = 260 * time.Millisecond
 	releasedIn   = 700 * time.Millisecond
 	movedIn      = 3 * time.Second
-	besideFor    = 300 * time.Millisecond // a request this soon after a runaway guest at its PoP competes with that guest
+	besideFor    = 300 * time.Millisecond // a request this soon after a limit-exceeding program competes with it
 	slowerMost   = 30 * time.Millisecond
 	perOperation = 4  // budget of messages between nodes for each operation
 	perPut       = 10 // additional messages for a put: a relay and one log entry
@@ -39,14 +39,16 @@ func latencyStatement() string {
 		judging.Limit(atCore), judging.Limit(nextDoor), judging.Limit(releasedIn))
 }
 
-// perSecond returns the budget of messages between nodes that does not depend on the number of operations.
+// perSecond returns the number of messages per second that nodes may exchange, in addition to those allowed for each
+// operation.
 func perSecond(t nodes.Topology) int {
 	const other = 130 // messages per second for load reports and for the control nodes' checks that they keep up
 	follows := int(time.Duration(len(p.Pops(t))) * time.Second / p.FollowEvery)
 	return other + judging.Heartbeats(p.System(), t, p.Groups(t)) + 2*follows
 }
 
-// latency judges E9 for each kind of request separately, so that a frequent kind does not hide a rare one.
+// latency judges E9: the latencies and the message rate after the last fault. Each kind of request is judged
+// separately, so that a frequent kind does not hide a rare one.
 func latency(t nodes.Topology, f *facts) history.Result {
 	of := func(class string, perMille int, within func(op *history.Op) time.Duration) checker.Calm {
 		return checker.Calm{
@@ -89,10 +91,11 @@ func latency(t nodes.Topology, f *facts) history.Result {
 	return checker.All{checker.Func(func(*history.History) history.Result { return f.inTime() }), local, calls, puts}.Check(f.h)
 }
 
-// isolated judges E18. It compares the p99 latency of two groups of fault-free requests: those that started less than
-// besideFor after a call to a runaway program at the same PoP, and all others.
+// isolated judges E18: programs that exceed their limits add at most slowerMost to the p99 latency of other tenants. It
+// compares the fault-free invocations that started less than besideFor after such a program at the same PoP with the
+// remaining ones. Only invocations that need no other node count.
 func isolated(f *facts) history.Result {
-	ran := map[string][]time.Duration{} // by PoP: when runaway guests were called
+	ran := map[string][]time.Duration{} // by PoP: when programs that exceed their limits were invoked
 	for i := range f.h.Ops {
 		if op := &f.h.Ops[i]; isStopped(op) {
 			ran[op.Node] = append(ran[op.Node], op.Call)
@@ -132,8 +135,8 @@ func p99(took []time.Duration) time.Duration {
 	return took[(len(took)*99+99)/100-1]
 }
 
-// inTime checks the latency of each deployment while no fault is active, and of each request to a fully loaded PoP in
-// the final phase.
+// inTime checks that each deployment takes at most releasedIn while no fault is active, and that each invocation at a
+// fully loaded PoP in the final phase takes at most nextDoor.
 func (f *facts) inTime() history.Result {
 	n, leaves := 0, f.leaves()
 	for i := range f.h.Ops {
@@ -188,7 +191,8 @@ func ordersDone(f *facts) history.Result {
 		n, 1, "admin requests came while no fault was active")
 }
 
-// free reports whether no fault lost or delayed messages between from and to, or shortly before.
+// free reports whether no fault could lose or delay messages between from and to, or up to f.settle before from. It
+// returns false if from is in the first 2 s of the run.
 func (f *facts) free(from, to time.Duration) bool {
 	return from > 2*time.Second && judging.FaultFree{Of: judging.Harmful | judging.Reorders, Grace: f.settle}.Between(f.h, from, to)
 }

@@ -59,8 +59,8 @@ func callable(body string) bool {
 	return len(part) == 4 && err == nil
 }
 
-// unknowing lists the reasons that a PoP gives when it lacks core's data, because it has just started or has lost its
-// disk.
+// unknowing lists the reasons that a PoP gives when it lacks the control nodes' data, because it has just started or
+// has lost its disk.
 var unknowing = []string{"this PoP has not heard of core yet", "this PoP knows no release of that tenant"}
 
 // forgot reports whether a fault destroyed data on any node before op returned. Any PoP may have served op, so the node
@@ -134,8 +134,8 @@ func right(f *facts) history.Result {
 			}
 		}
 		no, isNo := op.Out.(replicated.Refused)
-		// A PoP keeps its copy on disk. Once a PoP has received a release, only a loss of data can justify a reply that
-		// it has no release.
+		// A PoP keeps its replica on disk. Once a PoP has received a release, only a loss of data can justify a reply
+		// that it has no release.
 		if later, wait := op.Out.(replicated.NotNow); wait && op.Phase != history.WarmUp && slices.Contains(unknowing, later.Why) && f.hadRelease(op) && !f.forgot(op) {
 			return history.Refuted([]int{i}, "%s was rejected with %q, although no node had lost data", describe(op), later.Why)
 		}
@@ -229,8 +229,8 @@ func wrong(in p.Invoke, out p.Returned, written map[value]bool) string {
 	return ""
 }
 
-// drainedIn is the time within which the nemesis gets a drain acknowledged while no fault is active. A drain may need
-// two requests.
+// drainedIn is the time within which a drain by the nemesis is assumed to be acknowledged while no fault is active. A
+// drain may need two requests.
 const drainedIn = time.Second
 
 // A leave is a period in which a PoP is drained, and so should not answer users.

@@ -2,7 +2,7 @@ package edge
 
 import "faultlab/nodes"
 
-// Names of the known bugs. Each bug is one branch in the code, at the point where the real system had the bug.
+// Names of the known bugs.
 const (
 	memoryReused     = "memory-reused"
 	stepsPerImport   = "steps-per-import"

@@ -5,9 +5,9 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A route finds the region in which an object lives. The location in a PoP's copy may be outdated. The PoP therefore
-// checks its own region's objects first, and follows redirects, because each region records where its objects have
-// moved.
+// A route finds the region in which an object lives. The location in a PoP's replica of the global state may be
+// outdated. The PoP therefore checks its own region's objects first, and follows redirects, because each region records
+// where its objects have moved.
 type route struct {
 	p      *pop
 	object string

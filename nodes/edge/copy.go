@@ -14,24 +14,24 @@ const (
 
 	followEach = 3  // ticks between two polls
 	silentMost = 2  // unanswered polls after which a PoP switches to the next control node
-	wholeEach  = 40 // log records after which the copy is written as a snapshot
+	wholeEach  = 40 // log records after which the replica is written as a snapshot
 )
 
-// A follower maintains a PoP's copy of core's [World], in memory and on disk.
+// A follower maintains a PoP's replica of the control nodes' [World], in memory and on disk.
 type follower struct {
 	world    World
-	known    bool // the PoP has received a complete copy, and so may serve reads from it
+	known    bool // the PoP has received a complete replica, and so may serve reads from it
 	log      nodes.Log
 	records  int        // log records since the last snapshot
 	controls []nodes.ID // the control nodes, initially nearest first; the PoP polls the first one
 	silent   int
 	asking   bool
 
-	coreEmpty bool // core had no data when this PoP last requested a whole copy
+	coreEmpty bool // the control nodes had no data when this PoP last requested the whole state
 }
 
-// recover loads the copy from disk. It discards a damaged copy, because that copy may lack values that this PoP has
-// already served.
+// recover loads the PoP's replica of the global state from disk, and activates its releases. It discards a damaged
+// replica, which may lack values that this PoP has already served.
 func (p *pop) recover(env nodes.Env) {
 	p.world, p.log = newWorld(), env.Disk().Log("copy")
 	snapshot, _, records, err := p.log.Read()
@@ -57,8 +57,8 @@ func (p *pop) recover(env nodes.Env) {
 	p.serve(env, p.world)
 }
 
-// follow polls a control node for changes. A PoP without a copy requests a complete one from core's leader instead,
-// because a follower may lag behind the values that this PoP served before it lost its copy.
+// follow polls a control node for changes. A PoP without a replica requests the whole state from the control nodes'
+// leader instead, because a Raft follower may lag behind the values that this PoP served before it lost its replica.
 func (p *pop) follow(env nodes.Env) {
 	if !p.known {
 		if !p.asking {
@@ -82,7 +82,7 @@ func (p *pop) follow(env nodes.Env) {
 	p.ask(env, p.controls[0])
 }
 
-// ask requests from a control node the changes that the copy lacks.
+// ask requests from a control node the changes that the PoP's replica lacks.
 func (p *pop) ask(env nodes.Env, control nodes.ID) {
 	env.Send(control, Follow{p.world.Index})
 }
@@ -101,8 +101,8 @@ func (p *pop) heard(env nodes.Env, from nodes.ID, part World) {
 	}
 }
 
-// take applies changes to the copy and syncs them to disk, so that no reply exposes a change that a crash could lose.
-// It then activates the new releases.
+// take applies a page of changes to the PoP's replica and syncs them to disk, so that no reply exposes a change that a
+// crash could lose. It then activates the new releases.
 func (p *pop) take(env nodes.Env, part World) {
 	p.checkNext(part)
 	p.world.take(part)

@@ -17,7 +17,7 @@ type core struct {
 	Back     map[string]uint64   // the version that each rollback created, by rollback ID
 	Former   map[string]Release  // the release before the active one, by tenant
 
-	Digests map[string]intake.Digest `cbor:",omitempty"` // see releaseEntry.identify
+	Digests map[string]intake.Digest `cbor:",omitempty"` // hashes of deployments and rollbacks, to detect a reused ID
 
 	bug string
 }

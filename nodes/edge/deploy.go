@@ -13,8 +13,8 @@ const (
 	reachMost = 12 // ticks after which such a PoP is considered unreachable
 )
 
-// A deployer is core's leader-only logic. It tracks the tests of the pending deployments. A new leader restarts those
-// tests.
+// A deployer is the logic of the control nodes' leader. It has the PoPs test each pending deployment, and collects the
+// results. A new leader restarts those tests.
 type deployer struct {
 	*core
 	l      *replicated.Lead
@@ -33,8 +33,8 @@ func (c *core) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 	return d
 }
 
-// Asked proposes a request. A deployment waits for its decision before it gets a reply, and is refused at once if its
-// module is too large.
+// Asked proposes a request. A [Deploy] gets its reply only once the result of its test is committed, but is refused at
+// once if its module exceeds wasmMost.
 func (d *deployer) Asked(env nodes.Env, a replicated.Asker, request any) {
 	if b, back := request.(Rollback); back {
 		request = releaseEntry{Rollback: &b}

@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// StepsMost is the maximum number of steps for all runs of one request together.
+	// StepsMost is the maximum number of steps (function calls and loop iterations) that a tenant's program may take
+	// for one request, including its reruns after nested calls.
 	StepsMost = 1_000_000
 	stepTakes = 15 * time.Nanosecond // the simulated time for which one step occupies a slot
 	wasmMost  = 256 << 10            // maximum size of a module, in bytes
@@ -35,9 +36,9 @@ const (
 // its request and on the results of its earlier imports.
 var host = &wasm.Host{Module: "edge", Imports: []string{"kv_get", "kv_put", "call", "get", "set"}, Pages: pages}
 
-// A task is a request that a guest executes. When the guest calls an object, its run ends. Once the result has arrived,
-// the guest is run again from the start, and all earlier results are replayed. The guest is deterministic, so it
-// reaches the same point and continues.
+// A task is one request to a tenant's program (the guest). When the guest calls an object, its run ends. Once the
+// result has arrived, the guest is run again from the start, and all earlier results are replayed. The guest is
+// deterministic, so it reaches the same point and continues.
 type task struct {
 	tenant string
 	id     string
@@ -147,7 +148,7 @@ func (p *pop) answer(r *wasm.Run, t *task, name string, a, b []byte) int32 {
 		t.calls++
 	}
 	// No earlier run has reached this import. A call ends the run until its result arrives. A read is recorded, so that
-	// a rerun sees the same value even if the copy has changed.
+	// a rerun sees the same value even if the PoP's replica has changed.
 	if t.next == len(t.had) {
 		if name == "call" {
 			t.wants = t.read(string(a))
@@ -178,8 +179,8 @@ func (t *task) read(text string) *Call {
 	return &Call{Tenant: t.tenant, Object: part[0], ID: t.id + join + strconv.Itoa(t.calls), Method: part[1], Arg: arg, Depth: t.depth + 1}
 }
 
-// work runs a task to completion, including its nested calls, and then calls then. The task occupies a slot while the
-// guest runs, but not while it waits for a call.
+// work runs a task to completion, including its nested calls, and then calls then. The task occupies one of the PoP's
+// execution slots while the guest runs, but not while it waits for a call.
 func (p *pop) work(env nodes.Env, t *task, then func(nodes.Env, *task)) {
 	if t.module == nil {
 		s, there := p.serves[t.tenant]

@@ -152,7 +152,7 @@ func (s *region) checkActed(was, is Object, b Act) {
 	}
 }
 
-// checkKnown panics unless p.known is true exactly when the copy has data.
+// checkKnown panics unless p.known is true exactly when the PoP's replica of the global state has data.
 func (p *pop) checkKnown() {
 	if p.bug == "" && p.known != (p.world.Index > 0) {
 		panic(fmt.Sprintf("edge: the PoP's replica is at change %d, which contradicts known=%t",
@@ -160,8 +160,8 @@ func (p *pop) checkKnown() {
 	}
 }
 
-// checkNext panics if part would not advance the copy, or comes from a control node that is behind the source of the
-// previous page.
+// checkNext panics if the page part would not advance the PoP's replica, or comes from a control node that is behind
+// the source of the previous page.
 func (p *pop) checkNext(part World) {
 	if p.bug == "" && (part.Index <= p.world.Index || part.Of < p.world.Of) {
 		panic(fmt.Sprintf(
@@ -170,7 +170,8 @@ func (p *pop) checkNext(part World) {
 	}
 }
 
-// checkCopy panics if the copy is complete up to the same index as said, but has a different checksum.
+// checkCopy panics if the PoP's replica is complete up to the same index as the control node's reply said, but their
+// checksums differ.
 func (p *pop) checkCopy(said World) {
 	if p.bug == "" && said.Sum != 0 && said.Index == p.world.Index && !p.world.more() && said.Sum != p.world.sum() {
 		panic(fmt.Sprintf("edge: the PoP's replica differs from the control nodes' state at change %d", said.Index))

@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-const triesMost = 5 // how often a call is run again because its object changed in the meantime
+const triesMost = 5 // maximum number of reruns of a call whose object changed in the meantime
 
 // A keeper is the leader-only logic of a region. It runs the methods of the region's objects, and hands over the
 // objects that move to another region.
@@ -28,7 +28,7 @@ func (s *region) Lead(_ nodes.Env, l *replicated.Lead) replicated.Leader {
 }
 
 // Asked handles a request at the leader. It runs a [Call], unless the same call is already running. For a [Move], it
-// seals the object and replies NotYet; the reply is Done once the object lives in the target region.
+// proposes a [Seal] and replies NotYet. A retry of the Move is redirected to the target region, which replies Done.
 func (k *keeper) Asked(env nodes.Env, a replicated.Asker, request any) {
 	switch b := request.(type) {
 	case Call:
@@ -92,8 +92,8 @@ func (k *keeper) call(env nodes.Env, name string, b Call, tries int, told map[Ca
 	})
 }
 
-// tell replies to a call. If the call succeeded and wrote to the key-value store, tell first commits those writes in
-// core, and replies NotNow if that fails.
+// tell replies to a call. If the call succeeded and wrote to the key-value store, tell first commits those writes on
+// the control nodes, and replies NotNow if that fails.
 func (k *keeper) tell(env nodes.Env, name, id string, call Said, answer any) {
 	if _, done := answer.(Answered); !done || len(call.Puts) == 0 {
 		k.answer(env, name, answer)
@@ -123,8 +123,8 @@ func (k *keeper) answer(env nodes.Env, name string, answer any) {
 // Told does nothing, because no messages are addressed to a region's leader.
 func (k *keeper) Told(nodes.Env, any) {}
 
-// Tick advances the moves of sealed objects. It first sends the object's state to the new region, and then records the
-// new location in core. After each step, it proposes a [Leave].
+// Tick advances each move that has started. It first sends the object's state to the new region, and then has the
+// control nodes record the new location. After each step, it proposes a [Leave].
 func (k *keeper) Tick(env nodes.Env) {
 	for _, object := range slices.Sorted(maps.Keys(k.Objects)) {
 		o := k.Objects[object]

@@ -42,7 +42,7 @@ type (
 	Put struct {
 		Index uint64 `json:"index" doc:"The position of the write among all changes in the control nodes' log."`
 	}
-	// KVGet reads a value from the copy of the PoP that receives the request.
+	// KVGet reads a value from the replica of the PoP that receives the request.
 	KVGet struct {
 		Tenant string `json:"tenant" doc:"The tenant."`
 		Key    string `json:"key" doc:"The key."`
@@ -93,7 +93,8 @@ type (
 	}
 )
 
-// Again returns the request to send next, given the reply to this one.
+// Again returns the request to send after the given reply to d. If the reply is NotYet, the new request has After set
+// to the index of the PoP's last drain change.
 func (d Drain) Again(answer any) any {
 	if a, is := answer.(replicated.NotYet); is {
 		d.After = max(d.After, a.Changed)
@@ -129,8 +130,8 @@ type (
 		Puts   []KVPut `json:"puts"`
 		Digest uint64  `json:"digest,omitempty"` // the digest of the invocation; 0 for a call
 	}
-	// wrote is the reply to a Write that has a digest. A retry gets the digest of the first Write with its session and
-	// number.
+	// wrote is the reply to a Write that has a digest. It holds the digest of the first Write with that session and
+	// number, so that the PoP can detect a reused ID.
 	wrote struct {
 		Digest uint64 `json:"digest"`
 	}
@@ -138,7 +139,8 @@ type (
 	findRelease struct {
 		Tenant string `json:"tenant"`
 	}
-	// releaseEntry is the entry of a deployment or a rollback whose digest is stored. An old log has the plain request.
+	// releaseEntry is the log entry of a deployment or a rollback. Applying it also stores a hash of the request, to
+	// detect a reused ID. An old log has the plain request instead, which stores no hash.
 	releaseEntry struct {
 		Deploy   *Deploy   `json:"deploy,omitempty"`
 		Rollback *Rollback `json:"rollback,omitempty"`
@@ -185,9 +187,9 @@ type (
 		Object string `json:"object"`
 		State  Object `json:"state"`
 	}
-	// Leave records in the old region that a sealed object was adopted and, if Known is set, that core has its new
-	// location. Epoch is the epoch in which the object was sealed, so a delayed Leave has no effect on an object that
-	// has returned.
+	// Leave records in an object's old region that the new region has taken over the object and, if Known is set, that
+	// the control nodes have its new location. Epoch is the epoch in which the move started, so a delayed Leave has no
+	// effect on an object that has returned.
 	Leave struct {
 		Object string `json:"object"`
 		Epoch  uint64 `json:"epoch"`
@@ -197,7 +199,7 @@ type (
 
 // Messages between the PoPs of a region.
 type (
-	// Load reports how many of a PoP's slots are in use.
+	// Load reports how many of a PoP's execution slots are in use.
 	Load struct {
 		Busy int `json:"busy"`
 	}
@@ -224,7 +226,7 @@ type (
 		Change uint64 `json:"change"` // the object's number of changes, including this one
 		ID     string `json:"id"`
 	}
-	// Moving reports that an object was sealed for a move.
+	// Moving reports that a move has started: the object's region accepts no more calls to the object.
 	Moving struct {
 		Object string `json:"object"`
 		Epoch  uint64 `json:"epoch"` // the epoch that the move ends

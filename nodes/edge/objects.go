@@ -45,8 +45,8 @@ type (
 		// Puts are the call's writes to the key-value store. They are committed in core before the caller gets the
 		// result.
 		Puts []KVPut `json:"puts,omitempty"`
-		// Scope is appended to the session under which core applies Puts. Each object orders a caller's numbers by
-		// itself, so each needs its own session. Scope is empty in old records.
+		// Scope is appended to the session under which the control nodes deduplicate Puts. Objects may apply a caller's
+		// requests in different orders, so each object needs its own session. Scope is empty in old records.
 		Scope string `json:"scope,omitempty"`
 	}
 )
@@ -100,8 +100,8 @@ func (o *Object) record(id string) Said {
 	return o.Callers[n.caller].Calls[n.which]
 }
 
-// lives returns a [Lives] redirect for an object that has been sealed or lives in another region. It returns nil if
-// this region serves the object.
+// lives returns a [Lives] redirect for an object that is being moved or lives in another region. It returns nil if this
+// region serves the object.
 func (s *region) lives(object string) (elsewhere any) {
 	o, known := s.Objects[object]
 	switch {
@@ -141,7 +141,7 @@ func (s *region) Do(env nodes.Env, request any) any {
 }
 
 // act applies the effects of a call, records its result, and returns the reply. It returns [Void] if the object has
-// changed or has been sealed since the method ran.
+// changed or has started to move since the method ran.
 func (s *region) act(env nodes.Env, b Act) any {
 	o := s.Objects[b.Object]
 	if s.lives(b.Object) != nil {

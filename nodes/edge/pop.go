@@ -75,8 +75,8 @@ func newPop(bug string, n *replicated.Node) *pop {
 
 func popOf(n *replicated.Node) *pop { return n.Beside().(*pop) }
 
-// Start loads a PoP's copy and starts its tick timer. On a control node, it starts the periodic check of makeSure
-// instead.
+// Start loads a PoP's replica of the global state and starts its tick timer. On a control node, it instead starts the
+// periodic check that the node keeps up with its leader.
 func (p *pop) Start(env nodes.Env) {
 	t := env.Topology()
 	me, _ := t.Member(env.ID())
@@ -241,7 +241,8 @@ func (p *pop) hear(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// get reads a value from the copy. It replies NotNow if this PoP has no copy yet, unless core is known to be empty.
+// get reads a value from the PoP's replica. It replies NotNow if the PoP has no replica yet, unless the control nodes
+// are known to have no data.
 func (p *pop) get(env nodes.Env, b KVGet, answer func(nodes.Env, any)) {
 	if !p.known && !p.coreEmpty {
 		answer(env, replicated.NotNow{Why: "this PoP has not heard of core yet"})
@@ -266,9 +267,9 @@ func (p *pop) get(env nodes.Env, b KVGet, answer func(nodes.Env, any)) {
 	show(env)
 }
 
-// invoke runs a tenant's module for a request, and commits the module's writes in core before it replies. If all slots
-// are busy, it forwards the request to the least loaded PoP of the region. passedOn marks a request that was already
-// forwarded, which is not forwarded again.
+// invoke runs a tenant's module for a request, and commits the module's writes on the control nodes before it replies.
+// If all slots are busy and another PoP of the region has reported a free slot, invoke forwards the request to the
+// least loaded PoP. passedOn marks a request that was already forwarded, which is not forwarded again.
 func (p *pop) invoke(env nodes.Env, b Invoke, passedOn bool, answer func(nodes.Env, any)) {
 	if _, ok := nameOf(b.ID); !ok || strings.Contains(b.ID, "/") {
 		answer(env, replicated.Refused{Why: "invalid"})
@@ -309,7 +310,7 @@ func (p *pop) invoke(env nodes.Env, b Invoke, passedOn bool, answer func(nodes.E
 	})
 }
 
-// idlest returns the other PoP of the region that has the most free slots, or "" if all are full.
+// idlest returns the other PoP of the region that last reported the most free slots, or "" if all reported none.
 func (p *pop) idlest() (id nodes.ID) {
 	least := slotsMost
 	for _, peer := range slices.Sorted(maps.Keys(p.peers)) {

@@ -16,8 +16,8 @@ var limits = intake.Limits{"value": valueBytesMax, "test": valueBytesMax}
 
 const reusedID = "another request had this id"
 
-// validate implements [replicated.Design.Validate]. Reads, invocations and calls may name any tenant, key and object,
-// so all stored data is reachable.
+// validate implements [replicated.Design.Validate]. It limits the names of tenants, keys and objects only in writes, so
+// all stored data can still be read and called.
 func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Deploy:
@@ -50,8 +50,8 @@ func validateWrite(request any, tenant string) (refusal any) {
 	return limits.Check(request)
 }
 
-// refuseUnreleased wraps a reply function. It replaces NotNow with a definite refusal if core confirms that a tenant
-// has no release. The PoP's own copy may be stale, so it cannot justify that refusal.
+// refuseUnreleased wraps a reply function. It replaces NotNow with a definite error if the control nodes confirm that
+// the tenant has no release. The PoP's own replica may be stale, so it cannot justify that error.
 func (p *pop) refuseUnreleased(tenant string, reply func(nodes.Env, any)) func(nodes.Env, any) {
 	return func(env nodes.Env, answer any) {
 		_, temporary := answer.(replicated.NotNow)

@@ -7,8 +7,8 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// A World is the global state that core maintains and every PoP copies. It holds either the whole state or a page of
-// changes.
+// A World is the global state that the control nodes maintain and every PoP replicates. It holds either the whole state
+// or a page of changes.
 type World struct {
 	Index    uint64              `json:"index"`         // the index of the last change that this World includes
 	Of       uint64              `json:"of,omitempty"`  // the last index of the state from which this World was taken
@@ -58,7 +58,7 @@ func (w Withdraw) at() uint64 { return w.At }
 // pageMost is the maximum number of changes in one page.
 const pageMost = 8
 
-// more reports whether the state from which w was taken has changes after w.Index.
+// more reports whether further pages follow w: the state from which w was taken has changes after w.Index.
 func (w *World) more() bool { return w.Index < w.Of }
 
 // since returns a page with the oldest changes after the given index, at most pageMost of them. If after is 0, it
