@@ -1,10 +1,12 @@
 package grade
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/nemesis"
 )
 
@@ -20,29 +22,37 @@ func TestSecretDeductionNamesRequestsExpectationAndFaults(t *testing.T) {
 	}
 }
 
-func TestUnreproducedFailureGetsTheUnshrunkPlanAndNoReproduction(t *testing.T) {
-	g, err := searchGrader(t, "kill, pause", "kill")
+func TestUnreproducedFailureGetsTheCommandOfItsVariant(t *testing.T) {
+	g, err := searchGrader(t, "kill, pause, starve", "kill, pause")
 	if err != nil {
 		t.Fatal(err)
 	}
+	var suggested labs.Options
+	g.Typed = func(o labs.Options, _ int) string {
+		suggested = o
+		return "the command"
+	}
 	p, task := program("solutions", "unique-ids", "forgets-starts"), &g.Search.Tasks()[0]
-	task.Faults, err = nemesis.ReadPlan(strings.NewReader("format: 1\nfaults: [{kind: kill, at: 1s, for: 1s, nodes: [n1]}, " +
+	planned := *task
+	planned.Faults, err = nemesis.ReadPlan(strings.NewReader("format: 1\nfaults: [{kind: kill, at: 1s, for: 1s, nodes: [n1]}, " +
 		"{kind: pause, at: 3s, for: 1s, nodes: [n0]}]"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	run, err := g.run(t.Context(), p, task, seed{number: 7})
+	run, err := g.run(t.Context(), p, &planned, seed{number: 7})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var e Earned
 	fb := &feedback{Grader: g, program: p} // it has no runs left for other seeds
 	fb.findExample(t.Context(), loss{entry: &e, task: task, finding: g.find(task, run, "U1"), seed: seed{7, true}, run: run})
-	plan, err := nemesis.ReadPlan(strings.NewReader(e.Example.Plan))
 	if !strings.HasSuffix(e.Seen, "the faults were kill") {
 		t.Errorf("the description does not follow the shrunk run: %q", e.Seen)
 	}
-	if err != nil || len(plan) != len(run.Schedule) || e.Repeat != "" || e.Try == "" {
-		t.Errorf("want all %d faults, and only a command to try: %v\n%+v\n%s", len(run.Schedule), err, e, e.Example.Plan)
+	if e.Example.Plan != "" || e.Repeat != "" || e.Try == "" {
+		t.Errorf("want only a command to try: %+v\n%s", e, e.Example.Plan)
+	}
+	if suggested.Plan != nil || !slices.Equal(suggested.Nemesis, task.Nemesis) || suggested.Seed != 1001 {
+		t.Errorf("the command has the faults %v, the plan %v and seed %d", suggested.Nemesis, suggested.Plan, suggested.Seed)
 	}
 }

@@ -76,8 +76,8 @@ func (fb *feedback) showSmallPlan(ctx context.Context, l loss) {
 	}
 	seeds := l.task.Seeds.others(searchRuns)
 	affordable := min(seedsTried, int(shrinkWork/l.run.Work()))
-	unshrunk := withPlan() // a plan that is shrunk for one seed seldom fails with another
-	public := !l.seed.secret || fb.reproduce(ctx, &l, unshrunk, seeds[:affordable])
+	// A plan that is shrunk for one seed seldom fails with another, so the other seeds come first.
+	public := !l.seed.secret || fb.reproduce(ctx, &l, withPlan(), seeds[:affordable])
 	id := l.id
 	if l.kind == crashed {
 		id = ""
@@ -91,9 +91,13 @@ func (fb *feedback) showSmallPlan(ctx context.Context, l loss) {
 	}
 	if public && small != nil || fb.reproduce(ctx, &l, withPlan(), seeds) {
 		fb.show(l)
-	} else {
-		fb.suggestSeeds(l, unshrunk)
+		return
 	}
+	// The plan has failed to reproduce the failure. With other seeds, its cues also often outlast the run, whose verdict is
+	// then unknown. The variant generates faults that fit each run.
+	o := fb.options(ctx, fb.program, l.task, seeds[0])
+	o.Check = fb.Search.Guarantees
+	fb.suggestSeeds(l, o)
 }
 
 // reseeded returns a copy of a schedule without the random numbers that it has from its seed.

@@ -11,7 +11,7 @@ import (
 	"faultlab/labs"
 )
 
-// This file decides what a grade says about each loss of points. It shows each failure once.
+// This file decides what a grade says about each loss of points. It gives one example of each failure.
 
 // A loss is an entry of a grade that missed points, with the run that is to blame.
 type loss struct {
@@ -94,14 +94,13 @@ func (fb *feedback) explain(t *Task, r *Result, tallies []tally) {
 		if show != ShowPoints {
 			fb.describe(l)
 		}
-		first := fb.firstLike(l)
 		switch {
-		case show == ShowAll && (first == nil || !violated):
+		case show == ShowAll:
 			l.entry.Why += ": " + clipped(l.why, maxReasonChars)
 		case l.kind != "" && (show != ShowPoints || !violated):
 			l.entry.Why += ": " + l.kind
 		}
-		switch {
+		switch first := fb.firstLike(l); {
 		case show == ShowExample, show == ShowAll && first == nil && t.searches:
 			fb.pending = append(fb.pending, l)
 		case show == ShowPoints:
@@ -155,7 +154,7 @@ func (l loss) recursIn(run *labs.Run) bool {
 // refer points from l to the entry that shows its failure. Later losses like l then point there too.
 func (fb *feedback) refer(l, first loss) {
 	entry := strings.TrimSpace(first.entry.ID + " " + first.entry.Name)
-	l.entry.Why += fmt.Sprintf("; see %s in %q", entry, first.result.Name)
+	l.entry.Why += fmt.Sprintf("; for an example, see %s in %q", entry, first.result.Name)
 	l.entry, l.result = first.entry, first.result
 	l.referral = true
 	fb.shown = append(fb.shown, l)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/wire"
 )
 
 func TestFeedbackDeduplicatesFailuresAndHidesSecretRuns(t *testing.T) {
@@ -33,11 +35,11 @@ func TestFeedbackDeduplicatesFailuresAndHidesSecretRuns(t *testing.T) {
 	}{
 		{"a", "hidden", "S1", false, violated, "violated with seed 7: TEXT", true},
 		{"b", "visible", "S1", false, violated, "violated with seed 7: TEXT", true},
-		{"c", "visible", "F1", false, both, `seed 7: lost; see S1 in "b"`, false},
-		{"d", "after_due_date", "S1", true, judgedRun(lost, pass), `secret seed: lost; see S1 in "b"`, false},
+		{"c", "visible", "F1", false, both, `seed 7: TEXT; for an example, see S1 in "b"`, false},
+		{"d", "after_due_date", "S1", true, judgedRun(lost, pass), `is missing; for an example, see S1 in "b"`, false},
 		{"e", "visible", "S1", true, crash, "secret seed: " + crashed, true},
-		{"another anomaly", "visible", "S1", true, judgedRun(lost.As("stale"), pass), "secret seed: stale", true},
-		{"not in the run of b", "visible", "F1", true, judgedRun(lost, lost), "secret seed: lost", true},
+		{"another anomaly", "visible", "S1", true, judgedRun(lost.As("stale"), pass), "seed: a read missed a", true},
+		{"not in the run of b", "visible", "F1", true, judgedRun(lost, lost), "secret seed: a write that was", true},
 		{"another crash", "visible", "S1", true, otherCrash, "secret seed: " + crashed, true},
 		{"f", "visible", "S1", true, scarce, "too few operations or faults exercised S1", true},
 		{"g", "visible", "S1", false, scarce, "could not be judged in 1 of 1 run: TEXT", false},
@@ -137,6 +139,47 @@ func TestFeedbackNamesEachGuarantee(t *testing.T) {
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}
+
+func TestUnjudgedGuaranteeQuotesTheCommonestErrorOnce(t *testing.T) {
+	const quoted = `; commonest errors on n1: "no ids left" (2 times)`
+	g := &Grader{Assignment: &Assignment{}}
+	refused := history.Op{Node: "n1", Outcome: history.Failed, Out: wire.Error{Code: wire.Unavailable, Text: "no ids left"}}
+	for _, c := range []struct {
+		name           string
+		result         history.Result
+		served, quotes int
+	}{
+		{"too few served", history.Passed("held"), 0, 1},
+		{"too few samples", history.Scarce("few ids"), 2, 1},
+		{"quoted by the checker", history.Doubted("few ids%s", quoted), 2, 1},
+		{"violated", history.Refuted(nil, "an id was issued twice"), 0, 0},
+	} {
+		run := judgedRun(c.result, c.result)
+		run.History.Ops = append(slices.Repeat(run.History.Ops, c.served), refused, refused)
+		f := g.find(&Task{}, run, "F1")
+		if strings.Count(f.why, quoted) != c.quotes || strings.Contains(f.kind, "no ids left") {
+			t.Errorf("%s: got the reason %q, and for a secret run %q", c.name, f.why, f.kind)
+		}
+	}
+}
+
+func TestAnomalyIsNamedInWords(t *testing.T) {
+	const aborted = "a read returned a value that a failed request had written"
+	g := &Grader{Assignment: &Assignment{}}
+	for _, c := range []struct{ anomaly, kind, why string }{
+		{"G1a", aborted, aborted + ": TEXT"},
+		{"G0-realtime", anomalyWords["G0"] + orderWords["-realtime"], "in real time: TEXT"},
+		{"stale,lost", anomalyWords["stale"] + "; " + anomalyWords["lost"], "TEXT"},
+		{",permanent", anomalyWords["permanent"], "TEXT"},
+		{"two-owners", "two-owners", "TEXT"},
+		{"", " did not hold", "TEXT"},
+	} {
+		violation := history.Refuted(nil, "TEXT").As(c.anomaly)
+		if f := g.findInRun(judgedRun(violation, violation), "S1"); f.kind != c.kind || !strings.HasSuffix(f.why, c.why) {
+			t.Errorf("%q: got the reason %q, and for a secret run %q", c.anomaly, f.why, f.kind)
 		}
 	}
 }

@@ -224,7 +224,8 @@ func TestSecretSeedsStaySecret(t *testing.T) {
 	grade := graded(t, g, program("solutions", "broadcast", "tells-once"))
 	text := told(t, grade)
 	e := grade.Tasks[0].Earned[1]
-	if e.Why != "violated in a run with a secret seed: lost" || e.Example == nil || !strings.Contains(e.Example.Plan, "kind: partition") || e.Example.Picture == "" {
+	const why = "violated in a run with a secret seed: a write that was acknowledged or read is missing"
+	if e.Why != why || e.Example == nil || !strings.Contains(e.Example.Plan, "kind: partition") || e.Example.Picture == "" {
 		t.Errorf("there is no example:\n%s", text)
 	}
 	if !strings.HasPrefix(e.Repeat, "--seed ") || strings.HasSuffix(e.Repeat, " 0 faults") || len(e.Repeat) > 30 {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 )
@@ -66,21 +67,21 @@ func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
 			f.kind = n.kind
 		}
 	}
+	unjudged := f.verdict != history.Pass && !f.against() && len(run.Broken) == 0
+	if unjudged && !strings.Contains(f.why, errorcount.Lead) {
+		f.why += errorcount.Clause(g.unserved(run)).Text
+	}
 	f.why = g.cleaned(f.why)
 	return f
 }
 
 // starved returns why a run served too few requests to earn points, or "".
 func (g *Grader) starved(t *Task, run *labs.Run) string {
-	least, served, requests := servedLeast, 0, len(run.History.Ops)
+	least, requests := servedLeast, len(run.History.Ops)
 	if t.Credit == Pooled {
 		least = servedLeastPooled
 	}
-	for i := range run.History.Ops {
-		if g.served(&run.History.Ops[i]) {
-			served++
-		}
-	}
+	served := requests - len(g.unserved(run))
 	if requests > 0 && 100*served >= least*requests {
 		return ""
 	}
@@ -91,6 +92,16 @@ func (g *Grader) starved(t *Task, run *labs.Run) string {
 // served reports whether an operation succeeded, or was refused as the protocol requires.
 func (g *Grader) served(op *history.Op) bool {
 	return op.Outcome == history.OK || g.Lab.Served != nil && g.Lab.Served(op)
+}
+
+// unserved returns the operations of a run that were not served.
+func (g *Grader) unserved(run *labs.Run) (ops []*history.Op) {
+	for i := range run.History.Ops {
+		if op := &run.History.Ops[i]; !g.served(op) {
+			ops = append(ops, op)
+		}
+	}
+	return ops
 }
 
 // cleaned removes the path of the build folder from a reason.
@@ -115,7 +126,11 @@ func (g *Grader) findInRun(run *labs.Run, id string) finding {
 	case hasCrash(run):
 		return finding{id: id, verdict: history.Fail, why: run.Reason, kind: crashed}
 	case j.Verdict == history.Fail:
-		return finding{id: id, verdict: history.Fail, why: j.Reason, kind: cmp.Or(j.Anomaly, j.Name+" did not hold")}
+		f := finding{id: id, verdict: history.Fail, why: j.Reason, kind: cmp.Or(inWords(j.Anomaly), j.Name+" did not hold")}
+		if hasCode(j.Anomaly) { // the reason has the code, but does not define it
+			f.why = f.kind + ": " + f.why
+		}
+		return f
 	case j.Doubt && !excusedByStall, run.Has(""): // a crash that does not fail the run is doubted
 		const kind = "the run failed after a system call that the simulator does not support"
 		return finding{id: id, verdict: history.Undetermined, why: cmp.Or(run.Reason, j.Reason), kind: kind, provoked: true}
