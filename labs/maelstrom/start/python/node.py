@@ -50,8 +50,8 @@ def log(*words: object) -> None:
 
 
 class Node:
-    """Exchanges messages on standard input and output. Handlers run concurrently, each in its own thread. Guard the
-    data that they share with the lock node.state."""
+    """Exchanges messages on standard input and output. Handlers run concurrently in threads, and never wait for a free
+    thread. Guard the data that they share with the lock node.state."""
 
     def __init__(self) -> None:
         self.id = ""  # such as "n1"; set by init
@@ -60,6 +60,8 @@ class Node:
         self.ready: Optional[Callable[[], object]] = None  # called once after init, in its own thread
         self.state = threading.RLock()
         self._handlers: Dict[str, Handler] = {}
+        self._inboxes: List["queue.SimpleQueue[Optional[Message]]"] = []  # one for each handler thread; None ends it
+        self._idle: List["queue.SimpleQueue[Optional[Message]]"] = []  # the inboxes of the threads that have no work
         self._lock = threading.Lock()  # guards standard output and the fields below
         self._last_id = random.randrange(1 << 30)  # random, because replies to a killed process reach its successor
         self._calls: Dict[int, "queue.SimpleQueue[Message]"] = {}  # by msg_id, the calls that wait for a reply
@@ -76,6 +78,13 @@ class Node:
 
     def run(self) -> None:
         """Reads and handles messages until standard input is closed."""
+        try:
+            self._read_messages()
+        finally:
+            for inbox in self._inboxes:
+                inbox.put(None)
+
+    def _read_messages(self) -> None:
         for line in sys.stdin:
             try:
                 m = json.loads(line)
@@ -98,7 +107,19 @@ class Node:
                 self._dispatch(m)
 
     def _dispatch(self, m: Message) -> None:
-        threading.Thread(target=self._handle, args=(m,)).start()
+        """Passes a message to an idle thread, or else to a new one. Starting a thread costs more than most handlers."""
+        if self._idle:  # no other thread removes an inbox
+            self._idle.pop().put(m)
+            return
+        inbox: "queue.SimpleQueue[Optional[Message]]" = queue.SimpleQueue()
+        inbox.put(m)
+        self._inboxes.append(inbox)
+        threading.Thread(target=self._work, args=(inbox,)).start()
+
+    def _work(self, inbox: "queue.SimpleQueue[Optional[Message]]") -> None:
+        while (m := inbox.get()) is not None:
+            self._handle(m)
+            self._idle.append(inbox)
 
     def _handle(self, m: Message) -> None:
         kind = m["body"].get("type")

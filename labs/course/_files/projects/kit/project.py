@@ -65,7 +65,7 @@ class Cluster(Node):
         """Returns a decorator that registers the handler of a message type. Use it in start. The handler takes the sender
         and the body. It returns the reply, returns None for no reply, or raises Error. Any other exception ends the node.
 
-        Each call runs in its own thread. With inline, it runs in the thread that reads messages. That is cheaper, but
+        Calls run concurrently in threads. With inline, they run in the thread that reads messages. That is cheaper, but
         the handler must not wait for a message."""
 
         def register(f: RequestHandler) -> RequestHandler:
