@@ -40,6 +40,13 @@ func languages() []language {
 	}
 }
 
+// HowToGrade returns the start of a handout's section on grading.
+func (language) HowToGrade() string {
+	return "Run this command in this folder. It prints your points, and a command that repeats each failure:\n\n" +
+		"    lab grade assignment.yaml --public --trust\n\n" +
+		"Your teacher's grade also uses secret seeds, which can find rarer bugs."
+}
+
 func goHelpers() map[string][]byte {
 	return map[string][]byte{"node.go": text("node.go"), "go.mod": []byte(goMod)}
 }

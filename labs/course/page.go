@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"faultlab/labs"
@@ -101,23 +102,17 @@ func (p page) Points() string {
 		if t.Points.Sum() == 0 {
 			points = []string{"none; a violation costs those of the search"}
 		}
-		condition := ""
-		if t.Needs != "" {
-			condition = "; needs " + t.Needs
-		}
-		if len(t.Requires) > 0 {
-			condition += "; requires " + strings.Join(t.Requires, ", ")
-		}
 		faults := strings.Join(t.Nemesis, ",")
 		if t.Plan != "" {
 			faults = t.Plan
 		}
-		fmt.Fprintf(&b, "| %s | `%s` | %s%s |\n", t.Name, faults, strings.Join(points, ", "), condition)
+		fmt.Fprintf(&b, "| %s | `%s` | %s |\n", t.Name, faults, strings.Join(points, ", "))
 	}
 	search := p.assignment.Search
-	fmt.Fprintf(&b, "| search | `%s` | %d, if no run violates %s; requires %s |\n", strings.Join(search.Faults, "`, `"),
-		search.Points, strings.Join(search.Guarantees, ", "), strings.Join(search.Requires, ", "))
-	b.WriteString("\n`guide.md` explains how runs earn these points.\n")
+	fmt.Fprintf(&b, "| search | `%s` | %d, if no run violates %s |\n", strings.Join(search.Faults, "`, `"),
+		search.Points, strings.Join(search.Guarantees, ", "))
+	b.WriteString("\n" + p.dependencies())
+	b.WriteString("\n`guide.md` explains how runs earn these points, and has the command for each task.\n")
 	if slices.ContainsFunc(search.Tasks(), func(t grade.Task) bool { return t.Nodes == 5 }) {
 		b.WriteString("Some runs have five nodes (`--nodes 5`), so take the members of the group from the layout.\n")
 	}
@@ -132,13 +127,57 @@ func (p page) Points() string {
 	return strings.TrimSpace(b.String())
 }
 
-// Commands returns a code block that builds the node, runs each task and each variant of the search, and grades the folder.
+// dependencies returns a list that states the fields needs and requires of the tasks and the search. Tasks with the same
+// condition share an item.
+func (p page) dependencies() string {
+	var conditions []string
+	tasks := map[string][]string{} // by condition
+	add := func(task, condition string) {
+		if tasks[condition] == nil {
+			conditions = append(conditions, condition)
+		}
+		tasks[condition] = append(tasks[condition], task)
+	}
+	addRequired := func(task string, ids []string) {
+		for _, id := range ids {
+			add(task, id+" holds in at least one run of any task")
+		}
+	}
+	for _, t := range p.assignment.Tasks {
+		if t.Points.Sum() == 0 {
+			continue
+		}
+		if t.Needs != "" {
+			add(strconv.Quote(t.Name), t.Needs+" holds in the same runs")
+		}
+		addRequired(strconv.Quote(t.Name), t.Requires)
+	}
+	addRequired("the search", p.assignment.Search.Requires)
+	var b strings.Builder
+	for _, condition := range conditions {
+		names := tasks[condition]
+		last := len(names) - 1
+		list := names[last]
+		if last > 0 {
+			list = strings.Join(names[:last], ", ") + " and " + list
+		}
+		fmt.Fprintf(&b, "- You earn the points of %s only if %s.\n", list, condition)
+	}
+	return b.String()
+}
+
+// Commands returns a code block that builds the node, and runs each task and each variant of the search.
 func (p page) Commands() string {
 	var lines []string
 	if p.Build != "" {
 		lines = append(lines, p.Build)
 	}
+	previous := ""
 	for _, t := range slices.Concat(p.assignment.Tasks, p.assignment.Search.Tasks()) {
+		if t.Name != previous {
+			lines = append(lines, "# "+t.Name)
+		}
+		previous = t.Name
 		line := fmt.Sprintf("lab run %s --stage %d %s", p.stage.design, p.stage.number, p.Bin)
 		flag := func(name string, value any, set bool) {
 			if set {
@@ -156,7 +195,6 @@ func (p page) Commands() string {
 		flag("seeds", 10, len(t.Points) == 0)
 		lines = append(lines, line)
 	}
-	lines = append(lines, "lab grade assignment.yaml --public --trust")
 	return "    " + strings.Join(lines, "\n    ")
 }
 
