@@ -25,7 +25,7 @@ func protocol() []labs.Endpoint {
 		standard.Endpoint("Returns the result of a job for some vertices. Until the job ends, the reply is `running`.",
 			graph.Result{Job: "j5", Of: []int{31}}, graph.Values{At: 920, Steps: 9, Values: [][]int64{{12}}}, graph.Running{Job: "j5", At: 920}),
 		standard.Operation("Moves a community to another shard (`--nemesis ops:move`).",
-			graph.Move{Community: 3, To: "s2"}),
+			graph.Move{Community: 3, To: "B1"}),
 		standard.Operation("Checkpoints the running job at the start of its next step (`--nemesis ops:checkpoint`).",
 			graph.Checkpoint{}),
 	}, standard.GroupOperations()...)

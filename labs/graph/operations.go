@@ -31,7 +31,7 @@ var operations = append(labs.Administered(graph.Groups),
 			return graph.Move{Community: n, To: to}
 		},
 	}, labs.Operation{
-		Kind: "ops", Name: "checkpoint", About: "checkpoint the running job after its next superstep",
+		Kind: "ops", Name: "checkpoint", About: "checkpoint the running job at the start of its next superstep",
 		Takes: 3 * time.Second,
 		Aims:  func(nodes.Topology) []nemesis.Aim { return []nemesis.Aim{{Group: graph.Jobs}} },
 		Ask:   coordinator,
