@@ -191,9 +191,9 @@ func (f *facts) shown(i int) history.Result {
 	return history.Passed("the dashboard is correct")
 }
 
-// due reports whether the history justifies that operation op refused the query b with the reason why. For too_few, it
-// checks only that the window may still have been retained; P4 checks the size of the cohort. No reason other than the
-// four below is justified, because these queries are valid.
+// due reports whether the history justifies the refusal of query b with the reason why. op is the index of the refused
+// operation. For too_few, due checks only that the window may still have been retained; P4 checks the size of the
+// cohort. The queries are valid, so only the four reasons below can be justified.
 func (f *facts) due(why string, b *answer, op int) bool {
 	switch why {
 	case a.WhyBudget:

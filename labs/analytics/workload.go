@@ -154,8 +154,8 @@ func (w *workload) report(c *labs.Client, x *app) any {
 // turn reports whether it is a region's turn to send secret-shared reports in a window.
 func turn(region string, window int) bool { return window > 0 && window%3 == int(region[0])%3 }
 
-// next returns the names of the next n users who report. One call in 8 first steps back by n, so that some users report
-// twice.
+// next returns the names of the next n users who send reports. With probability 1/8, it first moves the app's position
+// in its list of users back by n, so that some users report twice.
 func (w *workload) next(c *labs.Client, x *app, n int) (users []string) {
 	mine := people / 6
 	if c.Rand.IntN(8) == 0 {

@@ -117,8 +117,8 @@ func (f *facts) planAt(region, service string, at time.Duration) (last p.Plan) {
 	return last
 }
 
-// roomy returns a region, other than the first argument, that had room for a replica of the given size at every 250 ms
-// between from and to. It returns "" if there is none.
+// roomy returns a region that had capacity for a replica of the given size throughout from..to, sampled every 250 ms.
+// The parameter not names a region to exclude. roomy returns "" if no region qualifies.
 func (f *facts) roomy(not string, from, to time.Duration, size int) string {
 	for _, region := range f.layout.Regions {
 		had := region != not

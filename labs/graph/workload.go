@@ -229,8 +229,8 @@ func (w *workload) ends(c *labs.Client) (labs.Request, bool) {
 	return w.look(c, []graph.Near{{Of: all[n], Hops: 1}, {Of: all[n], Hops: 1, Back: true}, {Of: all[n], Hops: 2 + n%7/6}}[w.final[c.ID]%3]), true
 }
 
-// look returns the request for a query. The client waits long enough for a node to reply not_now, and then tries the next
-// node.
+// look returns the request for a neighbour query. Its timeout per node exceeds [graph.ReadTimeout], so that a node has
+// time to reply not_now. The client tries the next node only if no reply arrives.
 func (w *workload) look(c *labs.Client, b graph.Near) labs.Request {
 	r := labs.Near(w.t, c, b)
 	r.Wait = graph.ReadTimeout + 100*time.Millisecond

@@ -147,8 +147,9 @@ func (f *facts) token(i int, in identity.Token) {
 	}
 }
 
-// exchanged records operation i, a token exchange, and the token that it returned. It ignores an exchange whose subject
-// token was never issued.
+// exchanged records the token that operation i returned, if any. The operation is a token exchange. If its subject
+// token is a SAML assertion, exchanged also records the attempt to redeem the assertion. It ignores an exchange whose
+// subject token was never issued.
 func (f *facts) exchanged(i int, in identity.Exchange) {
 	subject := f.tokens[plain(in.SubjectToken)]
 	if subject == nil {

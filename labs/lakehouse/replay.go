@@ -40,8 +40,9 @@ func (r *replayer) advance(to uint64) {
 	}
 }
 
-// reconcile applies each commit with an unknown outcome whose effect op shows. op is a query that lists both tables at
-// the current snapshot. Any other difference remains, so op still fails the comparison with the oracle.
+// reconcile resolves commits with an unknown outcome from the result of op, a query that lists both tables at snapshot
+// r.at. If the result shows the effect of such a commit, reconcile applies that effect to the oracle's tables. Any
+// other difference between the result and the tables remains, so op still fails the comparison with the oracle.
 func (r *replayer) reconcile(op *history.Op) {
 	shown := map[string][]int64{}
 	shown["sales"], _ = listed(op, "1")

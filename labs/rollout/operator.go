@@ -102,8 +102,8 @@ func freezes(c *labs.Client) any {
 	return nil
 }
 
-// meddles is an operator whose requests should usually be refused: it rolls back and starts version 1, the oldest
-// version that a cluster starts with. It returns nil if no request is due.
+// meddles returns the next request of an operator whose requests should usually be refused, or nil if no request is
+// due. The operator alternates between a Rollback and a Start of version 1, the oldest of a cluster's initial versions.
 func meddles(c *labs.Client) any {
 	switch c.Number % 300 {
 	case 100:

@@ -64,7 +64,7 @@ func (m *machine) Start(env nodes.Env) {
 
 func sorted[K cmp.Ordered, T any](m map[K]T) []K { return slices.Sorted(maps.Keys(m)) }
 
-// newest returns the last most elements of all, or the whole slice if it is shorter.
+// newest returns the longest suffix of the slice whose length does not exceed the parameter most.
 func newest[T any](all []T, most int) []T { return all[max(0, len(all)-most):] }
 
 // ask requests the current plans for a machine with an empty disk, and retries until it gets them. The request goes
