@@ -53,7 +53,11 @@ func TestStopLastsUntilTheExitAndDelaysLaterFaults(t *testing.T) {
 		{stop + ", for: 8s, until_exit: true}", "0s stop a; 8s boot a", 0},
 		{
 			"{kind: rolling-restart, nodes: [a, b], at: 0s, for: 5s, until_exit: true}",
-			"0s stop a; 5s boot a; 6s stop b; 11s boot b", 6 * time.Second,
+			"0s stop a; 5s boot a; 6s stop b; 11s boot b", 7 * time.Second,
+		},
+		{
+			"{kind: rolling-restart, nodes: [a], at: 0s, for: 2s, until_exit: true}, " + pause,
+			"0s stop a; 5s boot a; 7.001s pause b; 8.001s resume b", 4 * time.Second,
 		},
 		{"{kind: rolling-restart, nodes: [a], at: 0s, for: 2s}", "0s stop a; 2s cut short a; 2s boot a", 0},
 		{"{kind: deploy, at: 0s, for: 2s, until_exit: true}", "0s stop a; 5s boot a", 3 * time.Second},
@@ -64,6 +68,25 @@ func TestStopLastsUntilTheExitAndDelaysLaterFaults(t *testing.T) {
 		if got != c.want || active || (delay-c.delay).Abs() > waitStep {
 			t.Errorf("%s: got %q with a delay of %s, want %q", c.faults, got, delay, c.want)
 		}
+	}
+}
+
+// A neverReady is a cluster whose nodes never pass their health checks.
+type neverReady struct{ *composed }
+
+func (neverReady) Readiness(nodes.ID) (func() bool, func()) {
+	return func() bool { return false }, func() {}
+}
+
+func TestRollingRestartGivesUpOnALastNodeThatIsNeverReady(t *testing.T) {
+	c, g := neverReady{newComposed()}, services("a b")
+	target := c.target()
+	target.Cluster, target.Ground = c, g
+	s := planned(t, g, "[{kind: rolling-restart, nodes: [a], at: 0s, for: 2s, until_exit: true}]")
+	p := Play(t.Context(), target, s, 0, func(int, Window) {})
+	c.run(time.Minute)
+	if active, delay := p.Stopping(); active || (2*time.Second+delay-readyWait).Abs() > waitStep {
+		t.Errorf("the fault is active: %t, with a delay of %s", active, delay)
 	}
 }
 

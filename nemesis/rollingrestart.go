@@ -49,6 +49,7 @@ type rollout struct {
 	boot          func(context.Context) error // the node that was stopped last
 	cancel        func()                      // its health checks
 	restarting    bool                        // a node has its turn, and has not been booted yet
+	starting      bool                        // the last node has been booted, and is not ready yet
 	booted        time.Duration               // when the last node was booted
 	healed        bool
 	err           error
@@ -76,9 +77,10 @@ func roll(ctx context.Context, t Target, f Fault) (func(context.Context) error, 
 	}, Strike{Nodes: ids, Took: true, late: late, unfinished: r.unfinished}, nil
 }
 
-// unfinished reports whether a node is still stopping, or the next node may still get its turn.
+// unfinished reports whether a node is still stopping, or may still become ready. The last node counts too, because a
+// later fault would otherwise send its stop signal to a program that has no handler yet.
 func (r *rollout) unfinished() bool {
-	return !r.healed && r.err == nil && (r.restarting || len(r.left) > 0 && r.Now() < r.booted+readyWait)
+	return !r.healed && r.err == nil && (r.restarting || r.starting && r.Now() < r.booted+readyWait)
 }
 
 // next restarts the next node. An HTTP server gets its stop signal during a request, if one comes soon.
@@ -112,11 +114,13 @@ func (r *rollout) next(ctx context.Context) {
 		r.when(func() bool { return !r.cluster.Stopping(id) }, func() {
 			r.err = r.boot(ctx)
 			r.boot = noHeal
-			r.restarting, r.booted = false, r.Now()
+			r.restarting, r.starting = false, true
+			r.booted = r.Now()
 			ready, cancel := r.cluster.Readiness(id)
 			r.cancel = cancel
 			r.when(ready, func() {
 				cancel()
+				r.starting = false
 				r.next(ctx)
 			})
 		})
