@@ -30,7 +30,7 @@ func (run *Run) breakage() (history.Verdict, string) {
 	if run.tooManyCrashes() && !b.RuntimeLimit { // "was stopped" says so already
 		text += ", so the run ended early"
 	}
-	text += doubt
+	text += run.killedStopBefore(b.At) + doubt
 	if b.Advice != "" {
 		text += "; " + b.Advice
 	}

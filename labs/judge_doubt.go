@@ -1,9 +1,12 @@
 package labs
 
 import (
+	"fmt"
 	"slices"
+	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/stops"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -52,6 +55,7 @@ func (run *Run) withDoubt(g Guarantee, r history.Result) history.Result {
 		return r
 	}
 	safety, evident := g.Safety(), run.evidentAt(Judged{g, r})
+	r.Reason += run.killedStopBefore(evident)
 	doubt := run.doubt(func(c nodes.UnsupportedCall) bool {
 		if safety {
 			return c.Critical && c.At <= evident
@@ -70,6 +74,20 @@ func (run *Run) withDoubt(g Guarantee, r history.Result) history.Result {
 		r.Reason += doubt
 	}
 	return r
+}
+
+// killedStopBefore returns a clause about the last graceful stop that ended in SIGKILL up to that time, or "". Such a kill
+// is a likely cause of a failure, but does not excuse it.
+func (run *Run) killedStopBefore(at time.Duration) string {
+	if run.History == nil {
+		return ""
+	}
+	for _, e := range slices.Backward(run.History.Events) {
+		if kill, isKill := e.Event.(stops.Kill); isKill && e.At <= at {
+			return fmt.Sprintf("; at %s, %s", history.Seconds(e.At), kill.Clause(e.Node))
+		}
+	}
+	return ""
 }
 
 // doubtOfActions returns the clause that doubts a violation of g if a person has broken an assumption of the checkers,

@@ -10,6 +10,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/gateway"
+	"faultlab/internal/stops"
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/client"
 	"faultlab/labs/compose/internal/sdk"
@@ -65,10 +66,10 @@ func (c *simulated) watchDrain(id nodes.ID, grace time.Duration) {
 	})
 }
 
-// addDrains adds the warning of stops that were cut short, and the guarantee G1 if the file has x-lab.drains.
+// addDrains adds the warning of stops that ended in SIGKILL, and the guarantee G1 if the file has x-lab.drains.
 func (d description) addDrains(lab *labs.Lab) {
-	lab.System.Bodies = append(lab.System.Bodies, stopCutShort{})
-	lab.Warnings = append(lab.Warnings, cutShortWarnings)
+	lab.System.Bodies = append(lab.System.Bodies, stops.StopCutShort{}, stops.GraceExpired{})
+	lab.Warnings = append(lab.Warnings, killedStopWarnings)
 	if len(d.Settings.Drains) == 0 {
 		return
 	}
@@ -105,11 +106,11 @@ func (d description) addDrains(lab *labs.Lab) {
 }
 
 func (d description) checkDrains(h *history.History) history.Result {
-	stops, accepted, excused, opaque := 0, 0, 0, ""
+	signals, accepted, excused, opaque := 0, 0, 0, ""
 	for _, e := range h.Events {
 		switch event := e.Event.(type) {
 		case stopSignaled:
-			stops++
+			signals++
 			accepted += event.Accepted
 			if event.Opaque {
 				opaque = e.Node
@@ -123,11 +124,11 @@ func (d description) checkDrains(h *history.History) history.Result {
 			excused++
 		}
 	}
-	r := history.Passed("%s came during %s", judging.Count(stops, "stop signal"), judging.Count(accepted, "request"))
+	r := history.Passed("%s came during %s", judging.Count(signals, "stop signal"), judging.Count(accepted, "request"))
 	switch {
 	case opaque != "":
 		return history.Doubted("%s%s; remove it from x-lab.drains", opaque, gateway.NotPlain)
-	case stops == 0:
+	case signals == 0:
 		return history.Skipped("no such service got a stop signal after it had received a request")
 	case excused > 0:
 		r.Reason += fmt.Sprintf("; faults excused %s", judging.Count(excused, "dropped request"))

@@ -79,7 +79,7 @@ func (c *simulated) stopSettings(id nodes.ID) (signal string, grace time.Duratio
 	service := c.system.file.Project.Services[string(id)]
 	signal, grace = cmp.Or(service.StopSignal, c.system.simulation.plans[id].stopSignal, "SIGTERM"), usualGrace
 	if service.StopGracePeriod != nil {
-		grace = time.Duration(*service.StopGracePeriod)
+		grace = time.Duration(*service.StopGracePeriod).Truncate(time.Second) // as Compose does
 	}
 	return signal, grace
 }

@@ -59,7 +59,8 @@ func TestG1WatchesAStopUntilTheProcessHasEnded(t *testing.T) {
 	} {
 		run := mustSimulate(t, loadDrain(t, settings), 4*time.Second, "rolling-restart:api")
 		g1 := drainResult(run)
-		if (g1.Verdict == history.Fail) != (want != "") || want == "" && run.Verdict != history.Pass || len(run.Warnings) > 0 {
+		warnsRightly := (len(run.Warnings) > 0) == strings.Contains(want, "stop_grace_period")
+		if (g1.Verdict == history.Fail) != (want != "") || want == "" && run.Verdict != history.Pass || !warnsRightly {
 			t.Errorf("%q: the run is %s (%s) with the warnings %v, and G1 says: %s", settings, run.Verdict, run.Reason, run.Warnings, g1.Reason)
 		}
 		expectText(t, g1.Reason, want)
@@ -84,8 +85,34 @@ func TestRunReportsAStopThatItsPlanCutShort(t *testing.T) {
 	if run.Verdict != history.Fail || drainResult(run).Verdict != history.Pass {
 		t.Errorf("the run is %s, and G1 says: %s", run.Verdict, drainResult(run).Reason)
 	}
-	expectText(t, fmt.Sprint(run.Warnings), "a fault ended during the graceful stop of api", "the fault rolling-restart killed it")
+	const kill = "lab killed api with SIGKILL during a graceful stop, because the fault ended"
+	expectText(t, fmt.Sprint(run.Warnings), kill, "the fault rolling-restart killed it")
+	expectText(t, run.Violations()[0].Reason, kill)
 	expectText(t, logOf(run, "api"), cutShortNote)
+}
+
+// The server saves its set 1.2 s after the signal. Compose rounds the grace period down to 1 s.
+func TestRunReportsAStopThatOutlastsItsGracePeriod(t *testing.T) {
+	stop := nemesis.Fault{Kind: "kill", Graceful: true, Nodes: []nodes.ID{"api"}, For: 2 * time.Second}
+	again := stop
+	again.At = 3 * time.Second
+	s := loadDrain(t, "work=0s linger=1200ms grace=1900ms")
+	run := playPlan(t, s, 6*time.Second, nemesis.Schedule{stop, again})
+	if run.Verdict != history.Fail || len(run.Warnings) != 1 || run.Warnings[0].Cases != 2 {
+		t.Fatalf("the run is %s, with the warnings %v", run.Verdict, run.Warnings)
+	}
+	const kill = "lab killed api with SIGKILL during a graceful stop, because it did not exit within its stop_grace_period of 1s"
+	expectText(t, run.Warnings[0].Clause, kill)
+	expectText(t, run.Violations()[0].Reason, kill)
+
+	// A crash names the kill only if it follows the kill.
+	for at, want := range map[time.Duration]bool{0: false, run.History.End: true} {
+		run.Broken = []*nodes.Broken{{Node: "api", At: at, What: "panic"}}
+		run.Judge(s.Lab())
+		if strings.Contains(run.Reason, kill) != want {
+			t.Errorf("a crash at %s has the reason %q", at, run.Reason)
+		}
+	}
 }
 
 func TestPauseExcusesADropOnlyIfItCouldHaveCausedIt(t *testing.T) {

@@ -3,17 +3,16 @@ package compose
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
+	"faultlab/internal/stops"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
 
-// This file has the graceful stops of containers, and reports the stops of both runtimes that a fault cut short.
-
-// stopCutShort is the event that a fault ended while the service was still stopping, so that lab killed the service.
-type stopCutShort struct{}
+// This file has the graceful stops of containers, and reports the stops of both runtimes that ended in SIGKILL.
 
 const cutShortNote = "the fault ended before the program had stopped, so it is killed"
 
@@ -24,14 +23,14 @@ func (c *cluster) Stop(_ context.Context, id nodes.ID) error { return c.Terminat
 func (c *cluster) CutShort(id nodes.ID) {
 	c.note(id, cutShortNote)
 	if c.observer != nil {
-		c.observer.Event(c.Now(), id, stopCutShort{})
+		c.observer.Event(c.Now(), id, stops.StopCutShort{})
 	}
 }
 
 // CutShort records that a service is about to be killed during its graceful stop.
 func (c *simulated) CutShort(id nodes.ID) {
 	c.note(id, cutShortNote)
-	c.output.Event(c.Now(), id, stopCutShort{})
+	c.output.Event(c.Now(), id, stops.StopCutShort{})
 }
 
 // Readiness starts to wait until a service is ready, by the rules of start-up.
@@ -42,25 +41,24 @@ func (c *cluster) Readiness(id nodes.ID) (ready func() bool, cancel func()) {
 	return passed.Load, cancel
 }
 
-// cutShortWarnings returns a warning for each service whose graceful stop a fault has cut short.
-func cutShortWarnings(run *labs.Run) (warnings []labs.Warning) {
-	var services []string
-	times := map[string][]string{}
+// killedStopWarnings returns a warning for each service whose graceful stops ended in SIGKILL, and for each cause.
+func killedStopWarnings(run *labs.Run) (warnings []labs.Warning) {
 	for _, e := range run.History.Events {
-		if e.Event != (stopCutShort{}) {
+		kill, isKill := e.Event.(stops.Kill)
+		if !isKill {
 			continue
 		}
-		if times[e.Node] == nil {
-			services = append(services, e.Node)
+		clause := kill.Clause(e.Node)
+		i := slices.IndexFunc(warnings, func(w labs.Warning) bool { return w.Clause == clause })
+		if i < 0 {
+			i = len(warnings)
+			detail := fmt.Sprintf("first at %s; %s", judging.Seconds(e.At), kill.Remedy())
+			warnings = append(warnings, labs.Warning{Clause: clause, Detail: detail})
 		}
-		times[e.Node] = append(times[e.Node], judging.Seconds(e.At).Text)
+		warnings[i].Cases++
 	}
-	for _, name := range services {
-		warnings = append(warnings, labs.Warning{
-			Clause: "a fault ended during the graceful stop of " + name + ", so lab killed it before its stop_grace_period ended",
-			Detail: fmt.Sprintf("%s, first at %s; raise the fault's for, or set until_exit in the plan",
-				judging.Count(len(times[name]), "time"), times[name][0]),
-		})
+	for i, w := range warnings {
+		warnings[i].Detail = fmt.Sprintf("%s, %s", judging.Count(w.Cases, "time"), w.Detail)
 	}
 	return warnings
 }

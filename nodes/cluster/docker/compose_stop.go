@@ -9,6 +9,7 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"faultlab/internal/stops"
 	"faultlab/nodes"
 )
 
@@ -63,13 +64,9 @@ func (c *Compose) terminate(ctx context.Context, s *service) error {
 func (c *Compose) stopSettings(ctx context.Context, s *service) (signal string, grace time.Duration, err error) {
 	seen, err := c.engine.api.ContainerInspect(ctx, s.container, client.ContainerInspectOptions{})
 	config := valueOf(seen.Container.Config)
-	switch {
-	case s.config.StopGracePeriod != nil: // the container has only whole seconds
-		grace = time.Duration(*s.config.StopGracePeriod)
-	case config.StopTimeout != nil && *config.StopTimeout >= 0:
+	grace = usualGrace
+	if config.StopTimeout != nil && *config.StopTimeout >= 0 { // stop_grace_period, rounded down as Compose does
 		grace = time.Duration(*config.StopTimeout) * time.Second
-	default:
-		grace = usualGrace
 	}
 	return cmp.Or(config.StopSignal, "SIGTERM"), grace, err
 }
@@ -88,6 +85,7 @@ func (c *Compose) killAfter(grace time.Duration, s *service, p *process) {
 		return
 	}
 	c.log(s, "the program did not stop within "+grace.String()+", so it is killed")
+	c.Report(s.id, stops.GraceExpired{Grace: grace})
 	ctx, cancel := uninterrupted(c.lifetime)
 	defer cancel()
 	if err := c.kill(ctx, s); err != nil {

@@ -3,7 +3,9 @@ package docker_test
 import (
 	"slices"
 	"testing"
+	"time"
 
+	"faultlab/internal/stops"
 	"faultlab/nodes/cluster/docker"
 )
 
@@ -25,7 +27,8 @@ services:
 	must(t, s.Terminate("deaf"))
 	s.until("both services have stopped", func() bool {
 		return !s.Stopping("slow") && !s.Stopping("deaf") && slices.Contains(s.log, "slow: saved") &&
-			slices.Contains(s.log, "deaf: lab: the program did not stop within 1.5s, so it is killed")
+			slices.Contains(s.log, "deaf: lab: the program did not stop within 1s, so it is killed") &&
+			slices.Equal(s.expired, []stops.GraceExpired{{Grace: time.Second}})
 	})
 	if s.Running("slow") || s.Running("deaf") || len(s.exits) > 0 {
 		t.Errorf("a service was restarted, or its exit was reported: %v", s.exits)

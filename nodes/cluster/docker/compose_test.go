@@ -17,6 +17,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/loader"
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"faultlab/internal/stops"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
@@ -77,12 +78,16 @@ func loadProject(t testing.TB, dir, text string) *types.Project {
 // A stack is a running project, and its observer.
 type stack struct {
 	*docker.Compose
-	t     *testing.T
-	log   []string // "service: line"
-	exits []docker.Exited
+	t       *testing.T
+	log     []string // "service: line"
+	exits   []docker.Exited
+	expired []stops.GraceExpired
 }
 
 func (s *stack) Event(_ time.Duration, _ nodes.ID, event any) {
+	if expired, is := event.(stops.GraceExpired); is {
+		s.expired = append(s.expired, expired)
+	}
 	if exit, is := event.(docker.Exited); is {
 		s.exits = append(s.exits, exit)
 	}

@@ -50,7 +50,7 @@ func (d definition) audit(s settings, h *history.History) audit {
 // judgeAudit completes the verdict of an audit. Unlike the audit, it depends on the consistency model.
 func (d definition) judgeAudit(s settings, h *history.History, a audit) history.Result {
 	if a.result.Verdict == history.Fail && d.allowsLate(s) {
-		a.result.Reason += s.waitAdvice()
+		a.result.Reason += s.waitAdvice(h)
 	}
 	return s.timed(a.result, h, a.lacking)
 }

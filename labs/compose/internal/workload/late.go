@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/stops"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 )
@@ -122,8 +123,10 @@ func (s settings) timed(r history.Result, h *history.History, lacking *history.O
 }
 
 // waitAdvice returns the end of the reason for a loss. In real time lab waits only briefly, so it names the setting.
-func (s settings) waitAdvice() string {
-	if s.Simulated {
+// It does not if a graceful stop ended in SIGKILL, because the failure then names that likelier cause.
+func (s settings) waitAdvice(h *history.History) string {
+	killed := func(e history.Event) bool { _, is := e.Event.(stops.Kill); return is }
+	if s.Simulated || slices.ContainsFunc(h.Events, killed) {
 		return ""
 	}
 	return fmt.Sprintf("; if a write can take more than %s to appear, raise x-lab.options.settle", judging.Limit(s.settle()))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/stops"
 	"faultlab/labs"
 )
 
@@ -52,6 +53,14 @@ func TestALateWriteIsNotLost(t *testing.T) {
 		if run.History.End > 20*time.Second {
 			t.Errorf("%s: nothing was missing, but the run lasted %s", name, run.History.End)
 		}
+	}
+}
+
+func TestLossAfterAKilledStopDoesNotSuggestALongerWait(t *testing.T) {
+	killed := &history.History{Events: []history.Event{{Node: "a", Event: stops.GraceExpired{Grace: time.Second}}}}
+	var s settings
+	if s.waitAdvice(killed) != "" || s.waitAdvice(&history.History{}) == "" {
+		t.Errorf("the advice is %q after a kill, and %q otherwise", s.waitAdvice(killed), s.waitAdvice(&history.History{}))
 	}
 }
 

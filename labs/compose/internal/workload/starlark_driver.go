@@ -192,7 +192,7 @@ func (s settings) timedPolls(c checker.Checker) checker.Checker {
 			previous[key] = op
 		}
 		if r.Verdict == history.Fail && repeated {
-			r.Reason += s.waitAdvice()
+			r.Reason += s.waitAdvice(h)
 		}
 		return s.timed(r, h, lacking)
 	})

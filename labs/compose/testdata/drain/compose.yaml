@@ -4,6 +4,7 @@ services:
     environment: {WORK: "${work}", LINGER: "${linger}", DRAIN: "${drain}"}
     volumes: ["data:/data"]
     restart: always
+    stop_grace_period: ${grace}
   bystander: {x-lab-go: ./server}
 volumes: {data: {}}
 
@@ -14,4 +15,4 @@ x-lab:
   timeout: 25s
   nodes: [api]
   drains: [api]
-  set: {work: 300ms, linger: 0s, drain: 30s}
+  set: {work: 300ms, linger: 0s, drain: 30s, grace: 10s}
