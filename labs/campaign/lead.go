@@ -77,6 +77,7 @@ type Campaign struct {
 	Skipped     []string `json:"skipped,omitempty"`     // see labs.Sum
 
 	MissedFaults []string `json:"missed_faults,omitempty"` // see labs.Sum.MissedFaults
+	Services     bool     `json:"services,omitempty"`      // see labs.Traits
 
 	Warnings       map[string]int `json:"warnings,omitempty"`        // see labs.Sum
 	WarningCases   map[string]int `json:"warning_cases,omitempty"`   // see labs.Sum
@@ -99,6 +100,7 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	c.Doubted, c.Unsupported = sum.Doubted(), sum.Unsupported
 	c.Skipped = sum.Skipped
 	c.MissedFaults = sum.MissedFaults()
+	c.Services = lab.Traits(labs.Options{}).Services
 	c.Warnings = maps.Clone(sum.Warnings)
 	c.CommonWarnings = sum.CommonWarnings
 	c.WarningCases = sum.WarningCases

@@ -67,18 +67,24 @@ func checkCommand(words []string) error {
 }
 
 // addCommand configures the lab for the user's command, if there is one. The command generates the load, and its exit
-// status decides the only guarantee.
+// status decides the main guarantee.
 func (d description) addCommand(lab *labs.Lab) {
 	if len(d.Command) == 0 {
 		return
 	}
 	lab.Job, lab.Defaults.WarmUp, lab.Defaults.Calm = startCommand, time.Millisecond, commandCalm
 	lab.System.Bodies = append(lab.System.Bodies, commandExit{})
-	lab.Guarantees = func(nodes.Topology) []labs.Guarantee {
-		return []labs.Guarantee{{
-			ID: "C1", Name: "command-succeeds", Required: true, Statement: "The command exits with status 0 while faults are injected.",
-			Under: sdk.AllFaults(), Checker: checker.Func(judgeCommand),
-		}}
+	g := labs.Guarantee{
+		ID: "C1", Name: "command-succeeds", Required: true,
+		Statement: "The command exits with status 0 while faults are injected.",
+		Under:     sdk.AllFaults(), Checker: checker.Func(judgeCommand),
+	}
+	others := lab.Guarantees
+	lab.Guarantees = func(t nodes.Topology) []labs.Guarantee {
+		if others == nil {
+			return []labs.Guarantee{g}
+		}
+		return append([]labs.Guarantee{g}, others(t)...)
 	}
 }
 

@@ -17,7 +17,27 @@ import (
 // This file has the warnings about the services and their settings.
 
 func (d description) addWarnings(lab *labs.Lab) {
-	lab.Warnings = append(lab.Warnings, d.suspectJobs, d.missedDependencies, d.ignoredSettings)
+	lab.Warnings = append(lab.Warnings, d.suspectJobs, d.missedDependencies, d.ignoredSettings, d.uncheckedClaims)
+}
+
+// uncheckedClaims warns of the fields of x-lab whose checks need a workload, if the run has none.
+func (d description) uncheckedClaims(*labs.Run) []labs.Warning {
+	var fields []string
+	for name, declared := range map[string]bool{
+		"consistency": d.Settings.Consistency != "", "every_node": d.Settings.EveryNode,
+		"failover_within": d.Settings.FailoverWithin > 0, "quorums": len(d.Settings.Quorums) > 0,
+		"recover_within": d.Settings.RecoverWithin > 0,
+	} {
+		if declared {
+			fields = append(fields, "x-lab."+name)
+		}
+	}
+	if !d.FaultsOnly || len(fields) == 0 {
+		return nil
+	}
+	slices.Sort(fields)
+	clause := "the checks of " + strings.Join(fields, ", ") + " are not judged, because the run has no workload"
+	return []labs.Warning{{Clause: clause, IfAllRuns: true}}
 }
 
 // suspectJobs warns of each service that lab took for a finished job, although a fault may have caused its exit.

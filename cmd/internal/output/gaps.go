@@ -11,44 +11,52 @@ import (
 	"faultlab/labs"
 )
 
-// gaps are the parts of a test that a pass left out. Any other verdict has no gaps.
+// gaps are the parts of a test that a pass left out. For a compose file, they include the unjudged checks of any tier and
+// with any verdict, because the user has declared those checks.
 type gaps struct {
-	unjudged []row    // guarantees, of which only the id, the name and the reason are set
+	unjudged []row    // checks that no run judged
 	faults   []string // that were scheduled and hit nothing
 }
 
-func (r Run) gaps() (g gaps) {
-	if r.Run.Verdict != history.Pass {
-		return g
+// gapsOf returns the gaps of a result with the verdict v. unjudged has all checks that no run judged.
+func gapsOf(v history.Verdict, services bool, unjudged []row, missed []string) (g gaps) {
+	if v == history.Pass {
+		g = gaps{ofTier(unjudged, labs.TierGuarantee), missed}
 	}
-	for _, j := range r.Run.Judged {
-		if j.Tier == labs.TierGuarantee && j.Verdict == history.NotJudged {
-			g.unjudged = append(g.unjudged, row{id: j.ID, name: j.Name, reason: j.Reason})
-		}
+	if services {
+		g.unjudged = unjudged
 	}
-	g.faults = r.Run.MissedFaults()
 	return g
+}
+
+func (r Run) gaps() gaps {
+	unjudged := slices.DeleteFunc(runRows(r.Run), func(r row) bool { return r.verdict != history.NotJudged })
+	return gapsOf(r.Run.Verdict, r.Run.Traits().Services, unjudged, r.Run.MissedFaults())
 }
 
 func (r Set) gaps() gaps {
 	if r.Set.Sum == nil {
 		return gaps{}
 	}
-	return countedGaps(r.Set.Verdict, r.Set.Guarantees, r.Set.Sum.MissedFaults())
+	return gapsOf(r.Set.Verdict, r.Set.Traits().Services, neverJudged(r.Set.Guarantees), r.Set.Sum.MissedFaults())
 }
 
-func (r campaignResult) gaps() gaps { return countedGaps(r.Verdict, r.Guarantees, r.MissedFaults) }
+func (r campaignResult) gaps() gaps {
+	return gapsOf(r.Verdict, r.Services, neverJudged(r.Guarantees), r.MissedFaults)
+}
 
-func countedGaps(v history.Verdict, counts []labs.Count, missed []string) (g gaps) {
-	if v != history.Pass {
-		return g
-	}
+func neverJudged(counts []labs.Count) (rows []row) {
 	for _, c := range counts {
-		if c.Tier == labs.TierGuarantee && c.Judged() == 0 && c.WhyNotJudged != "" {
-			g.unjudged = append(g.unjudged, row{id: c.ID, name: c.Name, reason: c.WhyNotJudged})
+		if c.Judged() == 0 && c.WhyNotJudged != "" && !c.Unmet() { // an unmet guarantee is reported as unknown
+			rows = append(rows, row{id: c.ID, name: c.Name, tier: c.Tier, reason: c.WhyNotJudged})
 		}
 	}
-	g.faults = missed
+	return rows
+}
+
+// withoutGuarantees returns the gaps that the table of results lacks without --verbose.
+func (g gaps) withoutGuarantees() gaps {
+	g.unjudged = slices.DeleteFunc(slices.Clone(g.unjudged), func(r row) bool { return r.tier == labs.TierGuarantee })
 	return g
 }
 

@@ -30,6 +30,9 @@ func markdownRun(w io.Writer, _ terminal.Screen, r Run) error {
 		p.item(r.Run.Whole, "the run as a whole", r.Run.Reason)
 	}
 	p.gaps(r.gaps())
+	for _, why := range r.Run.Skipped {
+		p.Line("- skipped: " + escape.Markdown(why))
+	}
 	p.warnings(r.Run)
 	p.paragraph(porcupineOfRun(r.Run))
 	p.caveat(unsupportedOf(r.Run), r.Run.Failed())

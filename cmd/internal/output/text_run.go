@@ -93,6 +93,7 @@ func (p *printer) cause(r Run) {
 	}
 	if !r.verbose {
 		p.tally(runRows(r.Run))
+		p.gaps(r.gaps())
 	}
 	if p.Lines > before {
 		p.gap()
@@ -159,9 +160,13 @@ func (p *printer) body(r Run, cells []labs.Availability) {
 			p.ending(r)
 		})
 	}
+	rest := g.withoutGuarantees()
+	if r.verbose {
+		rest.unjudged = nil // their rows have the reasons
+	}
 	whole := func(p *printer) {
-		p.results(rows, r.verbose, false)
-		p.gaps(gaps{faults: g.faults})
+		p.results(rest.others(rows), r.verbose, false)
+		p.gaps(rest)
 	}
 	withAvailability := func(p *printer) {
 		if whole(p); len(cells) > 0 {

@@ -69,7 +69,7 @@ func runSet(t testing.TB, lab labs.Lab, o labs.Options, seeds int, store string)
 	case set.Verdict == history.Pass:
 		t.Logf("composetest: %d of %d seeds passed, and none failed", len(set.With(history.Pass)), seeds)
 		for _, c := range set.Guarantees {
-			if c.Tier == labs.TierGuarantee && c.Judged() == 0 {
+			if c.Judged() == 0 {
 				t.Logf("composetest: %s not judged: %s", c.ID, c.WhyNotJudged)
 			}
 		}

@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// The runs have no fault that could exercise the checks, and the simulator stands in for the containers.
+func TestUnjudgedDeclarationsAppearInTheTextAndTheSummary(t *testing.T) {
+	const drains, majority = "G1 drains not judged: lab cannot see the requests", "R3 majority-serves not judged: no fault"
+	for _, c := range []struct {
+		declared, flags string
+		status          int
+		want            string
+	}{
+		{"drains: [db1]", "--nemesis none", Held, drains},
+		{"drains: [db1]", "--nemesis kill:all --set durable=no", Failed, drains},
+		{"quorums: [db1, db2, db3]", "--nemesis none", Held, majority},
+		{"quorums: [db1, db2, db3]\n  failover_within: 5s", "--nemesis none", Held, majority},
+		{"nemesis: [pause]\n  dependencies: [db2]", "--nemesis all", Held, "http"},
+	} {
+		shop(t)
+		put(t, "app/compose.yaml", shopFile+"  "+c.declared+"\n")
+		for _, line := range []string{
+			"lab run app --time 10s --rate 30 " + c.flags,
+			"lab run app --time 10s --rate 30 --seeds 2 --store set " + c.flags,
+			"lab summary set",
+		} {
+			text := typeShop(t, c.status, line+" --format text --format markdown=summary.md")
+			summary, err := os.ReadFile("summary.md")
+			if err != nil {
+				t.Fatal(err)
+			}
+			wantAll(t, text, c.want)
+			wantAll(t, strings.ReplaceAll(string(summary), `\`, ""), c.want)
+		}
+	}
+}
