@@ -47,6 +47,20 @@ func TestFindSelectsPrefixedExecutablesAndReportsIgnoredFiles(t *testing.T) {
 	}
 }
 
+func TestTheOnlyCommandOfAHarnessRunsWhateverItsPrefix(t *testing.T) {
+	for _, prefix := range prefixes {
+		commands, notes := Find(map[string]map[string]fs.FileMode{"client": {"t/" + string(prefix) + "a": 0o755}})
+		l := LineupOf(commands, 1)
+		if runs := l.First != nil || l.Last != nil || len(l.Drivers)+len(l.Anytime) > 0; !runs || len(notes) > 0 {
+			t.Errorf("%s: the lineup is %+v, and the notes are %q", prefix, l, notes)
+		}
+	}
+	commands, _ := Find(map[string]map[string]fs.FileMode{"client": {"t/first_a": 0o755, "u/anytime_a": 0o755}})
+	if len(commands) != 2 {
+		t.Errorf("beside another template, the commands are %v", commands)
+	}
+}
+
 func TestTheFirstSeedsUseEveryCommandAndLaterOnesEveryCombination(t *testing.T) {
 	commands := commandsOf("first_a first_b parallel_driver_a serial_driver_a singleton_driver_a anytime_a " +
 		"finally_a finally_b eventually_a u/anytime_b")
