@@ -126,7 +126,6 @@ func githubCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 
 func githubRegress(w io.Writer, _ terminal.Screen, r regressionResults) error {
 	p := newPrinter(w, terminal.Screen{})
-	held := 0
 	for _, v := range []history.Verdict{history.Fail, history.Undetermined} {
 		for _, t := range r.Regressions {
 			if t.Verdict == v {
@@ -137,10 +136,10 @@ func githubRegress(w io.Writer, _ terminal.Screen, r regressionResults) error {
 		}
 	}
 	for _, t := range r.Regressions {
-		if t.Verdict == history.Pass {
-			held++
+		if t.Excuse != "" {
+			p.Line(escape.Line(outcomeWord(t) + ": " + t.File + "; " + t.Excuse))
 		}
 	}
-	p.Line(fmt.Sprintf("regressions: %d of %d pass", held, len(r.Regressions)) + lowestPower(r.Regressions))
+	p.Line(r.summary())
 	return p.Err
 }

@@ -8,7 +8,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
-	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 )
@@ -145,19 +144,18 @@ func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 func markdownRegress(w io.Writer, _ terminal.Screen, r regressionResults) error {
 	p := &markdownPage{newPrinter(w, terminal.Screen{})}
 	p.head(r.Verdict, "Regressions")
-	held := 0
 	for _, t := range r.Regressions {
-		if t.Outcome == regression.Holds {
-			held++
-		}
 		p.Line("- **" + escape.Markdown(t.File) + "** " + outcomeWord(t) + ": " +
 			escape.Markdown(t.Guarantee+phrase.Colon(t.Reason)))
+		if t.Excuse != "" {
+			p.Line("  - " + escape.Markdown(t.Excuse))
+		}
 		for _, op := range t.Operations {
 			p.Line("  - " + escape.Markdown(op))
 		}
 	}
 	p.Line("")
-	p.Line(fmt.Sprintf("%d of %d pass.", held, len(r.Regressions)))
+	p.Line(r.summary() + ".")
 	p.Line("")
 	return p.Err
 }

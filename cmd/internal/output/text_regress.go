@@ -39,6 +39,8 @@ func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
 			about = t.Reason
 		} else if t.Held() {
 			about = strings.TrimPrefix(about+"; "+t.Reason, "; ")
+		} else if t.Excuse != "" {
+			about = strings.TrimPrefix(about+"; "+t.Excuse, "; ")
 		}
 		rows = append(rows, row{id: t.File, name: t.Lab, verdict: t.Verdict, word: outcomeWord(t), reason: about})
 	}
@@ -51,8 +53,13 @@ func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
 			}
 		}
 	}
-	p.verdict(r.Verdict, countOutcomes(r.Regressions)+lowestPower(r.Regressions))
+	p.verdict(r.Verdict, r.summary())
 	return p.Err
+}
+
+// summary counts the outcomes, in the same words for every format.
+func (r regressionResults) summary() string {
+	return countOutcomes(r.Regressions) + lowestPower(r.Regressions)
 }
 
 // worstFirst sorts a certain failure before a doubted one, and that before a pass.

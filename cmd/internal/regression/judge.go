@@ -60,6 +60,7 @@ func (r *File) judgeFailure(t *Result, f *Failure) {
 	switch {
 	case f.Kind == Expected:
 		t.Verdict, t.Outcome = history.Pass, BreaksStill
+		t.Excuse = r.excuse()
 	case r.Holds != "":
 		t.Verdict, t.Outcome = history.Fail, BreaksAnew
 	default:
@@ -68,6 +69,15 @@ func (r *File) judgeFailure(t *Result, f *Failure) {
 	if f.Kind == Doubted {
 		t.Verdict, t.Doubted = history.Undetermined, true
 	}
+}
+
+// excuse returns Result.Excuse for an open file.
+func (r *File) excuse() string {
+	var signatures []string
+	for _, known := range r.symptoms("") {
+		signatures = append(signatures, known.Signature)
+	}
+	return fmt.Sprintf("open: %s; --known suspends %s for new seeds", r.Open, strings.Join(signatures, ", "))
 }
 
 // whyUntested returns why runs without a failure do not show that the bug is absent, with the remedy. It returns "" if

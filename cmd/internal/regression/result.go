@@ -37,6 +37,9 @@ type Result struct {
 	// Reason then has it in words.
 	Power *float64 `json:"power,omitempty"`
 
+	// Excuse says why a failure that the file expects does not count, and which failures of new seeds it excuses too.
+	Excuse string `json:"-"`
+
 	Took     time.Duration `json:"-"`
 	RealTime bool          `json:"-"`
 }
