@@ -58,6 +58,7 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 		return checkCall{name: c.Name}
 	}
 	lab.Assertions = checks
+	lab.Warnings = append(lab.Warnings, checks.ExplainedErrors)
 	lab.System.Bodies = append(lab.System.Bodies, sdk.Evaluation{})
 	demanded := lab.Demanded
 	lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {

@@ -34,7 +34,7 @@ def early(node, ops):
 	}
 	for range 2 {
 		expectText(t, rowsOf(run)+fmt.Sprint(run.Warnings), "short unknown", "the system had recovered", "early pass",
-			`the check short had the error "ValueError: backlog"`, `the check early had the error "ValueError: not yet"`,
+			`the check short had the error "ValueError: backlog"`, "checks had errors during a fault, a recovery or a start",
 			`lab never calls the client's functions "forgotten", "read";`)
 		run.Judge(saved)
 	}

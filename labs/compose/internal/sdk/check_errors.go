@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 )
 
@@ -16,72 +17,92 @@ import (
 // idleAfter is the time without a call after which a server may have closed the check's connection.
 const idleAfter = 2 * time.Second
 
-// withErrors adds the commonest error of the check to its result. A pass becomes unknown if the check was not
+// callErrors holds the calls of a check that ended with an error.
+type callErrors struct {
+	calls       int             // with or without an error
+	explained   []history.Event // by a fault, a start or a dead connection
+	unexplained []history.Event
+	missed      []history.Event // the unexplained calls of the rounds in which no node answered
+}
+
+// withErrors adds the commonest unexplained error of the check to its result. A pass becomes unknown if the check was not
 // evaluated although the system had recovered.
 func (c Check) withErrors(h *history.History, r history.Result) history.Result {
-	var all []history.Event
-	calls := 0
-	for _, event := range h.Events {
-		e, is := event.Event.(Evaluation)
-		if !is || e.Message != c.Name {
-			continue
-		}
-		calls++
-		if !e.Hit {
-			all = append(all, event)
-		}
-	}
-	if len(all) == 0 || r.Verdict == history.Fail {
+	if r.Verdict == history.Fail {
 		return r
 	}
-	if r.Verdict == history.Pass {
-		if missed := c.unexplained(h); len(missed) > 0 {
-			r = history.Doubted("the check ended with an error in %s although no fault was active and the system had "+
-				"recovered, first at %s; the commonest error was %q; if that is a violation, make the check false",
-				judging.Count(len(missed), "call"), history.Seconds(missed[0].At), commonest(missed))
-		}
+	e := c.errorsIn(h)
+	if r.Verdict == history.Pass && len(e.missed) > 0 {
+		r = history.Doubted("the check ended with an error in %s although no fault was active and the system had "+
+			"recovered, first at %s; the commonest error was %q; if that is a violation, make the check false",
+			judging.Count(len(e.missed), "call"), history.Seconds(e.missed[0].At), commonest(e.missed))
 	}
-	text := commonest(all)
-	general := withoutNumbers(text)
-	detail := fmt.Sprintf("%d of %s ended with an error", len(all), judging.Count(calls, "call"))
-	if general != text {
-		detail += fmt.Sprintf(", such as %q", text)
+	if len(e.unexplained) > 0 {
+		first := e.unexplained[0]
+		clause := fmt.Sprintf("the check %s had the error %q", Name(c.Name), withoutNumbers(commonest(e.unexplained)))
+		detail := fmt.Sprintf("no fault explains the errors in %d of %s, first on %s at %s",
+			len(e.unexplained), judging.Count(e.calls, "call"), first.Node, history.Seconds(first.At))
+		r.Evidence = judging.WithDetailedWarning(r.Evidence, clause, detail)
 	}
-	clause := fmt.Sprintf("the check %s had the error %q", Name(c.Name), general)
-	r.Evidence = judging.WithDetailedWarning(r.Evidence, clause, detail)
 	return r
 }
 
-// unexplained returns the calls of the rounds in which no node answered the check although the system had recovered.
-// It omits the first of consecutive such rounds if that round may have used a dead connection.
-func (c Check) unexplained(h *history.History) (all []history.Event) {
+// ExplainedErrors returns one warning for all errors of the checks that a fault or a start explains, if there are any.
+func (cs Checks) ExplainedErrors(run *labs.Run) []labs.Warning {
+	var all []history.Event
+	for _, c := range cs.All {
+		all = append(all, c.errorsIn(run.History).explained...)
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	return []labs.Warning{{
+		Clause: "checks had errors during a fault, a recovery or a start",
+		Detail: fmt.Sprintf("%s, most often %q", judging.Count(len(all), "call"), commonest(all)),
+		Cases:  len(all),
+	}}
+}
+
+// errorsIn classifies the errors of the check. The first of consecutive rounds with errors is explained if it may have used
+// a dead connection.
+func (c Check) errorsIn(h *history.History) (all callErrors) {
 	var round []history.Event              // its calls so far, which all ended with an error
 	var lastAnswer, lastCall time.Duration // the ends of the last call without an error, and of the last round
 	failedBefore := false                  // no node answered in the last round
+	endRound := func() {
+		if len(round) == 0 {
+			return
+		}
+		start, end := round[0].At-round[0].Event.(Evaluation).Took, round[len(round)-1].At
+		stale := !failedBefore && (start-lastCall >= idleAfter || lostConnections(h, start))
+		if stale || !c.Recovered(h, start, end, lastAnswer) {
+			all.explained = append(all.explained, round...)
+		} else {
+			all.unexplained = append(all.unexplained, round...)
+			if len(round) >= c.Nodes {
+				all.missed = append(all.missed, round...)
+			}
+		}
+		round = nil
+	}
 	for _, event := range h.Events {
 		e, is := event.Event.(Evaluation)
 		if !is || e.Message != c.Name {
 			continue
 		}
+		all.calls++
+		if !e.Hit {
+			round = append(round, event)
+		}
+		if e.Hit || len(round) >= c.Nodes {
+			endRound()
+			lastCall, failedBefore = event.At, !e.Hit
+		}
 		if e.Hit {
-			lastAnswer, lastCall = event.At, event.At
-			round = nil
-			failedBefore = false
-			continue
+			lastAnswer = event.At
 		}
-		round = append(round, event)
-		if len(round) < c.Nodes {
-			continue
-		}
-		start := round[0].At - round[0].Event.(Evaluation).Took
-		stale := !failedBefore && (start-lastCall >= idleAfter || lostConnections(h, start))
-		if !stale && c.Recovered(h, start, event.At, lastAnswer) {
-			all = append(all, round...)
-		}
-		lastCall = event.At
-		round = nil
-		failedBefore = true
 	}
+	endRound()
 	return all
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 )
 
@@ -16,16 +17,20 @@ func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
 		calls string
 		nodes int
 		want  history.Verdict
+
+		explained   int
+		unexplained bool
 	}{
-		{"+ee+++", 1, history.Pass},
-		{"+++++e+", 1, history.Undetermined},
-		{"+++++e+", 2, history.Pass},
-		{"+++++ee+", 2, history.Undetermined},
-		{"+h+++e+", 1, history.Pass},
-		{"+h+++ee+", 1, history.Undetermined},
-		{"+++++   e+", 1, history.Pass},
-		{"+++++   ee+", 1, history.Undetermined},
-		{"+++++   e   e+", 1, history.Undetermined},
+		{"++++++", 1, history.Pass, 0, false},
+		{"+ee+++", 1, history.Pass, 2, false},
+		{"+++++e+", 1, history.Undetermined, 0, true},
+		{"+++++e+", 2, history.Pass, 0, true},
+		{"+++++ee+", 2, history.Undetermined, 0, true},
+		{"+h+++e+", 1, history.Pass, 1, false},
+		{"+h+++ee+", 1, history.Undetermined, 1, true},
+		{"+++++   e+", 1, history.Pass, 1, false},
+		{"+++++   ee+", 1, history.Undetermined, 1, true},
+		{"+++++   e   e+", 1, history.Undetermined, 1, true},
 	} {
 		h := &history.History{}
 		for i, call := range c.calls {
@@ -41,10 +46,16 @@ func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
 			}
 		}
 		recovered := func(_ *history.History, start, _, _ time.Duration) bool { return start >= 4*time.Second }
-		r := Check{Name: "stock", Kind: Always, Nodes: c.nodes, Recovered: recovered}.Guarantee().Checker.Check(h)
+		check := Check{Name: "stock", Kind: Always, Nodes: c.nodes, Recovered: recovered}
+		r := check.Guarantee().Checker.Check(h)
 		clauses, _ := judging.Warnings(r.Evidence)
-		if r.Verdict != c.want || r.Chance || !strings.Contains(strings.Join(clauses, ""), `"GET N:N/items/N: status 503"`) {
+		quoted := strings.Contains(strings.Join(clauses, ""), `"GET N:N/items/N: status 503"`)
+		if r.Verdict != c.want || r.Chance || quoted != c.unexplained {
 			t.Errorf("%q on %d nodes: %s: %s; warnings %q", c.calls, c.nodes, r.Verdict, r.Reason, clauses)
+		}
+		shared := Checks{All: []Check{check, check, check}}.ExplainedErrors(&labs.Run{History: h})
+		if len(shared) != min(c.explained, 1) || len(shared) == 1 && shared[0].Cases != 3*c.explained {
+			t.Errorf("%q on %d nodes: three such checks have the warnings %+v", c.calls, c.nodes, shared)
 		}
 	}
 }
