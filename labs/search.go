@@ -148,6 +148,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	set.addAssertions()
 	set.judge(guarantees, stopped)
 	set.Sum.Activity.Untried = set.untriedFaults(lab, o)
+	set.Sum.Activity.NoDependencies = set.lacksDependencies(lab, o)
 	if o.Plan == nil && slices.Equal(o.Nemesis, []string{"all"}) {
 		specs, _ := o.presetFaults(lab.Faults)
 		set.Sum.Activity.UntriedOfAll = coveredFaults(set.Sum.Activity.Untried, specs)

@@ -27,6 +27,9 @@ type Activity struct {
 	Untried []string `json:"untried,omitempty"`
 	// UntriedOfAll is the part of Untried that the preset "all" of these runs could have picked.
 	UntriedOfAll []string `json:"untried_of_all,omitempty"`
+	// NoDependencies means that a compose file has several services and no x-lab.dependencies, and that no HTTP fault took
+	// effect. The runs then did not test a call that never gets a reply.
+	NoDependencies bool `json:"no_dependencies,omitempty"`
 
 	// Sites has the call sites that the runs reached, and the faults at each. It needs Linux programs in the simulator.
 	Sites sites.Table `json:"sites,omitempty"`
@@ -71,6 +74,7 @@ func (a *Activity) plus(b *Activity) *Activity {
 		Sites:         a.Sites.Plus(b.Sites),
 		TimeBound:     a.TimeBound && b.TimeBound,
 	}
+	sum.NoDependencies = a.NoDependencies && b.NoDependencies
 	for _, c := range slices.Concat(a.Situations, b.Situations) {
 		sum.addSituation(c)
 	}
@@ -240,6 +244,20 @@ func (s *Set) untriedFaults(lab Lab, o Options) (untried []string) {
 		}
 	}
 	return untried
+}
+
+// lacksDependencies returns Activity.NoDependencies.
+func (s *Set) lacksDependencies(lab Lab, o Options) bool {
+	isHTTP := func(spec string) bool { return strings.HasPrefix(spec+":", "http:") }
+	if !lab.Traits(o).Services || slices.ContainsFunc(s.Struck, isHTTP) {
+		return false
+	}
+	o, topology, err := o.resolved(lab)
+	if err != nil || len(topology.Members) < 2 {
+		return false
+	}
+	ground := lab.ground(topology, o)
+	return policyOf(ground).OwnFaults && len(ground.Services.Dependencies) == 0
 }
 
 // mostDown returns the most nodes that one fault of a kind took down in any run.

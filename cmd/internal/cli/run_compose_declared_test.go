@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"faultlab/cmd/internal/phrase"
 )
 
 // The runs have no fault that could exercise the checks, and the simulator stands in for the containers.
@@ -34,6 +36,18 @@ func TestUnjudgedDeclarationsAppearInTheTextAndTheSummary(t *testing.T) {
 			}
 			wantAll(t, text, c.want)
 			wantAll(t, strings.ReplaceAll(string(summary), `\`, ""), c.want)
+		}
+	}
+}
+
+func TestPassingSetNamesTheDeclarationThatWouldTestTimeouts(t *testing.T) {
+	const advice = "to test timeouts and 5xx replies, set x-lab.dependencies and use --on sim"
+	for declared, want := range map[string]bool{"": true, "  dependencies: [db2]\n": false} {
+		shop(t)
+		put(t, "app/compose.yaml", shopFile+declared)
+		out := typeShop(t, Held, "lab run app --nemesis none --time 5s --rate 30 --seeds 2")
+		if strings.Contains(phrase.OneLine(out), advice) != want {
+			t.Errorf("with %q, the output is\n%s", declared, out)
 		}
 	}
 }

@@ -45,11 +45,22 @@ func activityLines(v history.Verdict, a *labs.Activity) (lines []string) {
 		lines = append(lines, "not injected, although in --nemesis all: "+strings.Join(a.UntriedOfAll, ", "))
 	}
 	others := slices.DeleteFunc(slices.Clone(a.Untried), func(name string) bool { return slices.Contains(a.UntriedOfAll, name) })
+	var clauses []string
 	if len(others) > 0 {
-		lines = append(lines, fmt.Sprintf("faults not tried: %s; to try one, use --nemesis %s",
-			strings.Join(others, ", "), others[0]))
+		clauses = append(clauses, "faults not tried: "+strings.Join(others, ", "))
 	}
-	return lines
+	const declare = "to test timeouts and 5xx replies, set x-lab.dependencies"
+	switch {
+	case a.NoDependencies && slices.Contains(a.Untried, "http"):
+		clauses = append(clauses, declare)
+	case a.NoDependencies: // containers do not support that fault
+		clauses = append(clauses, declare+" and use --on sim")
+	case len(others) > 0:
+		clauses = append(clauses, "to try one, use --nemesis "+others[0])
+	default:
+		return lines
+	}
+	return append(lines, strings.Join(clauses, "; "))
 }
 
 // situationLines says how many situations passing runs have tried. It names them only if all is set, because a situation

@@ -17,6 +17,9 @@ func TestActivityOmitsFiguresThatWereNotObserved(t *testing.T) {
 		},
 		"during faults: 0 of 5 operations succeeded":                     {DuringFaults: labs.Operations{Asked: 5}},
 		"faults not tried: clock, wipe; to try one, use --nemesis clock": {Untried: []string{"clock", "wipe"}},
+		"faults not tried: wipe, http; to test timeouts and 5xx replies, set x-lab.dependencies": {
+			Untried: []string{"wipe", "http"}, NoDependencies: true,
+		},
 		"not injected, although in --nemesis all: kill\nfaults not tried: wipe; to try one, use --nemesis wipe": {
 			Untried: []string{"kill", "wipe"}, UntriedOfAll: []string{"kill"},
 		},
