@@ -304,6 +304,7 @@ func (o *objects) suggestInitial(starts []string, ops []linear.Op) {
 			continue
 		}
 		trial := *o
+		trial.rejected = nil // only the verdict matters
 		trial.ops, trial.notes, trial.keys = slices.Clone(ops), eventNotes{}, map[string]bool{}
 		trial.q.Initial, trial.q.Steps, trial.q.Race = &v, min(cmp.Or(o.q.Steps, steps), steps), false
 		for _, op := range ops {

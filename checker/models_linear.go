@@ -31,13 +31,14 @@ type objects struct {
 	check       func(o *objects) linear.Report
 	q           Question
 
-	ops     []linear.Op // without the failed ones
-	failed  int
-	skipped int             // operations whose output is unchecked
-	keys    map[string]bool // of the independent objects; collected only for Question.Initial
-	named   history.Value   // the key that a value itself contains, if any
-	other   []Example       // replies that do not match their requests
-	notes   eventNotes
+	ops      []linear.Op // without the failed ones
+	failed   int
+	rejected []linear.Op     // the failed writes of registers, which a counterexample may name
+	skipped  int             // operations whose output is unchecked
+	keys     map[string]bool // of the independent objects; collected only for Question.Initial
+	named    history.Value   // the key that a value itself contains, if any
+	other    []Example       // replies that do not match their requests
+	notes    eventNotes
 
 	registers registerFacts
 }
@@ -77,12 +78,12 @@ func (o *objects) add(c call) error {
 	op := linear.From(c.Op, in, out)
 	if c.Outcome == history.Failed {
 		if !isConditional(in) {
-			o.failed++
+			o.drop(op)
 			return nil
 		}
 		if !o.q.Mismatch {
 			o.notes.note(c.at, "a failed "+c.f+" had no effect and observed nothing; see --failed-cas")
-			o.failed++
+			o.drop(op)
 			return nil
 		}
 		op.Outcome, op.Out = history.OK, false
@@ -92,6 +93,15 @@ func (o *objects) add(c call) error {
 	}
 	o.ops = append(o.ops, op)
 	return nil
+}
+
+// drop records a failed operation, which the check ignores.
+func (o *objects) drop(op linear.Op) {
+	o.failed++
+	switch op.In.(type) {
+	case linear.Write, linear.CAS:
+		o.rejected = append(o.rejected, op)
+	}
 }
 
 // contradicts reports whether two values have different numbers at the same position. It ignores other differences,

@@ -60,6 +60,18 @@ func TestACompletionMustMatchItsInvocation(t *testing.T) {
 	}...))
 }
 
+func TestReadOfAFailedWriteNamesThatWrite(t *testing.T) {
+	const named = "2 (client 1, 4 ns) was rejected, but may have taken effect"
+	runWhole(t, []wholeCase{
+		{name: "write", models: "register cas-register", want: history.Fail, reason: named,
+			lines: several("0 write 1", "1 invoke write 2", "1 fail write 2", "2 read nil -> 2")},
+		{name: "cas", models: "cas-register", want: history.Fail, reason: named,
+			lines: several("0 write 1", "1 invoke cas [1 2]", "1 fail cas [1 2]", "2 read nil -> 2")},
+		{name: "key", models: "kv register", want: history.Fail, reason: named,
+			lines: several("0 write [:k 1]", "1 invoke write [:k 2]", "1 fail write [:k 2]", "2 read [:k nil] -> [:k 2]")},
+	})
+}
+
 func TestOKWithFalseIsARefusal(t *testing.T) {
 	runWhole(t, []wholeCase{
 		{name: "yet applied", models: "cas-register", lines: several("0 write 1", "0 cas [3 2] -> false", "0 read nil -> 2"), want: history.Fail},

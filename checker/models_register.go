@@ -165,8 +165,23 @@ func checkRegisters(model func(initial string) linear.Model[string]) func(o *obj
 		if facts.texts {
 			return o.checkTexts(firsts)
 		}
-		return linear.CheckEach(func(key string) linear.Model[string] { return model(firsts[key]) }, o.ops, o.q.budget())
+		return o.checkEach(func(key string) linear.Model[string] { return model(firsts[key]) })
 	}
+}
+
+// checkEach checks the registers. If one operation is impossible, it repeats the check with the failed writes, so that
+// the reason can name a failed write of the value that was read. Other histories do not pay for sorting those writes.
+func (o *objects) checkEach(model func(key string) linear.Model[string]) linear.Report {
+	budget := o.q.budget()
+	report := linear.CheckEach(model, o.ops, budget)
+	if report.Verdict != history.Fail || len(report.Ops) != 1 || len(o.rejected) == 0 {
+		return report
+	}
+	budget.Confirm = nil // the counterexample is counted once
+	if again := linear.CheckEach(model, slices.Concat(o.ops, o.rejected), budget); slices.Equal(again.Ops, report.Ops) {
+		report.Reason = again.Reason
+	}
+	return report
 }
 
 // groupRegisters returns the operations of each key. A delete of [a b] removes the key [a b] if other operations use that
