@@ -35,3 +35,18 @@ func TestOversizedEventIsRejectedWithLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestListOfNumbersHasTheLimitOfOtherCollections(t *testing.T) {
+	read := func(n int) error {
+		event := `{"type":"ok","process":0,"f":"read","value":[` + strings.Repeat("1,", n-1) + "1]}\n"
+		_, err := history.Collect(history.ReadAny(strings.NewReader(event)))
+		return err
+	}
+	if err := read(4_000_000); err != nil {
+		t.Errorf("at the limit: %v", err)
+	}
+	err := read(4_000_001)
+	if at := (*history.SyntaxError)(nil); !errors.As(err, &at) || !strings.Contains(at.Want, "4,000,000 elements") {
+		t.Errorf("above the limit: %v", err)
+	}
+}

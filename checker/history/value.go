@@ -278,6 +278,9 @@ func (v *values) json(s *scanner, depth int) (Value, bool) {
 	switch c := s.peek(); {
 	case c == '[':
 		if list, size := v.numbers(s.b[s.i+1:], ',', ']'); size > 0 {
+			if list.n-formNumbers > elementsMax {
+				return Value{}, s.fail(wantFewElements)
+			}
 			s.i += size + 2
 			return list, true
 		}
