@@ -148,6 +148,22 @@ func TestActionIsGreenOnTheFirstDayAndRedAtACommitWithABug(t *testing.T) {
 	j.uploaded("regress.xml", "g-set/*/report.html", "g-set/*/nodes/n0/disk.tar")
 }
 
+func TestManualsWorkflowsFailOnAnUnknownVerdict(t *testing.T) {
+	uses := 0
+	for _, page := range allPages(t) {
+		for _, b := range blocks(read(t, page)) {
+			n := strings.Count(b.text, actionFolder+"@")
+			uses += n
+			if strings.Count(b.text, "fail-on-unknown: true") != n || b.kind == "yaml gitlab" && strings.Contains(b.text, "$?") {
+				t.Errorf("%s has a job that accepts an unknown verdict:\n%s", page, b.text)
+			}
+		}
+	}
+	if uses == 0 {
+		t.Error("no page uses the Action")
+	}
+}
+
 func TestActionRunsADesign(t *testing.T) {
 	f := newForge(t)
 	f.commit(f.project, "sub folder/regress/README.md", "No regression file yet.\n")
@@ -162,7 +178,9 @@ func TestActionRunsADesign(t *testing.T) {
 	if len(f.caches) != 1 {
 		t.Errorf("a failed job must save the build, and must not advance the seeds: %v", f.caches)
 	}
-	f.run(append(design, step{Run: "lab version"})...).
+	byDefault := withInputs(design)
+	delete(byDefault[1].With, "fail-on-unknown")
+	f.run(append(byDefault, step{Run: "lab version"})...).
 		expect(green, "seeds 1 to 2: unknown", "::warning title=lab::", ", commit ")
 	f.run(withInputs(design, "fail-on-unknown", "True\n")...).expect(red, "seeds 3 to 4: unknown")
 	f.run(withInputs(design, "lab", "a/b\n::error::injected")...).expect(red, "no verdict (exit status 254)\n\n    lab: ")
