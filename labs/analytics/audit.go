@@ -10,8 +10,8 @@ import (
 	a "faultlab/nodes/analytics"
 )
 
-// A secret lists the data that audits search for: user names, which no disk may hold, and event markers, which only the
-// disks of one region may hold.
+// A secret lists the user names and the event markers that audits search for. No disk may hold a user name. An event
+// marker may appear only on disks in the event's own region.
 type secret struct {
 	home  map[string]string // the region of each marker
 	users map[string]bool
@@ -35,8 +35,9 @@ func (f *facts) looksFor() secret {
 	return l
 }
 
-// misplaced describes the first user name or event of another region that was found on a node's disk. It returns the
-// zero Phrase if there is neither. It adds the markers of the node's own region to found.
+// misplaced checks the search results of a node's disk for user names and for events from other regions. It describes
+// the first such violation, or returns the zero Phrase if there is no violation. It also adds the event markers from
+// the node's own region to the map found.
 func (l secret) misplaced(node string, on a.Found, found map[string]bool) history.Phrase {
 	// A string that only looks like a user name does not count.
 	if at := slices.IndexFunc(on.Users, func(name string) bool { return l.users[name] }); at >= 0 {
@@ -55,7 +56,8 @@ func (l secret) misplaced(node string, on a.Found, found map[string]bool) histor
 	return history.Phrase{}
 }
 
-// saved returns the audit F1, which reads the disks that a run saved and so does not rely on the nodes' own reports.
+// saved returns the audit F1. The audit reads the node disks that were saved after a run, so it does not rely on the
+// nodes' own reports.
 func saved() labs.Audit {
 	return labs.Audit{
 		ID: "F1", Name: "saved-disks",

@@ -55,9 +55,9 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	}.Guarantee()}
 }
 
-// inOrder returns o, changed so that it does not judge the time during or just after a fault that reorders messages.
-// Reordering delays a message by up to ten times its latency, and a query needs six messages between regions in
-// sequence.
+// inOrder returns o with one more exemption: the time during and just after a fault that reorders messages is not
+// judged. Reordering delays a message by up to ten times its latency, and a query needs a sequence of six cross-region
+// messages.
 func inOrder(o standard.Outage) standard.Outage {
 	o.Unless = append(o.Unless, standard.FaultRule{
 		Assumption: history.Assumption{Name: "in-order", Text: "No fault reorders messages, or has just done so."},
@@ -66,8 +66,8 @@ func inOrder(o standard.Outage) standard.Outage {
 	return o
 }
 
-// reaches reports whether op is an upload or a query that can complete while the region cut is partitioned from the
-// others.
+// reaches reports whether op is an upload or a query that can complete while one region is partitioned from the others.
+// The parameter cut names that region.
 func reaches(_ *history.History, op *history.Op, cut string, _ checker.Faults) bool {
 	switch b := op.In.(type) {
 	case a.Events, a.Shared:

@@ -40,9 +40,10 @@ func dashboardsConverge(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, required, 1, "query results were old enough to be required on a dashboard")
 }
 
-// mustShow reports whether a dashboard read must include an answer that a consumer received at the time answered. The
-// answer must be older than spread. In addition, either no fault interfered, or this is a final read after recovery and
-// no fault can have destroyed the answer's only copy.
+// mustShow reports whether a dashboard read must include an answer. The parameter answered is the time at which the
+// consumer received the answer. An answer is never required until the duration spread has passed. After that, it is
+// required if no fault interfered. A final read after recovery must also include the answer, unless a fault may have
+// destroyed the only copy.
 func (f *facts) mustShow(dashboard *history.Op, answered time.Duration) bool {
 	if dashboard.Call <= answered+spread {
 		return false

@@ -13,8 +13,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// facts holds the data that the checks derive from a history: the people who count in each window, and the replies to
-// each query.
+// facts holds the data that the checks derive from a history. That data includes the people who are counted in each
+// window, and the replies to each query.
 type facts struct {
 	h       *history.History
 	t       nodes.Topology     // provides the values of the knobs
@@ -50,7 +50,7 @@ type page struct {
 	window         int
 }
 
-// A tally holds the true counts of a page.
+// A tally holds the true counts, without noise, for one metric of one region in one window.
 type tally struct {
 	counts []int // number of people who reported each bucket
 	people int
@@ -191,7 +191,7 @@ func (f *facts) isVague(region string, window int) bool {
 	return slices.ContainsFunc(f.unknown, func(b batch) bool { return b.Region == region && b.Window <= window })
 }
 
-// faultFree reports whether no fault could delay or lose a message between two times.
+// faultFree reports whether the interval [from, to] was free of faults that can delay or lose a message.
 func (f *facts) faultFree(from, to time.Duration) bool {
 	return judging.FaultFree{Of: judging.Harmful | judging.Reorders}.Between(f.h, from, to)
 }

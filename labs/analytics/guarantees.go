@@ -76,8 +76,9 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			standard.MissingVoters(groups)), standard.GroupsCommit(groups)})
 }
 
-// budgetHolds checks P1: no consumer spends more than its privacy budget. An answer's cost and its reported remainder
-// also identify the units of the budget that it spent, and no unit may be spent twice.
+// budgetHolds checks P1: no consumer spends more than its privacy budget. It also treats a budget as a sequence of
+// numbered units, and checks that no unit is spent twice. The units that a query spent follow from its cost and from
+// the remaining budget in its answer.
 func budgetHolds(f *facts) history.Result {
 	type unit struct {
 		consumer string
@@ -160,8 +161,8 @@ func oneAnswer(f *facts) history.Result {
 	return judging.Enough(r, repeated, required, "queries were repeated")
 }
 
-// shown fails if operation i is a dashboard read that shows a duplicate answer, an answer that was not requested, or an
-// answer that differs from the one that the consumer received.
+// shown checks operation i if it is a dashboard read. It fails if the dashboard lists an answer twice, or lists an
+// answer that was not requested. It also fails if a listed answer differs from the answer that the consumer received.
 func (f *facts) shown(i int) history.Result {
 	op := &f.h.Ops[i]
 	in, _ := op.In.(a.Dashboard)
@@ -191,9 +192,10 @@ func (f *facts) shown(i int) history.Result {
 	return history.Passed("the dashboard is correct")
 }
 
-// due reports whether the history justifies the refusal of query b with the reason why. op is the index of the refused
-// operation. For too_few, due checks only that the window may still have been retained; P4 checks the size of the
-// cohort. The queries are valid, so only the four reasons below can be justified.
+// due reports whether the history justifies the refusal of the query b. The parameter why is the reason for the
+// refusal, and op is the index of the refused operation. The query is valid, so only the four reasons below can be
+// justified. For too_few, due checks only that the window may still have been retained; P4 checks the size of the
+// cohort.
 func (f *facts) due(why string, b *answer, op int) bool {
 	switch why {
 	case a.WhyBudget:
@@ -333,8 +335,9 @@ var currentKeys = history.Assumption{
 		"after the failover if just one other node is down.",
 }
 
-// rekeyed reports whether the upload op may have been sealed to an outdated key. That is so if a rekey or a loss of
-// data may have changed a key after the client fetched it, or if the history does not show the fetch.
+// rekeyed reports whether the upload op may have been encrypted to an outdated key. It returns true if a key rotation
+// or a loss of data may have changed a key after the client fetched that key. It also returns true if the history does
+// not show the fetch.
 func (f *facts) rekeyed(op *history.Op) bool {
 	in, _ := op.In.(a.Shared)
 	told := time.Duration(-1)
@@ -349,10 +352,11 @@ func (f *facts) rekeyed(op *history.Op) bool {
 	})
 }
 
-// announcedBy returns the deadline by which a region's log must hold the new keys that the nodes owners generated at
-// the time created. The deadline is spread after that time. An owner needs its region's leader, so that period starts
-// again after each fault in the region that interrupts it. If only one other node is down, the region keeps its quorum,
-// and the period starts again after the failover.
+// announcedBy returns the deadline by which newly generated keys must be in a region's log. The parameter owners lists
+// the nodes that generated the keys, and created is the time of generation. The deadline is normally created+spread. A
+// node needs its region's leader to announce a key, so the period restarts at the end of each fault in the region that
+// interrupts it. If the fault stops only one node and that node is not an owner, the region keeps its quorum. The
+// period then restarts after the failover.
 func (f *facts) announcedBy(region string, owners []string, created time.Duration) time.Duration {
 	faults := slices.DeleteFunc((judging.Harmful &^ judging.HitsClients).Windows(f.h.Windows), func(w history.Window) bool {
 		return !w.Took || !hitsRegion(w, region)
@@ -389,8 +393,8 @@ func reported(estimate []int) (counts []int) {
 	return counts
 }
 
-// smallCohorts checks P4: a query is never answered if one of its regions has fewer than 20 people (few), and never
-// rejected as too_few if each has at least 70 (many).
+// smallCohorts checks P4. A query must not be answered if any of its regions has fewer than 20 people. A query must not
+// be rejected as too_few if each of its regions has at least 70 people.
 func smallCohorts(f *facts) history.Result {
 	small, large, cheated := 0, 0, 0
 	for _, id := range f.order {
@@ -430,8 +434,8 @@ func smallCohorts(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, cheated, 1, "queries were about a small cohort with 40 invalid reports")
 }
 
-// staysHome checks P5: no disk holds a user name or an event of another region. It relies on the nodes' searches of
-// their own disks.
+// staysHome checks P5: no disk holds a user name, and no disk holds an event from another region. The check relies on
+// each node's search of its own disk.
 func staysHome(f *facts) history.Result {
 	l, found := f.looksFor(), map[string]bool{}
 	for i := range f.h.Ops {
@@ -529,8 +533,9 @@ func (f *facts) faded(in a.Proof, by time.Duration) bool {
 	return window > 0 && f.mayBeGone(in.Region, window, by)
 }
 
-// says reports whether an audit entry describes the query b. The entry must also hold the consumer's result if the
-// query covers one region, except for health, whose counts are corrected after they leave the region.
+// says reports whether an audit entry describes the query b. If the query covers one region, the entry must also hold
+// the result that the consumer received. The health metric is exempt from this rule, because its counts are corrected
+// after they leave the region.
 func (f *facts) says(b *answer, entry string) bool {
 	said, about := strings.CutPrefix(entry, b.ID+": "+b.About()+": ")
 	out, _ := f.first(b)

@@ -12,7 +12,7 @@ const protocolIntro = "## Overview\n\n" +
 	"`old_key` (the client must fetch the keys and seal again), `lost` (two nodes have lost the keys of a window), `gone` (the region\n" +
 	"no longer keeps the window) or `invalid`."
 
-// protocol declares the requests that external nodes get.
+// protocol returns the endpoints that an external implementation of the nodes must serve.
 func protocol() []labs.Endpoint {
 	key := func(text string) []byte { return []byte(text) }
 	counts := []int{40, 12, 9, 77, 3, 0, 51, 8}

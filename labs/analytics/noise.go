@@ -21,8 +21,9 @@ type law struct {
 
 type laws map[string]*law
 
-// of returns the distribution of a sum of draws samples, for a query that costs epsilon. Each sample uses epsilon -
-// 0.5, because 0.5 is spent on the size of the cohort. Results are cached in l.
+// of returns the distribution of the total noise in one count, for a query that costs epsilon. The parameter draws is
+// the number of noise samples in that total. Each sample uses epsilon - 0.5, because 0.5 is spent on the size of the
+// cohort. Results are cached in l.
 func (l laws) of(epsilon, draws int) *law {
 	name := fmt.Sprint(epsilon, " ", draws)
 	if l[name] == nil {
@@ -92,8 +93,9 @@ func (c *count) seldom() bool {
 	return 2*math.Exp(-off*off/2/(c.variance+off/3)) < seldom
 }
 
-// fits tests the noise in the samples of a metric. It fails if one sample is implausibly large, or if the noise is 0,
-// far from 0 or positive too often or too rarely.
+// fits tests the noise in the samples of a metric. It fails if the noise of any sample is implausibly large. It also
+// counts the samples whose noise is 0, is far from 0, or is positive. It fails if any of these three counts is
+// implausibly high or low.
 func fits(metric string, all []sample) history.Result {
 	zero, wide, above := count{what: "0"}, count{what: "far from 0"}, count{what: "above 0"}
 	for _, s := range all {

@@ -20,8 +20,8 @@ const (
 	invalidPrefix  = "no " // prefix of the IDs of invalid requests
 )
 
-// invalidRequest returns a request with one defect. Successive calls cycle through the defects. It returns nil if the
-// defect is a reused ID, and none of the client's queries has a final reply yet.
+// invalidRequest returns a request with one defect. Successive calls cycle through the defects. One defect is to reuse
+// the ID of a completed query. For that defect, invalidRequest returns nil if the client has no completed query yet.
 func (w *workload) invalidRequest(c *labs.Client, x *app) any {
 	w.wrong++
 	id, home := invalidPrefix+w.id(c), name(c.Region, c.Rand.IntN(people), false)
@@ -73,8 +73,8 @@ func (w *workload) invalidRequest(c *labs.Client, x *app) any {
 	return all[w.wrong%len(all)]()
 }
 
-// another returns a different query with the ID of a query that got a final reply, or nil if the client has no such
-// query.
+// another returns a modified copy of one of the client's completed queries. The copy keeps the original ID. It returns
+// nil if the client has no completed query.
 func (x *app) another(c *labs.Client) any {
 	if len(x.asked) == 0 {
 		return nil

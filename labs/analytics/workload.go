@@ -65,7 +65,8 @@ func (w *workload) app(c *labs.Client) *app {
 	return x
 }
 
-// Roles returns the number of clients that are needed to search every node's disk and read every consumer's dashboard.
+// Roles returns the number of clients that a run needs. With that many clients, the workload can search every node's
+// disk and read every consumer's dashboard.
 func (w *workload) Roles() int { return max(len(w.t.Members), 2*len(w.names)) }
 
 // Next returns a client's next request: an upload, a query, a dashboard read, a proof request or an invalid request. In
@@ -115,8 +116,9 @@ func (w *workload) near(c *labs.Client, body any) labs.Request {
 
 func (w *workload) id(c *labs.Client) string { return fmt.Sprint(c.ID, ":", c.Number) }
 
-// report returns an upload: a new batch of events or secret-shared reports, or a repeat of an earlier batch. It returns
-// a request for keys instead if the client needs them for secret-shared reports.
+// report returns a client's next upload. The upload is a new batch of events, a new batch of secret-shared reports, or
+// a repeat of an earlier batch. If secret-shared reports are due and the region's public keys are not known, report
+// returns a request for the keys instead.
 func (w *workload) report(c *labs.Client, x *app) any {
 	if len(x.again) > 0 && c.Rand.IntN(2) == 0 {
 		return x.again[0]
@@ -151,7 +153,8 @@ func (w *workload) report(c *labs.Client, x *app) any {
 	return b
 }
 
-// turn reports whether it is a region's turn to send secret-shared reports in a window.
+// turn reports whether a region's clients send secret-shared reports in the given window. The regions take turns, so
+// each region sends such reports in every third window.
 func turn(region string, window int) bool { return window > 0 && window%3 == int(region[0])%3 }
 
 // next returns the names of the next n users who send reports. With probability 1/8, it first moves the app's position
@@ -168,7 +171,8 @@ func (w *workload) next(c *labs.Client, x *app, n int) (users []string) {
 	return users
 }
 
-// share returns a batch with a valid secret-shared report for each of users, followed by cheats invalid reports.
+// share returns a batch of secret-shared reports. The batch starts with one valid report for each given user, and ends
+// with invalid reports. The parameter cheats is the number of invalid reports.
 func (w *workload) share(c *labs.Client, metric string, users []string, cheats int) a.Shared {
 	var buckets []int
 	for _, user := range users {
@@ -233,8 +237,8 @@ func (w *workload) ask(c *labs.Client, x *app, phase history.Phase) any {
 	return b
 }
 
-// proof returns a request for the audit proof of a query that got a final reply, or of the last window that is known to
-// be closed. It returns nil if it picks the window and no closed window is known yet.
+// proof returns a request for an audit proof. It randomly picks either a query that got a final reply or the latest
+// window that is known to be closed. It returns nil if it needs a closed window and no such window is known yet.
 func (w *workload) proof(c *labs.Client, x *app) any {
 	b := a.Proof{Region: c.Region, ID: fmt.Sprint("window ", w.windows[c.Region]-1)}
 	if n := len(x.asked); n > 0 && c.Rand.IntN(4) > 0 {

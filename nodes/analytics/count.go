@@ -61,8 +61,9 @@ func (c *counter) Asked(env nodes.Env, a replicated.Asker, request any) {
 	c.l.Propose(env, a, request)
 }
 
-// ask sends [Verify] to the pair of nodes that is assigned to q's metric. If the metric has no pair yet, or if other is
-// true, it proposes a new pair instead. If no sum is needed or possible any more, it ends the aggregation.
+// ask sends [Verify] to the pair of nodes that is assigned to q's metric. It proposes a new pair instead if the metric
+// has no pair yet, or if the parameter other is true. It ends the aggregation if the window is deleted, the query is
+// already answered, or fewer than two nodes have the keys.
 func (c *counter) ask(env nodes.Env, q *question, other bool) {
 	m := c.s.metric(q.Window, q.Metric)
 	if m == nil || c.s.Parts[q.ID] != nil || len(c.s.able(m)) < 2 {
@@ -81,8 +82,8 @@ func (c *counter) ask(env nodes.Env, q *question, other bool) {
 }
 
 // choose returns two nodes that hold the keys for all of m's reports. It prefers nodes that have the last applied log
-// entry, because they are probably reachable. If other is true and the choice would repeat the pair that timed out, the
-// third node replaces one of the two.
+// entry, because they are probably reachable. The parameter other is true if m's current pair has timed out. In that
+// case, choose returns a different pair if the third node also holds the keys.
 func (c *counter) choose(m *metric, other bool) []nodes.ID {
 	able, there := c.s.able(m), c.l.Holders(c.s.index)
 	var here, away []nodes.ID
@@ -101,7 +102,8 @@ func (c *counter) choose(m *metric, other bool) []nodes.ID {
 	return chosen
 }
 
-// write ends the aggregation for q, and proposes q's [Count] for each request that waits for the result.
+// write ends the aggregation for the query q. It proposes q's [Count] once for each request that is waiting for the
+// result.
 func (c *counter) write(env nodes.Env, q *question) {
 	c.open = slices.DeleteFunc(c.open, func(o *question) bool { return o == q })
 	c.l.Release(q.ID, func(w *replicated.Waiter) bool {

@@ -235,8 +235,8 @@ func (c *counter) check() {
 	}
 }
 
-// checkTimers panics unless the timeout counters (silent, ticks) of each pending query have advanced since the last
-// call, and are within their limits. This ensures that no query waits forever.
+// checkTimers checks the two timeout counters of each pending query, q.silent and q.ticks. It panics if the counters
+// have not advanced since the last call, or if a counter exceeds its limit. This ensures that no query waits forever.
 func (c *counter) checkTimers() {
 	for _, q := range c.open {
 		stage := []int{q.silent, q.ticks}

@@ -83,8 +83,9 @@ type (
 
 // Requests of administrators and auditors.
 type (
-	// Close closes a region's open window if that window has the number Window, or if Early is set and the window is
-	// not empty. With Lookup, it closes nothing, and only reports the window that it would close.
+	// Close closes a region's open window if that window's number equals the field Window. If Early is set, Close
+	// closes the open window whatever its number, unless the window is empty. If Lookup is set, no window is closed,
+	// and the reply names the window that the request would have closed.
 	Close struct {
 		Region string `json:"region" doc:"The region."`
 		Window int    `json:"window,omitempty" doc:"The window to close, if it is open."`
@@ -105,9 +106,9 @@ type (
 	}
 )
 
-// Again returns the request to send after the given reply to c. If c is a Lookup and the reply names the open window,
-// Again returns a Close of exactly that window, so that retries and delayed attempts close no later window. Otherwise
-// it returns c.
+// Again returns the request to send after c has received the given reply. If c.Lookup is set and the reply names the
+// open window, Again returns a Close for exactly that window. Retries and delayed attempts of that Close cannot close a
+// later window. In all other cases, Again returns c.
 func (c Close) Again(reply any) any {
 	if open, is := reply.(replicated.NotYet); is && c.Lookup && open.Changed > 0 {
 		return Close{Region: c.Region, Window: int(open.Changed)}
@@ -178,7 +179,8 @@ type (
 
 // Messages between nodes.
 type (
-	// Verify requests a node's share of the sum that its pair computes, with noise for the given query.
+	// Verify makes one node of a pair verify and sum its shares of the reports. The node replies with its share of the
+	// sum, to which it adds noise for the given query.
 	Verify struct {
 		Pair
 		Question string `json:"question"`

@@ -67,8 +67,8 @@ func (s source) noise(epsilon int, t table) (n int) {
 	return n * (1 - 2*int(side&1))
 }
 
-// enough reports whether a region has enough people to answer a query: people, plus noise of at most ±floorMost, must
-// be at least floor.
+// enough reports whether a region has enough people to answer a query. It adds noise, clamped to ±floorMost, to the
+// given number of people. The result must be at least the constant floor.
 func (s source) enough(people int) bool {
 	n := s.noise(cheapest, tables[cheapest]())
 	return people+max(-floorMost, min(n, floorMost)) >= floor

@@ -31,8 +31,9 @@ type task struct {
 
 func (p Pair) task() task { return task{p.Metric, p.Window, p.Number} }
 
-// verificationKey returns the Prio3 verification key of a pair. It is derived from the region's secret, which is fixed
-// before the region accepts a report. No node can therefore choose a key that makes its peer leak a given report.
+// verificationKey returns the Prio3 verification key of a pair of nodes. The key is derived from the region's secret,
+// which is fixed before the region accepts any report. A node therefore cannot choose a key that would make its peer
+// leak a particular report.
 func (s *region) verificationKey(pair int) []byte {
 	checkSecret("a region's secret", 32, s.Secret)
 	return keyed(s.Secret, fmt.Sprint("verification key ", pair))
@@ -87,9 +88,9 @@ func (p Pair) other(id nodes.ID) nodes.ID {
 	return p.Nodes[0]
 }
 
-// verify handles the leader's request for a share of a sum. It replies if the share is ready, and otherwise sends this
-// node's preparation shares to the other node. If the job cannot be created, it ignores the request, and the leader
-// retries.
+// verify handles the leader's request for this node's share of a sum. If that share is ready, verify sends it to the
+// leader. Otherwise verify queues the request, and sends this node's preparation shares to the other node of the pair.
+// If the job cannot be created, verify ignores the request, and the leader retries.
 func (x *node) verify(env nodes.Env, b Verify) {
 	j := x.job(env, b.Pair)
 	switch {
@@ -102,8 +103,9 @@ func (x *node) verify(env nodes.Env, b Verify) {
 	}
 }
 
-// prepared handles the other node's preparation shares, and sends this node's in return unless b is itself a reply. It
-// then sums the valid reports, once, and replies to the waiting requests.
+// prepared handles the preparation shares of the other node in the pair. It replies with this node's preparation
+// shares, unless b is itself a reply. If the job has no sum yet, prepared sums the valid reports and answers the
+// waiting [Verify] requests.
 func (x *node) prepared(env nodes.Env, from nodes.ID, b Prepared) {
 	j := x.job(env, b.Pair)
 	if j == nil {
@@ -153,8 +155,8 @@ func (p preparation) show() []byte {
 	return data
 }
 
-// order returns the index, 0 or 1, of a pair's share among the two shares that the node at position me holds for each
-// report.
+// order returns the index, 0 or 1, of a node's share for the given pair. Each node belongs to two pairs, and so holds
+// two shares of each report. The parameter me is the node's position in its region.
 func order(me, pair int) (place int) {
 	for p := range pair {
 		if slices.Contains(pairs[p][:], me) {

@@ -58,9 +58,9 @@ func reply(env nodes.Env, to nodes.ID, answer any) {
 	}
 }
 
-// sum adds up the regions' noisy counts, corrects a health metric for randomized response, and stores and returns the
-// answer. If a region returned no counts, sum returns the reply of the first such region in b.Regions instead, so that
-// a retry gets the same refusal. The result is nil if that region's outcome is unknown.
+// sum adds up the regions' noisy counts, and then stores and returns the answer. For a health metric, it corrects the
+// counts for randomized response. If any region returned no counts, sum returns that region's reply instead, or nil if
+// that region's outcome is unknown. It picks the first such region in b.Regions, so that a retry gets the same refusal.
 func (x *node) sum(b Ask, paid Paid, parts []any) any {
 	counts := make([]int, Buckets)
 	for _, answer := range parts {

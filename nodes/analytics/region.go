@@ -122,8 +122,9 @@ func (s *region) metric(number int, name string) *metric {
 	return s.Windows[i].Metrics[name]
 }
 
-// take adds a batch to the open window, and counts each person at most once per metric. A retry gets the window of the
-// first attempt. A batch is refused if it reuses another batch's ID or is sealed to an old key.
+// take adds a batch to the open window, and counts each person at most once per metric. For a retry, take returns the
+// window in which the batch was first counted. A batch is refused if it reuses another batch's ID, or if it is
+// encrypted to an old key.
 func (s *region) take(env nodes.Env, b Batch) any {
 	w := s.open()
 	if at, known := s.Batches[b.ID]; known && !b.Looked {
@@ -171,7 +172,8 @@ func (s *region) take(env nodes.Env, b Batch) any {
 	return Taken{w.Number}
 }
 
-// digest distinguishes a retry from another batch with the same id. Snapshots store it, so it must not change.
+// digest returns a hash of the batch's contents. The hash distinguishes a retry from a different batch with the same
+// ID. Snapshots store the hash, so its computation must not change.
 func (b Batch) digest() uint64 {
 	data, err := cbor.Marshal([]any{b.Events, b.Sealed})
 	must(err)

@@ -82,8 +82,9 @@ func names(data []byte) (found []string) {
 	}
 }
 
-// open tries keys on at most opensMost batches of secret-shared reports, newest window first. It counts a report in
-// f.Opened if the keys decrypt the shares of at least one node, and also in f.Read if they decrypt those of two nodes.
+// open tries to decrypt secret-shared reports with the given keys. It tries at most opensMost batches, and starts with
+// the newest window. It counts a report in f.Opened if the keys decrypt the shares of at least one node. It also counts
+// the report in f.Read if the keys decrypt the shares of at least two nodes.
 func (f *Found) open(s *region, keys []key) {
 	tried := 0
 	for i := len(s.Windows) - 1; i >= 0; i-- {

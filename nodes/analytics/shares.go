@@ -59,7 +59,8 @@ func newKey(seed []byte) key {
 
 const nonceSize = len(histogram.Nonce{})
 
-// describes reports whether s has a public share and a nonce for each pair of each of n reports.
+// describes reports whether s has the right number of public shares and well-formed nonces for n reports. Each report
+// needs one public share and one nonce for each pair of nodes.
 func (s *Sealed) describes(n int) bool {
 	return len(s.Public) == n*len(pairs) && len(s.Nonces) == len(s.Public) &&
 		!slices.ContainsFunc(s.Nonces, func(nonce []byte) bool { return len(nonce) != nonceSize })
@@ -119,9 +120,9 @@ func Split(r *rand.Rand, id string, keys map[nodes.ID][]byte, buckets []int) (s 
 
 const head = 32 // bytes of the HPKE encapsulated key at the start of a box
 
-// open decrypts the shares that were encrypted for the node s.To[at], and returns them, two for each report. fits
-// reports whether they were encrypted to one of keys. shares is nil if no key fits, or if a malicious client sent a
-// ciphertext that cannot be decrypted.
+// open decrypts and returns the shares that were encrypted for the node s.To[at]. There are two shares for each report.
+// The result fits is true if the shares were encrypted to one of the given keys. No shares are returned if no key
+// matches, or if a malicious client sent a ciphertext that cannot be decrypted.
 func (s *reports) open(at int, keys []key) (shares [][]byte, fits bool) {
 	for _, k := range keys {
 		if string(k.public) != string(s.Keys[at]) {
@@ -145,8 +146,8 @@ func (s *reports) open(at int, keys []key) (shares [][]byte, fits bool) {
 	return nil, false
 }
 
-// pairOf takes the positions of two nodes in their region. It returns the index of their pair in pairs, and the index
-// of me within that pair.
+// pairOf returns the index in pairs of the pair that two nodes form, and the first node's index within that pair. The
+// parameters me and other are the positions of the first and the second node in their region.
 func pairOf(me, other int) (pair int, as uint8) {
 	for p, x := range pairs {
 		if x == [2]int{me, other} {
@@ -165,8 +166,8 @@ type preparation struct {
 	share *histogram.PrepShare
 }
 
-// prepare starts the verification of a report. It returns the zero preparation if the report is already found to be
-// invalid.
+// prepare starts the verification of a report. It returns the zero preparation if this first step shows that the report
+// is invalid.
 func prepare(prio *histogram.Histogram, key []byte, nonce *histogram.Nonce, as uint8, open, share []byte) (p preparation) {
 	params := prio.Params()
 	in := new(histogram.InputShare).New(&params, uint(as))

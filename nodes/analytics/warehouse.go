@@ -58,8 +58,8 @@ func (w *warehouse) of(b Dashboard) (all []Kept) {
 	return all
 }
 
-// give returns the reply to a [Pull]: at most pullMost answers from position b.From, and the number of the open window.
-// If b.From refers to another boot of this node, the answers start at position 0.
+// give returns the reply to a [Pull]. The reply holds the number of the open window, and at most pullMost answers that
+// start at position b.From. If b.From refers to a different boot of this node, the answers start at position 0.
 func (w *warehouse) give(b Pull, window int) Pulled {
 	from := b.From
 	if b.Life != w.life {
