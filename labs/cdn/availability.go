@@ -53,9 +53,9 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	}
 }
 
-// alone reports whether the outage o was the only fault from one failover time (3 s by default) before its start to the
-// time until. Clock skew and a resized disk count as faults here, because leases and cached copies depend on the clock
-// and the disk.
+// alone reports whether the outage o was the only fault in an interval. The interval starts one failover time (3 s by
+// default) before the outage, and the parameter until is its end. Clock skew and a resized disk count as faults here,
+// because leases and cached copies depend on the clock and the disk.
 func (f *facts) alone(o outage, until time.Duration) bool {
 	other := func(w history.Window) bool {
 		same := w.Kind == o.Kind && w.Form == o.Form && w.Surely().Start == o.Start
@@ -96,9 +96,9 @@ func publishesAroundCut(f *facts) history.Result {
 	return judging.EnoughInFault(r, n, 1, "publishes started early enough in a partition to be checked")
 }
 
-// servesCopies checks that edges answer 99% of the gets for recently served, unchanged content while they cannot reach
-// the origin. If cut is true, it examines the partitions of a region (A2); otherwise it examines the outages of all
-// origin nodes (A3).
+// servesCopies checks that edges keep serving cached content while they cannot reach the origin. They must answer at
+// least 99% of the gets for recently served, unchanged content. If the parameter cut is true, the check covers
+// partitions that isolate a region (A2). Otherwise it covers outages of all origin nodes (A3).
 func servesCopies(f *facts, cut bool) history.Result {
 	var missed []int
 	total := 0
@@ -123,8 +123,9 @@ func servesCopies(f *facts, cut bool) history.Result {
 	return judging.EnoughInFault(r, total, 20, "reads requested cached content while the origin was unreachable")
 }
 
-// cachedGets returns the gets that an edge should answer from its cache during the outage o. They start at most
-// cdn.Stale into the outage, and read unchanged parts that the same edge served less than heldFor before the outage.
+// cachedGets returns the gets that an edge should answer from its cache during the outage o. Such a get starts at most
+// cdn.Stale after the start of the outage, and reads only unchanged parts. The same edge must have served those parts
+// within the duration heldFor before the outage.
 func (f *facts) cachedGets(o outage) (ops []*history.Op) {
 	type part struct {
 		node, name, lang string

@@ -139,8 +139,8 @@ func boundedStore(f *facts) history.Result {
 
 func isEdge(id string) bool { return id[1:] < "3" }
 
-// diskOf returns the highest capacity, in bytes, that an edge's disk tier may have had in the second before the time
-// at.
+// diskOf returns an upper bound, in bytes, on the capacity of an edge's disk tier. The bound holds for the 1 s that
+// precedes the given time.
 func (f *facts) diskOf(id string, at time.Duration) int {
 	size := cdn.EdgeDisk
 	for _, w := range f.h.Windows {

@@ -11,8 +11,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// facts holds the clients' knowledge of the versions of objects. It is built from their operations, without node
-// events.
+// facts holds the information about object versions that the clients observed. It is built only from client operations,
+// and uses no node events.
 type facts struct {
 	h *history.History
 	t nodes.Topology
@@ -85,7 +85,8 @@ func (f *facts) covers(purge cdn.Purge, name string) bool {
 	return slices.Contains(cdn.Founded(name).Tags, purge.Tag) && !slices.ContainsFunc(f.publishes[name], untagged)
 }
 
-// replaced returns the operation whose reply first named a later version of the object than v, or nil if there is none.
+// replaced returns the operation that first revealed a newer version of the object than v. It returns nil if no reply
+// named a newer version.
 func (f *facts) replaced(v version) (first *history.Op) {
 	for number, op := range f.seen[v.name] {
 		if number <= v.number {
@@ -132,8 +133,8 @@ func (f *facts) mayChange(name string, from, to time.Duration) bool {
 		slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return w.Form == purgeAll && w.Start <= to && w.End >= from })
 }
 
-// faultFree reports whether no fault was active between from and to, or in a grace period before from (4 s by default).
-// The run's first grace period does not count as fault-free, because of the first election.
+// faultFree reports whether no fault was active in the interval [from-grace, to]. The grace period is 4 s by default.
+// faultFree returns false if that interval starts before the run, because the first election may not have finished.
 func (f *facts) faultFree(from, to time.Duration) bool {
 	grace := judging.Elections(f.t, 4*time.Second)
 	return from >= grace && judging.FaultFree{Of: judging.Any, Grace: grace}.Between(f.h, from, to)
@@ -146,7 +147,7 @@ func got(op *history.Op) (in cdn.Get, out cdn.Object, ok bool) {
 	return in, out, ok && gets
 }
 
-// isGet reports whether an operation is a get without a timeout of its own in the field Wait.
+// isGet reports whether op is a get that does not set a timeout in the field Wait.
 func isGet(op *history.Op) bool {
 	in, gets := op.In.(cdn.Get)
 	return gets && in.Wait == 0

@@ -15,8 +15,9 @@ import (
 // election or the loss of its quorum.
 const backlogFor = 2 * cdn.FollowEvery
 
-// formerBacklog reports whether e belongs to a run before edition 2, and occurred while the origin may have had a
-// backlog of fetches. elected is the time of the last election before e.
+// formerBacklog reports whether the origin may have had a backlog of fetches when the event e occurred. It applies only
+// to histories whose Edition is below 2, and returns false for newer histories. The parameter elected is the time of
+// the last election before e.
 func (f *facts) formerBacklog(e *history.Event, elected time.Duration) bool {
 	if f.h.Edition >= 2 {
 		return false
@@ -25,8 +26,8 @@ func (f *facts) formerBacklog(e *history.Event, elected time.Duration) bool {
 	return e.At < elected+backlogFor || !undelayed.Between(f.h, e.At, e.At) || f.lackedQuorum(e.Node, e.At)
 }
 
-// lackedQuorum reports whether faults separated an origin node from a majority of the origin nodes at the time at, or
-// up to backlogFor earlier.
+// lackedQuorum reports whether faults separated the given node from a majority of the origin nodes. It considers all
+// faults that were active in the interval [at-backlogFor, at].
 func (f *facts) lackedQuorum(node string, at time.Duration) bool {
 	voters, reached := cdn.Groups(f.t)[0].Voters, 0
 	for _, id := range voters {

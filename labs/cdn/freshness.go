@@ -48,10 +48,11 @@ func linearizable(f *facts) history.Result {
 	return judging.Enough(r, published, 15, "publishes replaced an object that several edges had served")
 }
 
-// inferVersions assigns versions to unacknowledged publishes, and returns them by operation index. Each version that a
-// get returned and no publish acknowledged needs one such publish. An unacknowledged publish may take effect at any
-// time after its call. So if any assignment is linearizable, then so is the one that gives the lowest version to the
-// earliest publish. The remaining publishes may never have taken effect.
+// inferVersions assigns versions to unacknowledged publishes, and returns the versions by operation index. If a get
+// returned a version that no publish acknowledged, then an unacknowledged publish must have created that version.
+// inferVersions gives the lowest such version to the earliest such publish, and so on. This order is linearizable if
+// any assignment is, because an unacknowledged publish may take effect at any time after its call. The remaining
+// publishes may never have taken effect.
 func (f *facts) inferVersions() map[int]int {
 	inferred := map[int]int{}
 	for name, seen := range f.seen {
@@ -134,7 +135,7 @@ func staleIsBounded(f *facts) history.Result {
 	return judging.EnoughInFault(r, stale, 20, "replies were stale")
 }
 
-// An outage is a window in which edges definitely cannot reach the origin.
+// An outage is a time interval in which edges definitely cannot reach the origin.
 type outage struct {
 	history.Window
 	region string // the region that is cut off; "" if all origin nodes are down

@@ -86,9 +86,10 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	return standard.Tiered(append(claims, availability(t, known)...), checks)
 }
 
-// clocksHold returns the reason why a lease may expire too late under this schedule, or "" if it cannot. A pause stops
-// the lease's timer. A clock that is set back during the pause, or up to cdn.Lease + cdn.Stale before it, also hides
-// the expiry from the wall clock.
+// clocksHold returns the reason why a lease may expire too late under the fault schedule s. It returns "" if no lease
+// can expire too late. A lease expires late only if both its timer and the wall clock miss the expiry. A pause stops
+// the timer. The wall clock misses the expiry if it is set back during the pause, or up to cdn.Lease + cdn.Stale before
+// the pause.
 func clocksHold(s nemesis.Schedule) string {
 	for _, p := range s {
 		for _, c := range s {
@@ -102,8 +103,8 @@ func clocksHold(s nemesis.Schedule) string {
 	return ""
 }
 
-// keepsFromCore returns the reason why this schedule cannot be expected to cause stale replies. It returns "" if a
-// fault cuts off a region or stops all origin nodes.
+// keepsFromCore returns "" if the fault schedule s cuts off a region or stops all origin nodes. Otherwise it returns a
+// message that explains why no stale replies are expected.
 func keepsFromCore(s nemesis.Schedule) string {
 	if labs.CutsRegion(s) != "" && killsCore(s) != "" {
 		return "no fault of this run cuts off a region or stops all origin nodes"

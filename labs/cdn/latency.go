@@ -104,8 +104,8 @@ func latency(f *facts) history.Result {
 	}.Check(f.h)
 }
 
-// deadlines checks that, while no fault is active, each valid write succeeds within queuedWrite, and each get with a
-// Wait returns within that time plus giveUpSlack.
+// deadlines checks the latency of requests while no fault is active. Each valid write must succeed within the duration
+// queuedWrite. Each get that sets the field Wait must return within Wait plus giveUpSlack.
 func deadlines(f *facts) history.Result {
 	n := 0
 	for i := range f.h.Ops {
@@ -126,8 +126,8 @@ func deadlines(f *facts) history.Result {
 	return history.Passed("%s met their deadlines", judging.Count(n, "request"))
 }
 
-// hitRates checks that, after recovery, edge caches answer at least edgeLeast per mille of the users' gets, and the
-// origin at most coreMost per mille.
+// hitRates checks the cache hit rates after recovery. Edge caches must answer at least 40% of the users' gets
+// (edgeLeast). The origin must answer at most 42% of those gets (coreMost).
 func hitRates(h *history.History) history.Result {
 	from, all := map[string]int{}, 0
 	for i := range h.Ops {
@@ -147,9 +147,9 @@ func hitRates(h *history.History) history.Result {
 	return judging.Enough(r, all, 300, "reads were answered after recovery")
 }
 
-// coldCaches reports whether the caches may still be filling in the recovery phase. That is so if all objects were
-// purged, or most nodes lost power, less than the time refilled before the last heal. A kill does not count, because
-// the cache on disk survives it.
+// coldCaches reports whether the caches may still be filling in the recovery phase. Caches are emptied by a purge of
+// all objects, or by power losses on a majority of the nodes. Such a fault counts only if it ended after
+// h.Healed-refilled. A kill does not count, because the cache on disk survives it.
 func coldCaches(h *history.History) bool {
 	crashed := map[string]bool{}
 	for _, w := range h.Windows {

@@ -11,7 +11,7 @@ const protocolIntro = "## Overview\n\n" +
 	"A body consists of lines of 64 bytes: `NAME vVERSION LANG USER OFFSET`, padded with dots and ended by a newline. `LANG` is empty\n" +
 	"unless the version varies with the language, and `USER` is empty unless the version is private."
 
-// protocol declares the requests that external nodes get.
+// protocol returns the endpoints that an external implementation of the nodes must serve.
 func protocol() []labs.Endpoint {
 	return append([]labs.Endpoint{
 		standard.Endpoint("Creates an object, or a higher version of it. After the reply, no older version is served as fresh.",

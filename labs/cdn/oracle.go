@@ -17,7 +17,8 @@ const (
 	nameFor = 56 // maximum bytes of a line that identify the body; the offset follows them
 )
 
-// wanted returns the expected bytes from..to of the version v, for the language and the user of a get.
+// wanted returns the byte range [from, to) of the expected body of version v. The body may depend on the language and
+// the user in the get request.
 func wanted(in cdn.Get, v cdn.Header, from, to int) string {
 	if from >= to {
 		return ""
@@ -88,8 +89,8 @@ func difference(body, want string) string {
 	return fmt.Sprintf("the body contains %.24q instead of %.24q", body[at:], want[at:])
 }
 
-// rightEtags checks that the bodies of an object and their etags correspond one to one. A pass also needs 50 edge cache
-// hits, 50 private pages and 50 byte ranges.
+// rightEtags checks that the bodies of an object and their etags correspond one to one. To pass, the history must also
+// contain at least 50 edge cache hits, 50 reads of private pages and 50 reads of byte ranges.
 func rightEtags(f *facts, headers map[version][]cdn.Header) history.Result {
 	type key struct{ name, text string }
 	type reply struct {

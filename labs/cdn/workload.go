@@ -25,9 +25,9 @@ const (
 
 var langs = []string{"de", "en", "fr"}
 
-// A workload makes users read objects with Zipf-distributed popularity: a byte range, a whole page, or a large object
-// (film) part by part. After a page, a user often reads the next object. Periodically, many users read the same
-// unpopular object in a burst.
+// A workload simulates users who read objects with Zipf-distributed popularity. A user reads a byte range, a whole
+// page, or the consecutive parts of a large object. After a page, a user often reads the object with the next number.
+// Periodically, many users read the same unpopular object in a burst.
 type workload struct {
 	t     nodes.Topology
 	ranks map[nodes.ID]*rand.Zipf
@@ -57,8 +57,8 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 // Roles returns the number of clients that a run needs in order to include all lease testers.
 func (w *workload) Roles() int { return testersEnd }
 
-// Next returns a client's next request. Most clients only read, the first few also publish and purge, and the last ones
-// test leases. In the final phase, each client sends one get.
+// Next returns a client's next request. Most clients only read. The first few clients also publish and purge, and the
+// last clients test leases. In the final phase, each client sends one get.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if w.ranks[c.ID] == nil {
 		w.ranks[c.ID] = rand.NewZipf(c.Rand, 1.1, 3, cdn.Founding-1)
@@ -101,8 +101,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return w.edge(c, get), true
 }
 
-// get returns a user's next read. The read is part of a burst, requests the next chunk of the large object (film) that
-// the user last read, or picks another object.
+// get returns a user's next read. The read may join a burst of reads of one object. It may instead request the next
+// part of the large object that the user last read. Otherwise it requests a randomly chosen object.
 func (w *workload) get(c *labs.Client) cdn.Get {
 	if w.asked%burstEvery == 0 {
 		n := w.asked / burstEvery
@@ -148,8 +148,8 @@ func (w *workload) get(c *labs.Client) cdn.Get {
 	return w.some(c, name)
 }
 
-// odd returns a random unusual request. The last two in the list are valid gets that reach beyond the end of the body;
-// all others are invalid.
+// odd returns a random request that is invalid or tests an edge case. The last two requests in the list below are valid
+// gets whose ranges extend beyond the end of the body. All other requests are invalid.
 func odd(c *labs.Client) any {
 	name, id := cdn.Name(1+c.Rand.IntN(cdn.Founding)), fmt.Sprint(c.ID, ":", c.Number)
 	return []any{
@@ -229,7 +229,8 @@ func (w *workload) publish(c *labs.Client, name string) labs.Request {
 	return w.slow(c, b)
 }
 
-// purge returns a purge of the named object or, half of the time, of all objects with the tag news.
+// purge returns a purge request. With probability 0.5 the request purges the named object, and otherwise it purges all
+// objects with the tag "news".
 func (w *workload) purge(c *labs.Client, name string) labs.Request {
 	b := cdn.Purge{ID: fmt.Sprint(c.ID, ":", c.Number), Name: name}
 	if c.Rand.IntN(2) == 0 {

@@ -90,9 +90,9 @@ func (w *workload) work(c *labs.Client, phase history.Phase) (r labs.Request, ok
 	return r, false
 }
 
-// monitor returns the next request of a client that reads changed pages at one edge. That is a transfer of the origin's
-// leadership to the client's region, if one is due. Otherwise it is a get of the most recently changed page that the
-// client has not read yet, if there is one.
+// monitor returns the next request of a client that reads changed pages at one edge. If a transfer of the origin's
+// leadership to the client's region is due, monitor requests that transfer. Otherwise it returns a get for the most
+// recently changed page that the client has not read yet. ok is false if there is no such page.
 func (w *workload) monitor(c *labs.Client, phase history.Phase) (r labs.Request, ok bool) {
 	s := &w.testers
 	if cores := cdn.Groups(w.t)[0].Voters; s.moving && phase == history.Safety && !w.thirdParty {
@@ -113,8 +113,9 @@ func (w *workload) monitor(c *labs.Client, phase history.Phase) (r labs.Request,
 	return w.edge(c, get), true
 }
 
-// note updates s after an operation has returned. It marks a changed page as unread for every monitor, and schedules a
-// leadership transfer if a publish has been pending for stalledAfter.
+// note updates the state of the lease testers after an operation has returned. If the operation changed a monitored
+// page, note marks that page as unread for every monitoring client. It also schedules a leadership transfer if a
+// publish has been pending for the duration stalledAfter.
 func (s *leaseTesters) note(c *labs.Client, op *history.Op) {
 	s.now = op.Return
 	changed := ""

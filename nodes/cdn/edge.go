@@ -169,8 +169,8 @@ func (c *cache) fromStale(env nodes.Env, j *job) bool {
 	return true
 }
 
-// end finishes j and sends answer to the user. If answer is nil, it sends nothing, so that the user times out and tries
-// the other edge.
+// end finishes the job j and sends the given answer to the user. If the answer is nil, end sends no reply, so that the
+// user times out and tries the other edge.
 func (c *cache) end(env nodes.Env, j *job, answer any) {
 	if j.over {
 		return
@@ -186,8 +186,8 @@ func (c *cache) end(env nodes.Env, j *job, answer any) {
 	}
 }
 
-// leaves handles the timer of a user who gives up, and replies NotNow. The fetches for that user continue, because
-// other users may be waiting for the same parts.
+// leaves handles the expiry of a get's own timeout, and replies NotNow to the user. The fetches for that get continue,
+// because other users may be waiting for the same parts.
 func (c *cache) leaves(env nodes.Env, timer string) {
 	j := c.leaving[timer]
 	if j == nil {

@@ -37,8 +37,8 @@ type fetch struct {
 	ahead   bool       // this is a prefetch
 }
 
-// A waiter is a request for a part. Its callback, then, receives the part, or nil if the fetch failed. stored is true
-// if the part came from this cache's store.
+// A waiter is a pending request for a part. Its callback, waiter.then, receives the part, or nil if the fetch failed.
+// The callback's argument stored is true if the part came from this cache's store.
 type waiter struct {
 	Want
 	job  *job // the user's get; nil for a prefetch, and at a regional cache
@@ -74,9 +74,9 @@ func (c *cache) header(name string) Header {
 	return Founded(name)
 }
 
-// part obtains the part that w requests, and passes it to w.then. It uses the store if this cache holds a lease.
-// Otherwise, or on a miss, w joins the fetch that is in flight for the part, or starts a fetch. A regional cache that
-// has lost contact with the origin fails the request immediately.
+// part obtains the part that the waiter w requests, and passes it to the callback w.then. If this cache holds a lease,
+// the part is first looked up in the store. After a miss, or without a lease, w joins the part's in-flight fetch or
+// starts a new fetch. A regional cache that has lost contact with the origin fails the request instead of fetching.
 func (c *cache) part(env nodes.Env, w waiter) {
 	k := c.key(w.Want, c.header(w.Name))
 	if c.leased(env) || c.bug == staleRefills && !c.edge {
@@ -147,8 +147,8 @@ func (c *cache) route(name string) []nodes.ID {
 	return all
 }
 
-// avoided returns the number of report intervals for which a regional cache is still tried last after a timeout, or 0.
-// If all regional caches have timed out, the one with the latest timeout has the highest number.
+// avoided returns the remaining penalty of a regional cache that has timed out, in report intervals. A regional cache
+// with a penalty is tried last. The result is 0 if there is no penalty. A more recent timeout gives a higher result.
 func (c *cache) avoided(id nodes.ID) int { return max(0, c.avoid[id]-c.reports) }
 
 // ask sends a fetch to its next regional cache, or to the origin if all regional caches are drained. If no regional
@@ -196,8 +196,8 @@ func (c *cache) elsewhere(env nodes.Env, f *fetch) {
 	c.ask(env, f)
 }
 
-// given handles a regional cache's reply. A part completes the fetch. If the regional cache being tried has no part,
-// the fetch moves to the next regional cache.
+// given handles a regional cache's reply to a fetch. A reply that contains the part completes the fetch. If the
+// currently selected regional cache replies without the part, the fetch moves to the next regional cache.
 func (c *cache) given(env nodes.Env, from nodes.ID, b Given) {
 	c.heard[from] = c.next
 	i := slices.IndexFunc(c.fetches, func(f *fetch) bool { return f.id == b.ID })
@@ -220,9 +220,10 @@ func (c *cache) given(env nodes.Env, from nodes.ID, b Given) {
 	}
 }
 
-// arrived completes a fetch with the part p, or with nil if the fetch failed. The first waiter always gets p, because p
-// was current at some time after that waiter's request started. Later waiters get p only if it was stored under their
-// key and this cache holds a lease; otherwise they fetch again. After a failure, each later waiter retries once.
+// arrived completes the fetch f with the part p. The first waiter always gets p, because p was current at some time
+// after that waiter's request started. A later waiter gets p only if this cache holds a lease and has stored p under
+// that waiter's key. Otherwise the later waiter fetches again. If the fetch failed, p is nil: the first waiter fails,
+// and each later waiter retries once.
 func (c *cache) arrived(env nodes.Env, f *fetch, p *Part) {
 	i := slices.Index(c.fetches, f)
 	if i < 0 {

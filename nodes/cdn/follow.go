@@ -65,8 +65,8 @@ func (c *cache) learn(env nodes.Env, b Changes) {
 	c.n.Tell(env, Core, Dropped{env.ID(), c.position})
 }
 
-// grant renews the lease after the reply to poll n, which was sent at the time asked. It ignores the reply if that
-// poll's timer has already fired, or if a later poll was answered.
+// grant renews the lease after the reply to poll number n. The parameter asked is the time at which the poll was sent.
+// grant ignores the reply if that poll's timer has already fired, or if a later poll was answered.
 func (c *cache) grant(env nodes.Env, n int, asked time.Time) {
 	if n > c.over && n > c.granted || c.bug == leaseByDate {
 		c.granted, c.until, c.caught, c.stale = n, asked.Add(Lease), true, false
@@ -83,14 +83,15 @@ func (c *cache) leased(env nodes.Env) bool {
 // clock is ignored.
 func (c *cache) lost() bool { return c.caught && c.granted <= c.over }
 
-// mayStale reports whether this cache may serve its copies marked as stale. It may do so until the duration Stale has
-// passed since its lease expired, by its timer or by the wall clock, whichever is first.
+// mayStale reports whether this cache may serve its copies marked as stale. The cache may do so for the duration
+// [Stale] after its lease expires. That period is measured both by a timer and by the wall clock, and ends as soon as
+// either shows that it is over.
 func (c *cache) mayStale(env nodes.Env) bool {
 	return c.caught && (c.stale || c.granted > c.over) && env.Now().Before(c.until.Add(Stale))
 }
 
-// ended handles the lease timer of one poll. If that poll granted the current lease, the period of stale replies
-// starts.
+// ended handles the expiry of the lease timer that one poll started. If that poll granted the current lease, the cache
+// enters the period in which it may serve only stale copies.
 func (c *cache) ended(env nodes.Env, timer string) {
 	c.over, _ = strconv.Atoi(strings.TrimPrefix(timer, "lease "))
 	if c.over == c.granted {

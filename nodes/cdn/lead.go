@@ -92,10 +92,11 @@ func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	}
 }
 
-// admit reports whether to serve a part. It returns false if the leader served the same cacheable part to the same
-// cache less than inFlightTicks ago. A cache has only one fetch of a part at a time, so such a fetch is usually a
-// duplicate: a pause, a delay or a lost quorum has queued it together with its retries. A cache that still lacks the
-// part retries. A dropped fetch does not restart the period, so no cache starves.
+// admit reports whether the leader should serve a part. It returns false if the leader served the same cacheable part
+// to the same cache less than inFlightTicks ticks ago. A cache runs only one fetch per part at a time, so such a
+// request is usually a duplicate. Duplicates arise when a pause, a delay or a lost quorum queues a request together
+// with its retries. A cache that still lacks the part retries. A dropped request does not restart the period, so no
+// cache starves.
 func (d *leader) admit(s Served) bool {
 	if s.Once || s.User != "" || d.s.bug == fetchesEach { // each request needs a fetch of its own
 		return true
@@ -201,8 +202,9 @@ func (d *leader) Tick(env nodes.Env) {
 	}
 }
 
-// settle completes publishes and purges. It proposes [Finish] for a publish once no cache can serve the old version as
-// fresh, and replies after that entry is applied. It replies to a purge once no cache can serve an old copy at all.
+// settle completes publishes and purges. For a publish, it proposes [Finish] as soon as no cache can serve the old
+// version as fresh. It replies to the client after that entry is applied. For a purge, it replies as soon as no cache
+// can serve a purged copy, even as stale.
 func (d *leader) settle(env nodes.Env) {
 	for _, id := range slices.Clone(d.s.Begun) {
 		if !d.finished[id] && d.gone(id, leaseTicks) {
@@ -226,9 +228,9 @@ func (d *leader) settle(env nodes.Env) {
 	})
 }
 
-// gone reports whether the leader may stop waiting for the caches on behalf of a publish or a purge. Each cache must
-// have confirmed the change, or the given number of ticks must have passed since the cache's last lease. A lease that
-// was granted after the wait started does not prolong the wait, because its reply included the change.
+// gone reports whether a publish or a purge may stop waiting for the caches. For each cache, either the cache must have
+// confirmed the change, or the given number of ticks must have passed since its last lease. A lease does not prolong
+// the wait if it was granted after the wait started, because the reply that granted it included the change.
 func (d *leader) gone(id string, ticks int) bool {
 	since, known := d.since[id]
 	if !known {

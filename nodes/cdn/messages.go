@@ -67,8 +67,8 @@ type (
 	Finish struct {
 		ID string `json:"id"`
 	}
-	// purgeEntry is the log entry of a purge. Applying it also stores a hash of the request, to detect a reused ID. An
-	// old log has a plain Purge instead, which stores no hash.
+	// purgeEntry is the log entry of a purge. When the entry is applied, the state stores a hash of the request, to
+	// detect a reused ID. Logs from older releases contain a plain Purge instead, for which no hash is stored.
 	purgeEntry Purge
 	// Follow is a cache's poll. It requests a lease from the origin, and the changes after the position Since.
 	Follow struct {
@@ -81,8 +81,8 @@ type (
 		Position uint64   `json:"position"`
 		Objects  []Change `json:"objects,omitempty"`
 	}
-	// A Change gives the position of an object's last change, and the header of its newest version, which may not be
-	// current yet.
+	// A Change describes the last change to an object. It holds the position of the change and the header of the
+	// object's newest version. That version may not be current yet.
 	Change struct {
 		Name     string `json:"name"`
 		Position uint64 `json:"position"`
@@ -129,7 +129,7 @@ type (
 
 // Events that nodes emit.
 type (
-	// Changed reports that an origin node has applied a step of a publish, or a purge.
+	// Changed is the event that an origin node emits when it applies a purge or one step of a publish.
 	Changed struct {
 		What     string   `json:"what"` // "begun", "current" or "purged"
 		ID       string   `json:"id"`
@@ -138,7 +138,7 @@ type (
 		Header   Header   `json:"header,omitzero"`
 		Names    []string `json:"names,omitempty"` // the purged objects
 	}
-	// Served reports that the origin served a part to a cache.
+	// Served is the event that the origin emits when it serves a part to a cache.
 	Served struct {
 		Want
 		By      nodes.ID `json:"by"`

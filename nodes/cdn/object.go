@@ -27,7 +27,7 @@ type Header struct {
 	Tags    []string `json:"tags,omitempty"`
 }
 
-// A share is a subset of the initial objects: those whose number n has n%by == rest.
+// A share is a subset of the initial objects. The object with number n belongs to the share if n%by == rest.
 type share struct{ by, rest int }
 
 func (s share) has(n int) bool { return n%s.by == s.rest }
@@ -81,8 +81,8 @@ func (p Purge) has(name string, h Header) bool {
 	return p.All || p.Name == name || p.Tag != "" && slices.Contains(h.Tags, p.Tag)
 }
 
-// Body returns the bytes of a body from the offset from up to, but not including, the offset to. Each line of a body
-// names its object, version, language, user and offset.
+// Body returns the byte range [from, to) of an object's body. Each line of a body names its object, version, language,
+// user and offset.
 func Body(name string, version int, lang, user string, from, to int) string {
 	if from >= to {
 		return ""

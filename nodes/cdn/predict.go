@@ -15,8 +15,9 @@ type predictor struct {
 	after map[string]map[string]int // counts by object and then by successor; the successor "" holds the total
 }
 
-// saw records a client's request, and predicts the client's next request. It returns the object that followed name at
-// least 50% of the time, or "" if there is no such object or there are too few samples.
+// saw records that a client requested the named object, and predicts the client's next request. It returns the object
+// that clients requested directly after the named object in at least 50% of the cases. It returns "" if there is no
+// such object, or if there are too few samples.
 func (p *predictor) saw(client nodes.ID, name string) (next string) {
 	if before := p.last[client]; before != "" && before != name {
 		if p.after[before] == nil {
@@ -35,8 +36,8 @@ func (p *predictor) saw(client nodes.ID, name string) (next string) {
 	return next
 }
 
-// foresee prefetches the parts of the object that j's user will probably request next, within the limit of
-// PrefetchShare.
+// foresee prefetches the parts of the object that j's user will probably request next. Prefetches may account for at
+// most 1/PrefetchShare of all fetched bytes.
 func (c *cache) foresee(env nodes.Env, j *job) {
 	client, _, _ := j.client.Request()
 	next := c.saw(client, j.Name)

@@ -11,8 +11,9 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A state is the origin's replicated state. A position numbers a change: a purge, or the start or the finish of a
-// publish. Objects omits the objects that have never changed; [Founded] returns their headers.
+// A state is the origin's replicated state. Each change has a sequence number, called its position. A change is a
+// purge, the start of a publish, or the finish of a publish. The map Objects omits objects that have never changed;
+// [Founded] returns their headers.
 type state struct {
 	bug      string
 	Position uint64 // the position of the last change
@@ -36,7 +37,7 @@ type work struct {
 	Digest intake.Digest `cbor:",omitempty"` // set only for a purge; detects a reused ID
 }
 
-// workOf returns the work for a publish or a purge, without a version and a position.
+// workOf converts a [Publish] or [Purge] request to a work record. It leaves the record's version and position unset.
 func workOf(request any) work {
 	if b, purges := request.(Purge); purges {
 		return work{Digest: intake.DigestOf(b.Name, b.Tag, strconv.FormatBool(b.All))}

@@ -125,7 +125,7 @@ func marshal(p *Part) []byte {
 	return data
 }
 
-// drop removes from both tiers each part for which goes returns true.
+// drop removes from memory and from the disk tier every part that matches the given predicate.
 func (s *store) drop(goes func(*Part) bool) {
 	for _, f := range []*fifo{s.memory, s.disk} {
 		for k, e := range f.entries {
