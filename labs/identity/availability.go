@@ -43,8 +43,8 @@ func available(t nodes.Topology) []labs.Guarantee {
 	}
 }
 
-// unreachable returns the availability guarantee for the outage o, with one more check: the group that is cut off or
-// down must not serve a client in another region.
+// unreachable returns the availability guarantee for the outage o, and adds one check to it. While a group is partitioned
+// or down, it must not serve clients in other regions.
 func unreachable(o standard.Outage) labs.Guarantee {
 	g := o.Guarantee()
 	g.Checker = checker.Func(func(h *history.History) history.Result {

@@ -119,7 +119,8 @@ func factsOf(h *history.History) *facts {
 	return f
 }
 
-// token records operation i, a code redemption or a refresh, and the session and tokens that it returned.
+// token records that operation i tried to redeem an authorization code or a refresh token. If the operation succeeded,
+// token also records the session and the issued tokens.
 func (f *facts) token(i int, in identity.Token) {
 	name := f.named(in.ClientAssertion)
 	var a identity.Authorize
@@ -168,8 +169,8 @@ func (f *facts) exchanged(i int, in identity.Exchange) {
 	}
 }
 
-// issue records a token that operation i returned, and the bounds of its lifetime. It ignores a token that is already
-// recorded.
+// issue records a token from the reply to operation i. It also records the earliest and the latest time at which the
+// token may expire. It ignores a token that is already recorded.
 func (f *facts) issue(i int, text string, x issue) {
 	op := &f.h.Ops[i]
 	if f.tokens[text] != nil || text == "" {
@@ -184,8 +185,8 @@ func (f *facts) issue(i int, text string, x issue) {
 	f.tokens[text] = &x
 }
 
-// ended records every operation that may have ended a session: a revocation, the disabling of a user, or the reuse of a
-// credential.
+// ended records every operation that may have ended a session. Such an operation revokes the session, disables its user,
+// or reuses one of its credentials.
 func (f *facts) ended() {
 	note := func(id string, x end) {
 		if s := f.sessions[id]; s != nil {
@@ -220,8 +221,8 @@ func (f *facts) ended() {
 	}
 }
 
-// cameOf returns the session id of a credential, which is a key of f.buys. For an authorization code, that is the
-// session that redeeming the code opened.
+// cameOf returns the session id of a credential. The argument is the credential's key in f.buys. An authorization code
+// belongs to the session that was opened when the code was redeemed.
 func (f *facts) cameOf(what string) string {
 	for _, p := range f.buys[what] {
 		if out, ok := f.h.Ops[p.op].Out.(identity.Tokens); ok && out.RefreshToken != "" {
@@ -233,8 +234,8 @@ func (f *facts) cameOf(what string) string {
 	return sessionOf(what)
 }
 
-// mayHaveEnded reports whether a request that may end a session was sent no later than by. It returns true for an
-// unknown session.
+// mayHaveEnded reports whether the session with the given id may have ended by the given time. That is the case once a
+// client has sent a request that can end the session. It returns true for an unknown session.
 func (f *facts) mayHaveEnded(id string, by time.Duration) bool {
 	s := f.sessions[id]
 	return s == nil || slices.ContainsFunc(s.ends, func(x end) bool { return x.from <= by })
@@ -246,7 +247,7 @@ type said struct {
 	kid string
 }
 
-// read is like the function read, but caches the result.
+// read returns a JWT's claims and key id, without verifying the signature. It caches the result for each token.
 func (f *facts) read(token string) (identity.Claims, string) {
 	x, known := f.said[token]
 	if !known {
@@ -272,7 +273,7 @@ func read(token string) (c identity.Claims, kid string) {
 	return c, header.Kid
 }
 
-// nameOf returns the name under which an operation's request is applied at most once, or "" if the request has no name.
+// nameOf returns the idempotency key of an operation's request, or "" if the request has no such key.
 func (f *facts) nameOf(op *history.Op) string {
 	switch in := op.In.(type) {
 	case identity.Token:
@@ -285,8 +286,8 @@ func (f *facts) nameOf(op *history.Op) string {
 	return ""
 }
 
-// named returns the name of the request that a client assertion belongs to: the client and the jti, separated by a
-// space.
+// named returns the idempotency key of the request that carries a client assertion. The key consists of the client and
+// the assertion's jti, separated by a space.
 func (f *facts) named(assertion string) string {
 	c, _ := f.read(assertion)
 	return c.Issuer + " " + c.ID
@@ -314,7 +315,7 @@ func within(text, from, to string) string {
 	return text
 }
 
-// common returns the scopes in asked that are also in had.
+// common returns the intersection of two lists of OAuth scopes. The arguments and the result are space-separated lists.
 func common(asked, had string) string {
 	all := strings.Fields(had)
 	return strings.Join(slices.DeleteFunc(strings.Fields(asked), func(s string) bool { return !slices.Contains(all, s) }), " ")
@@ -358,8 +359,8 @@ func describe(op *history.Op) string {
 	return fmt.Sprintf("client %s's %s at %s", op.Client, what, judging.Seconds(op.Call))
 }
 
-// minimum returns the number of samples that a check requires. That is n, or half of n for a history that was recorded
-// before edition 3 of the workload, which added more thefts and forgeries.
+// minimum returns the number of samples that a check requires, which is normally n. It returns n/2 for a history from
+// before edition 3 of the workload, because those editions sent fewer stolen and forged credentials.
 func (f *facts) minimum(n int) int {
 	if f.h.Edition < 3 {
 		return n / 2

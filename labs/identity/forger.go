@@ -26,8 +26,8 @@ const (
 
 var forgeries = []string{algNone, hmacPublic, otherKey, otherUsers, wrongFor, expired, wrappedXML, unsignedXML, commentedXML}
 
-// forged returns a forgery of the given kind that has the claims of a real access token, but names another user. public
-// is the issuer's public key.
+// forged returns a forged access token of the given kind. The forgery copies the claims of a real token, but names the
+// given user as its subject. The parameter public is the public key of the real token's issuer.
 func forged(kind, token, user string, public identity.JWK) string {
 	parts := strings.Split(token, ".")
 	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
@@ -65,8 +65,8 @@ func forged(kind, token, user string, public identity.JWK) string {
 	return identity.SignAccessToken(kid, private, c)
 }
 
-// forgedXML returns a forgery of the given kind, made from a real SAML response. The kind commentedXML only inserts a
-// comment, so a correct parser still reads the original user.
+// forgedXML returns a forgery of the given kind, made from a real SAML response. For the kind commentedXML, it only
+// inserts an XML comment into the user's name. A correct parser still reads the original name.
 func forgedXML(kind, response, user string) string {
 	if kind == commentedXML { // a parser that stops at the comment reads C/u17 as C/u1
 		end := strings.Index(response, "</saml:NameID>") - 1

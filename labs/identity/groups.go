@@ -24,9 +24,9 @@ const (
 	askedIn = 2 * identity.KeyLeadTime // from a rotation request until the new key signs, with one change of leader
 )
 
-// keysTakeTurns returns the checker of I10: each group must replace its signing key on schedule or on request, and must
-// stop publishing the old key in time. A rotation may be late after an election, because a new leader restarts its
-// count, and during any fault that affects the group.
+// keysTakeTurns returns the checker of I10. Each group must replace its signing key on schedule or on request, and must
+// stop publishing the old key in time. A rotation may be late during a fault that affects the group. It may also be late
+// after an election, because a new leader restarts the rotation timers.
 func keysTakeTurns(groups []replicated.Group) func(*facts) history.Result {
 	return func(f *facts) history.Result {
 		judged := 0
@@ -97,9 +97,10 @@ func (f *facts) turns(g replicated.Group) (r history.Result, judged int) {
 	return r, judged
 }
 
-// keptTooLong returns an operation whose reply lists a key of the group after its retention has ended, and the id of
-// that key. kid is "" if there is no such operation. at has the time at which each key started to sign. A reply counts
-// only if quiet reports no fault or election since the key was replaced.
+// keptTooLong looks for a Keys reply that still lists a replaced key of the group after the key's retention period. It
+// returns the index of the operation and the id of the key. kid is "" if there is no such reply. The second argument
+// holds the time at which each key started to sign. The function quiet reports whether a period had no fault and no
+// election. A reply counts only if quiet returns true for the period between the key's replacement and the reply.
 func (f *facts) keptTooLong(group string, at []time.Duration, quiet func(from, to time.Duration) bool) (op int, kid string) {
 	for i := range f.h.Ops {
 		out, _ := f.h.Ops[i].Out.(identity.KeysOk)
@@ -132,7 +133,8 @@ func leadersStay(h *history.History) history.Result {
 	return history.Passed("no leader changed after recovery")
 }
 
-// groupsWork returns the implementation checks of the consensus groups: I10, and I11 with all checks of Raft.
+// groupsWork returns the implementation checks of the Raft groups. I10 checks key rotation, and I11 combines all checks
+// of Raft itself.
 func groupsWork(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	groups := identity.Groups(t)
 	check := func(id, name, statement string, c checker.Checker) labs.Guarantee {

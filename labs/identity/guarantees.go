@@ -63,7 +63,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	})
 }
 
-// clocksHold returns why token lifetimes cannot be judged if the schedule skews clocks, and "" otherwise.
+// clocksHold returns the reason to skip the checks of token lifetimes in a run with clock skew. It returns "" if no fault
+// in the schedule skews clocks.
 func clocksHold(s nemesis.Schedule) string {
 	if slices.ContainsFunc(s, func(f nemesis.Fault) bool { return judging.SkewsClocks.Has(f.Kind) }) {
 		return "this run skews clocks, and the lifetimes of tokens depend on clocks"
@@ -77,9 +78,9 @@ const (
 	revokedSurely = lives + time.Second
 )
 
-// sameTokens reports whether a retry got the same tokens as an earlier attempt. sent is the time of the request's first
-// attempt. If the retry returned more than KeyRetention after that, the signing key may have been dropped, so only the
-// refresh token must match.
+// sameTokens reports whether a retry got the same tokens as an earlier attempt. The parameter sent is the time of the
+// request's first attempt. If the retry returned later than sent + KeyRetention, only the refresh tokens must match,
+// because the signing key may have been dropped by then.
 func sameTokens(first, again *history.Op, sent time.Duration) bool {
 	a, b := first.Out.(identity.Tokens), again.Out.(identity.Tokens)
 	return a == b || a.RefreshToken != "" && a.RefreshToken == b.RefreshToken && again.Return > sent+identity.KeyRetention
@@ -149,8 +150,8 @@ func isRefresh(op *history.Op) bool {
 	return ok && in.RefreshToken != ""
 }
 
-// issuedAfter returns the index of an operation that was sent after the given time and got a refresh token of the
-// session id. It returns -1 if there is none.
+// issuedAfter finds an operation that started after the given time and got a refresh token for the given session. It
+// returns the operation's index, or -1 if there is no such operation.
 func (f *facts) issuedAfter(id string, after time.Duration) int {
 	for i := range f.h.Ops {
 		out, ok := f.h.Ops[i].Out.(identity.Tokens)
@@ -235,8 +236,8 @@ func grant(user, scope string, actors []string) string {
 	return fmt.Sprintf("user %s (scope %q, delegation chain %q)", user, scope, strings.Join(actors, " "))
 }
 
-// kind returns the kind of forgery that a token is when op presents it to org, or "" if the token is genuine and valid
-// there. org is "" for the authority.
+// kind classifies a token that op presents to the organisation org. It returns the kind of forgery or misuse, or "" if
+// the token is genuine and valid for org. An empty org stands for the authority.
 func (f *facts) kind(op *history.Op, token, org string) string {
 	x := f.tokens[token]
 	switch {
@@ -298,7 +299,8 @@ func silentRotation(f *facts) history.Result {
 	return judging.Enough(r, over, 50, "tokens were used after their key was replaced")
 }
 
-// replacedKeys returns, by key id, when a client first got a token that the same issuer had signed with a newer key.
+// replacedKeys maps the id of each replaced signing key to the time at which its replacement was first observed. A
+// replacement is observed when a client gets a token with a newer key from the same issuer.
 func (f *facts) replacedKeys() map[string]time.Duration {
 	issues := slices.SortedFunc(maps.Values(f.tokens), func(a, b *issue) int {
 		return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.op, b.op))

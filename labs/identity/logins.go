@@ -58,8 +58,9 @@ func validLoginsAccepted(f *facts) history.Result {
 	return judging.Enough(r, logins, 50, "login requests succeeded")
 }
 
-// first reports whether no other request tried to redeem a code or SAML assertion before op returned. what is the
-// credential's key in f.buys. Retries of op do not count.
+// first reports whether op was the only request that had tried to redeem a credential by the time op returned. Retries of
+// the same request do not count as other requests. The parameter what is the key in f.buys of the credential, which is an
+// authorization code or a SAML assertion.
 func (f *facts) first(what string, op *history.Op) bool {
 	return !slices.ContainsFunc(f.buys[what], func(p purchase) bool { return p.id != f.nameOf(op) && f.h.Ops[p.op].Call <= op.Return })
 }

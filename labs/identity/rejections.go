@@ -14,8 +14,8 @@ import (
 
 // This file generates invalid requests, as attackers and careless clients send them, and checks that they are rejected.
 
-// lacks returns what an invalid request is missing, such as "a known client", or "" if the request may be valid. An
-// invalid request must be rejected at any time, whatever the state of its session.
+// lacks describes a requirement that an operation's request does not meet, such as "a known client". It returns "" if the
+// request may be valid. An invalid request must always be rejected, whatever the state of its session.
 func (f *facts) lacks(op *history.Op) string {
 	switch in := op.In.(type) {
 	case identity.Authorize:
@@ -85,8 +85,8 @@ func (f *facts) lacks(op *history.Op) string {
 	return ""
 }
 
-// shown returns the client that a client assertion names. If the assertion is invalid, it returns what the assertion
-// lacks instead. It does not verify the signature.
+// shown returns the client that issued a client assertion. If the assertion is invalid, client is "", and the second
+// result describes the unmet requirement. The signature is not verified.
 func (f *facts) shown(assertion, audience string) (client, lacks string) {
 	c, kid := f.read(assertion)
 	switch {

@@ -19,8 +19,8 @@ type family struct {
 	done  string // the requests that got tokens, each with the number of its refresh token
 }
 
-// A renewal is the model's input: a request that presents a refresh token. The field with is the token's number, or 0
-// for the authorization code. If the field request is empty, the renewal is a revocation.
+// A renewal is the input of the session model: a refresh, a code redemption or a revocation. The field "with" is the
+// number of the presented refresh token, or 0 for the authorization code. The field "request" is empty for a revocation.
 type renewal struct {
 	session, request string
 	with             int

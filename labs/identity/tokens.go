@@ -26,7 +26,8 @@ func tokenContents(f *facts) history.Result {
 	return judging.Enough(r, len(f.tokens), 1, "tokens were issued")
 }
 
-// misprint describes a token in an operation's reply whose claims do not follow from the request. It returns "" if there is none.
+// misprint checks the tokens or the SAML response in the reply to op against the request. It returns a description of the
+// first mismatch, or "" if there is no mismatch.
 func (f *facts) misprint(op *history.Op) string {
 	switch in := op.In.(type) {
 	case identity.Saml:
@@ -62,9 +63,10 @@ func (f *facts) misprint(op *history.Op) string {
 	return ""
 }
 
-// differs describes how the claims c differ from want, or how the token's lifetime is wrong. It returns "" if both are
-// right. The lifetime must equal expiresIn, in seconds. A token from an exchange may expire early, together with its
-// subject token, whose expiry is until. token names the token in the description.
+// differs checks a token's claims and lifetime. It describes the first mismatch, or returns "" if there is no mismatch.
+// The description starts with the string token. The claims c must equal the expected claims, and the lifetime must be
+// expiresIn seconds. For a token from an exchange, the parameter until is the expiry of the subject token. Such a token
+// may have a shortened lifetime if it expires at that time.
 func differs(token string, c, want identity.Claims, until *jwt.NumericDate, expiresIn int) string {
 	want.IssuedAt, want.Expiry = c.IssuedAt, c.Expiry
 	if !reflect.DeepEqual(c, want) {
@@ -94,8 +96,8 @@ func (f *facts) clientOf(assertion string) string {
 // asker returns the issuer of an AuthnRequest, which is the requesting service.
 func asker(request string) string { return within(request, "<saml:Issuer>", "<") }
 
-// misprinted describes how a SAML response differs from the one that the request must get, or returns "". It checks the
-// ids, the user, the audience, the scope and the lifetime, but not the signature.
+// misprinted checks a SAML response against the login request. It describes the first mismatch, or returns "" if there is
+// no mismatch. It checks the ids, the user, the audience, the scope and the lifetime, but not the signature.
 func misprinted(in identity.Saml, response string) string {
 	const instant = "2006-01-02T15:04:05.000Z"
 	id, session := within(in.Request, ` ID="`, `"`), within(response, `SessionIndex="`, `"`)

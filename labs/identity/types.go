@@ -52,8 +52,8 @@ func isAccessToken(token string) bool {
 	return json.Unmarshal(text, &header) == nil && strings.TrimPrefix(strings.ToLower(header.Typ), "application/") == accessTyp
 }
 
-// mistyped returns an exchange that declares an ID token as an access token, or the reverse. The client is the token's
-// audience, so only the token's typ can stop the exchange.
+// mistyped returns a token exchange request that declares an ID token as an access token, or the reverse. The requesting
+// client matches the token's audience, so the token's typ header is the only reason to reject the request.
 func (w *workload) mistyped(c *labs.Client, p *person, name string) identity.Exchange {
 	token, declared, client := p.id.token, "access_token", "portal"
 	if c.Rand.IntN(2) == 0 {
@@ -65,8 +65,8 @@ func (w *workload) mistyped(c *labs.Client, p *person, name string) identity.Exc
 	}
 }
 
-// lacksType returns what a token exchange lacks if it declares an ID token as an access token, or the reverse. It
-// returns "" for any other operation.
+// lacksType detects a token exchange that declares an ID token as an access token, or the reverse. It returns a
+// description of the unmet requirement, or "" for any other operation.
 func (f *facts) lacksType(op *history.Op) string {
 	in, _ := op.In.(identity.Exchange)
 	subject := f.tokens[in.SubjectToken]

@@ -73,7 +73,8 @@ type held struct {
 	at         time.Duration
 }
 
-// purchased is a code redemption that becomes due at the time from.
+// purchased is a queued request to redeem an authorization code. The field "from" is the earliest time at which it is
+// sent.
 type purchased struct {
 	identity.Token
 	from time.Duration
@@ -189,8 +190,9 @@ func (w *workload) login(c *labs.Client, p *person, name string) any {
 	return w.enter(c, p, name)
 }
 
-// enter returns a login request for the current user. 2% of logins have the wrong password. One SAML login in eight is
-// for a service other than the authority, and its response is later presented to the authority anyway.
+// enter returns a login request for the current user. 2% of logins have the wrong password. About 12.5% of SAML logins
+// are for a service other than the authority. The client later presents the responses to those logins to the authority
+// anyway.
 func (w *workload) enter(c *labs.Client, p *person, name string) any {
 	password := identity.Password(p.org, p.user)
 	if c.Rand.IntN(50) == 0 {
@@ -213,9 +215,9 @@ func (w *workload) enter(c *labs.Client, p *person, name string) any {
 	}
 }
 
-// buy returns the next request of a user who has an authorization code, which usually redeems the code. Sometimes the
-// code is first tried with the wrong verifier or client assertion, is left to expire, or is redeemed after its user is
-// disabled.
+// buy returns the next request of a user who has an authorization code. That request usually redeems the code. Sometimes
+// the client first tries the code with a wrong PKCE verifier or a wrong client assertion. Sometimes the redemption is
+// delayed until the code has expired or the user has been disabled.
 func (w *workload) buy(c *labs.Client, p *person, name string) any {
 	b := identity.Token{Org: p.org, GrantType: "authorization_code", Code: p.code, CodeVerifier: p.verifier, ClientAssertion: asserted("portal", p.org, name)}
 	if !p.snooped && c.Rand.IntN(100) < snoops {
@@ -245,9 +247,9 @@ func (w *workload) buy(c *labs.Client, p *person, name string) any {
 	return b
 }
 
-// respond returns the next request of a user who has a SAML response. The client presents two forgeries to the
-// authority, and then the real response, usually with an XML comment inserted. Before that, an eavesdropper may replay
-// the AuthnRequest, with the wrong password or as another user.
+// respond returns the next request of a user who has a SAML response. The client first presents two forgeries to the
+// authority. It then presents the real response, usually with an XML comment inserted. Before these requests, the client
+// may act as an eavesdropper and replay the AuthnRequest, with a wrong password or as another user.
 func (w *workload) respond(c *labs.Client, p *person, name string) any {
 	if seen, ok := p.entered.(identity.Saml); ok && c.Rand.IntN(3) == 0 {
 		p.entered, p.misled = nil, true
@@ -319,8 +321,9 @@ func (w *workload) leave(c *labs.Client, p *person, name string) any {
 	return identity.Revoke{Org: was.org, Token: was.refresh}
 }
 
-// forge returns an access with a forged JWT, of the least used kind that the client has the tokens for. It returns nil
-// if the client can make no kind, or only kinds that are more than 10 uses ahead of the least used one.
+// forge returns an Access request with a forged JWT. It picks the least used kind of forgery that the client can make
+// from its tokens. A kind is skipped if its use count exceeds the lowest count of all kinds by more than 10. forge
+// returns nil if no kind qualifies.
 func (w *workload) forge(c *labs.Client, p *person) any {
 	kinds := slices.Clone(forgeries[:6])
 	slices.SortStableFunc(kinds, func(a, b string) int { return w.forged[a] - w.forged[b] })
@@ -377,8 +380,8 @@ func (w *workload) forget() {
 
 func (p *person) reset() { *p = person{logins: p.logins} }
 
-// near addresses a request to the three nodes of the organisation in the client's region, whichever organisation the
-// request is for. The clients of a region start at different nodes.
+// near addresses a request to the three nodes of the organisation in the client's region. It does so even if the request
+// is for another organisation. The node that is tried first varies by client.
 func (w *workload) near(c *labs.Client, body any) labs.Request {
 	all := w.t.In(c.Region)[:3]
 	first := c.Place() / 3 % 3
@@ -439,8 +442,8 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
-// since returns when the user obtained a token, or the current time if the token is unknown. A token from an exchange
-// inherits this time, because it expires no later than its subject token.
+// since returns the time at which the user obtained a token, or the current time if the token is unknown. For a token
+// from an exchange, it returns the time of the subject token, because the new token cannot outlive the subject token.
 func (w *workload) since(p *person, token string) time.Duration {
 	for _, x := range append(p.abroad, p.id) {
 		if x.token == token {
@@ -450,7 +453,8 @@ func (w *workload) since(p *person, token string) time.Duration {
 	return w.now
 }
 
-// got stores the tokens from the user's code redemption or refresh. If the outcome is unknown, it schedules a retry.
+// got stores the tokens that the user received from a code redemption or a refresh. If the outcome of the operation is
+// unknown, it schedules a retry.
 func (w *workload) got(c *labs.Client, p *person, op *history.Op, in identity.Token) {
 	out, ok := op.Out.(identity.Tokens)
 	mine := in.Code == "" && (in.RefreshToken == p.refresh || in.RefreshToken == p.spent) || in.Code != "" && in.Code != p.code && in.CodeVerifier == p.verifier

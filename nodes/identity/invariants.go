@@ -12,8 +12,8 @@ import (
 
 const holdsEvery = 64 // log entries between two checks by Holds
 
-// Holds checks all sessions once per holdsEvery entries. It panics if an active session has ended, belongs to a
-// disabled user, or never got tokens.
+// Holds checks the invariants of all active sessions, once per holdsEvery log entries. It panics if such a session is
+// also recorded as ended, belongs to a disabled user, or never got tokens.
 func (s *state) Holds() {
 	if s.entries++; s.entries%holdsEvery > 0 {
 		return
@@ -79,7 +79,8 @@ func (s *state) checkReply(o order, r reply) {
 	}
 }
 
-// spentBy returns the id of the session that the subject token, authorization code or refresh token in o belongs to.
+// spentBy returns the session id of the credential that the log command o presents. The credential is a subject token, an
+// authorization code or a refresh token.
 func (s *state) spentBy(o order) string {
 	if o.Act != nil {
 		return o.Act.Session

@@ -39,8 +39,8 @@ type leader struct {
 	rotated map[string]int // by the id of a Rotate request, the number of the key that it must replace
 }
 
-// A doing identifies a phase or a step in the life of one key. The phases are "published" and "signs". The steps that a
-// leader proposes are "published", "to sign" and "to go".
+// A doing identifies a phase of a signing key, or a rotation step for that key. The phases are "published" and "signs". A
+// leader proposes the steps "published" (publish the key), "to sign" (start to sign with it) and "to go" (drop it).
 type doing struct {
 	does   string
 	number int
@@ -157,8 +157,8 @@ func (d *leader) rotate(env nodes.Env, a replicated.Asker, b Rotate) {
 	d.settle(env)
 }
 
-// named authenticates a request by its client assertion, and executes it at most once by calling do. id is the name by
-// which retries are recognized: the client and the assertion's jti.
+// named authenticates a request by its client assertion, and executes the request at most once through the callback do.
+// The callback's argument id is the request's idempotency key, which consists of the client and the assertion's jti.
 func (d *leader) named(env nodes.Env, a replicated.Asker, request any, assertion string, do func(client, id string)) {
 	if client, id := asserts(assertion, d.s.org, env.Now()); client != "" {
 		id = client + " " + id
@@ -168,9 +168,9 @@ func (d *leader) named(env nodes.Env, a replicated.Asker, request any, assertion
 	}
 }
 
-// once executes the request named id at most once. It calls do for the first attempt, and later attempts wait for the
-// same outcome. If the outcome is already stored, once replies with it. It refuses a request that reuses the name with
-// other parameters.
+// once executes a request at most once per idempotency key, which is id. The first attempt runs the callback do, and
+// later attempts wait for the same outcome. If the outcome is already stored, the reply is built from that outcome. A
+// request that reuses the key with different parameters is refused.
 func (d *leader) once(env nodes.Env, a replicated.Asker, id string, request any, do func()) {
 	b, _ := request.(Token)
 	first, e := d.s.reply(id)
@@ -189,8 +189,8 @@ func (d *leader) once(env nodes.Env, a replicated.Asker, id string, request any,
 	}
 }
 
-// came returns the signed reply to the request named id. It returns nil if the request has not been applied, or if its
-// stored reply has been deleted.
+// came returns the signed reply to the request with the idempotency key id. It returns nil if the request has not been
+// applied, or if its stored outcome has been deleted.
 func (d *leader) came(id string) any {
 	if r, e := d.s.reply(id); e != nil {
 		return d.signed(id, r, e.Key)
@@ -198,8 +198,8 @@ func (d *leader) came(id string) any {
 	return nil
 }
 
-// reply sends an answer to all waiting attempts of the request named id. It is for requests that fail before they are
-// proposed.
+// reply sends an answer to all waiting attempts of the request with the idempotency key id. It is used for requests that
+// fail before they are proposed.
 func (d *leader) reply(env nodes.Env, id string, answer any) {
 	d.l.Reply(env, id, func(*replicated.Waiter) any { return answer })
 }
@@ -237,8 +237,9 @@ func (d *leader) exchange(env nodes.Env, client, id string, b Exchange) {
 	}
 }
 
-// exchanged returns the contents of the token that a client gets in exchange for a subject token with the claims c, or
-// an OAuth error code. The new token expires no later than the subject token.
+// exchanged returns the contents of the token that a token exchange issues. c holds the claims of the subject token. The
+// new token expires no later than the subject token. If the exchange is rejected, r is nil, and the second result is an
+// OAuth error code.
 func (d *leader) exchanged(now time.Time, client string, b Exchange, c Claims) (r *reply, why string) {
 	scope := within(b.Scope, c.Scope)
 	if d.s.bug == scopeAsAsked {
@@ -273,9 +274,9 @@ func (d *leader) settle(env nodes.Env) {
 	})
 }
 
-// signed builds the reply for the client from the stored outcome r, and signs its tokens with k. k is the key that was
-// current when the request was applied, so every retry gets the same tokens. If the session has ended since, the reply
-// is a rejection.
+// signed builds the client's reply from the stored outcome r, and signs the reply's tokens with k. k is the key that was
+// current when the request was applied, so every retry gets the same tokens. If the session has ended in the meantime,
+// the reply is a rejection.
 func (d *leader) signed(name string, r reply, k key) any {
 	private := d.private[k.Number]
 	if private == nil {
@@ -365,7 +366,7 @@ func (d *leader) age(does string, number int) int {
 	return d.ticks - d.since[what]
 }
 
-// wanted reports whether this leader has received a Rotate request to replace the key with the number last.
+// wanted reports whether this leader has received a Rotate request for the signing key with the given number.
 func (d *leader) wanted(last int) bool {
 	for _, number := range d.rotated {
 		if number == last {

@@ -29,7 +29,8 @@ func readAuthnRequest(text string) (a authnRequest) {
 	return a
 }
 
-// AuthnRequest returns the XML of an AuthnRequest from the service issuer. id must be a valid XML name.
+// AuthnRequest returns the XML of a SAML AuthnRequest. The parameter issuer names the requesting service. id must be a
+// valid XML name.
 func AuthnRequest(issuer, id string) string {
 	return fmt.Sprintf(`<samlp:AuthnRequest xmlns:samlp="urn:oasis:names:tc:SAML:2.0:protocol" xmlns:saml="urn:oasis:names:tc:SAML:2.0:assertion" `+
 		`ID="%s" Version="2.0" IssueInstant="2026-01-01T00:00:00Z"><saml:Issuer>%s</saml:Issuer></samlp:AuthnRequest>`, escaped(id), escaped(issuer))

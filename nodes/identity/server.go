@@ -71,9 +71,9 @@ func (s *server) follow(env nodes.Env, timer string) {
 	}
 }
 
-// fetch requests a group's keys and ended sessions, caches them, and calls then. heard is false if the request failed.
-// Each call sends its own request instead of joining one in flight, which may have been sent while the group was
-// unreachable.
+// fetch requests and caches a group's keys and ended sessions, and then runs the callback. The callback's argument heard
+// is false if the request failed. Concurrent calls do not share a request, because an earlier request may have been sent
+// while the group was unreachable.
 func (s *server) fetch(env nodes.Env, org string, then func(env nodes.Env, heard bool)) {
 	s.n.Ask(env, org, Keys{org}, func(env nodes.Env, answer any) {
 		b, heard := answer.(KeysOk)
@@ -155,8 +155,8 @@ func (s *server) admit(env nodes.Env, token string, tell func(nodes.Env, Decided
 	})
 }
 
-// check validates a JWT, which must have the given type and one of the given audiences. It calls then with the token's
-// claims and the decision, which is empty if the token is valid.
+// check validates a JWT, which must have the given type and one of the given audiences. It passes the token's claims and
+// the decision to the callback. The decision is the zero value if the token is valid.
 func (s *server) check(env nodes.Env, token string, typ tokenType, audience []string, then func(nodes.Env, Claims, Decided)) {
 	s.decide(env, nil, func(now time.Time) (Claims, string, string) { return s.verify(now, token, typ, audience) }, then)
 }
@@ -167,9 +167,9 @@ func (s *server) consume(env nodes.Env, response string, then func(nodes.Env, Cl
 	s.decide(env, nil, func(now time.Time) (Claims, string, string) { return s.verifySAML(now, response) }, then)
 }
 
-// decide runs verify, and calls then with the result. If verify lacks a group's keys, decide fetches them and runs
-// verify again. asked lists the groups already fetched. A key that is still unknown after a fetch makes the token
-// invalid, and a failed fetch results in NotNow.
+// decide runs the function verify, and passes the result to the callback. If verify needs a group's keys, decide fetches
+// them and runs verify again. The parameter asked lists the groups whose keys have already been fetched. If the token's
+// key is still unknown after the fetch, the token is invalid. If the fetch fails, the result is NotNow.
 func (s *server) decide(env nodes.Env, asked []string, verify func(now time.Time) (c Claims, lacks, why string), then func(nodes.Env, Claims, Decided)) {
 	c, lacks, why := verify(env.Now())
 	switch {

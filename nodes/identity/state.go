@@ -44,9 +44,9 @@ type state struct {
 	entries   int     // number of entries that this replica has applied, for Holds
 }
 
-// An era is the period in which one key signs. It holds the records that are needed while tokens of that period may be
-// valid. The records are deleted with the key, at least KeyRetention after the key was replaced. Only the redeemed
-// codes of active sessions move to the next era.
+// An era holds one signing key and the records from the period in which that key signs. The records are needed as long as
+// tokens from that period may be valid. They are deleted with the key, at least KeyRetention after the key was replaced.
+// As an exception, the redeemed authorization codes of active sessions move to the next era.
 type era struct {
 	Key     key
 	Codes   map[string]code
@@ -123,8 +123,8 @@ func newState(org, bug string) *state {
 // now returns the current era, whose key signs new tokens.
 func (s *state) now() *era { return &s.Eras[len(s.Eras)-1] }
 
-// reply returns the stored outcome of the request named id, and the era that holds it. e is nil if no outcome is
-// stored.
+// reply returns the stored outcome of the request with the idempotency key id. e is the era that holds the outcome, or
+// nil if no outcome is stored.
 func (s *state) reply(id string) (r reply, e *era) {
 	for i := range s.Eras {
 		if r, known := s.Eras[i].Replies[id]; known {
@@ -139,9 +139,9 @@ func (s *state) ended(id string) bool {
 	return slices.ContainsFunc(s.Eras, func(e era) bool { return e.Ended[id] })
 }
 
-// Do applies an order, which is a command from the Raft log. For a token request, a SAML login or an exchange, it
-// stores the outcome under the request's name, unless one is already stored. The leader later sends that outcome to the
-// client.
+// Do applies a command from the Raft log. For a token request, a SAML login or a token exchange, it stores the outcome
+// under the request's idempotency key. An outcome that is already stored is kept. The leader later sends the stored
+// outcome to the client.
 func (s *state) Do(env nodes.Env, request any) any {
 	o := request.(order)
 	switch {
@@ -278,10 +278,10 @@ func (s *state) refresh(env nodes.Env, o order) reply {
 	return s.tokens(o, id)
 }
 
-// lateRetry answers the retry of a successful request whose stored outcome was deleted in a key rotation. The session's
-// latest request gets tokens again, and an earlier one is rejected without ending the session. n is the number of the
-// spent refresh token in the request, or 0 for a code. retried is false if the session id never issued tokens for this
-// request.
+// lateRetry answers the retry of a successful request after a key rotation has deleted the request's stored outcome. A
+// retry of the session's latest request gets tokens again. A retry of an earlier request is rejected, but does not end
+// the session. id is the session's id. n is the number of the used refresh token in the request, or 0 for an
+// authorization code. The second result is false if the session never issued tokens for this request.
 func (s *state) lateRetry(o order, id string, n int) (r reply, retried bool) {
 	switch x := s.Sessions[id]; {
 	case s.bug == retryIsTheft:
@@ -360,8 +360,8 @@ func (s *state) changed() {
 	s.published = nil
 }
 
-// turn applies one step of a key rotation: it publishes the next key, starts to sign with that key, or drops the oldest
-// key with its records.
+// turn applies one step of a key rotation. The step publishes the next key, starts to sign with that key, or drops the
+// oldest key. Dropping a key also deletes the records from the period in which that key signed.
 func (s *state) turn(env nodes.Env, o order) {
 	s.checkTurn(o)
 	s.changed()

@@ -169,7 +169,7 @@ func asserts(assertion, audience string, now time.Time) (client, id string) {
 	return client, c.ID
 }
 
-// within returns the scopes in asked that are also in had. All three lists are separated by spaces.
+// within returns the intersection of two lists of OAuth scopes. The arguments and the result are space-separated lists.
 func within(asked, had string) string {
 	all := strings.Fields(had)
 	return strings.Join(slices.DeleteFunc(strings.Fields(asked), func(s string) bool { return !slices.Contains(all, s) }), " ")
@@ -183,8 +183,8 @@ type verified struct {
 	typ tokenType
 }
 
-// read parses a token without verifying it. The function by reports whether a given key has signed the token. If the
-// token is malformed or its algorithm is not EdDSA, read returns zero values.
+// read parses a token without verifying it. The second result is a function that reports whether a given key has signed
+// the token. If the token is malformed or its algorithm is not EdDSA, read returns zero values.
 func read(token string) (v verified, by func(ed25519.PublicKey) bool) {
 	t, err := jwt.ParseSigned(token, algorithms)
 	if err != nil || t.UnsafeClaimsWithoutVerification(&v.Claims) != nil {
