@@ -12,8 +12,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// acknowledged checks T9 against the catalog's events: acknowledged commits and admin operations took effect as
-// reported, and a commit whose only attempt got NotNow was not applied.
+// acknowledged checks T9 against the catalog's events. Acknowledged commits and admin operations must have taken effect
+// as reported. If the only attempt of a commit got the reply NotNow, the commit must not have been applied.
 func acknowledged(f *facts) history.Result {
 	made, commits := map[string]entry{}, 0
 	for _, e := range f.log {
@@ -54,16 +54,19 @@ func acknowledged(f *facts) history.Result {
 	return judging.Enough(r, commits+operations, 20, "commits and admin operations were acknowledged")
 }
 
-// onlyAttempt reports whether op is definitely the only request for its commit that any engine got before the given
-// time. That requires that no other operation had the commit's id, that the client did not fail over to another engine,
-// and that no fault duplicated messages.
+// onlyAttempt reports whether op is definitely the only attempt of its commit up to the given time. There are three
+// conditions:
+//   - No other operation with the commit's id had started by that time.
+//   - The client did not fail over to another engine.
+//   - No fault duplicated messages during op.
 func (f *facts) onlyAttempt(op *history.Op, before time.Duration) bool {
 	other := slices.ContainsFunc(f.commits[commitOf(op.In)], func(o *history.Op) bool { return o != op && o.Call <= before })
 	return !other && op.Return-op.Call < commitWait && judging.FaultFree{Of: judging.Repeats}.During(f.h, op)
 }
 
-// missingEffect describes the effect of an acknowledged admin operation that the catalog's events lack, or returns "".
-// judged is false for an operation that is not specific to the lakehouse, such as one on the Raft group.
+// missingEffect looks for the effect of an acknowledged admin operation in the catalog's events. It describes the missing
+// effect, or returns "" if the effect is present. The result judged is false for an operation that is not specific to the
+// lakehouse, such as an operation on the Raft group.
 func (f *facts) missingEffect(w history.Window) (missing string, judged bool) {
 	unless := func(done bool, missing string) (string, bool) {
 		if done {
@@ -88,7 +91,8 @@ func (f *facts) missingEffect(w history.Window) (missing string, judged bool) {
 	return "", false
 }
 
-// sweptOrDisturbed reports whether a requested sweep took place, or a fault or an election may have prevented it.
+// sweptOrDisturbed reports whether the sweep that the admin operation w requested took place. It also returns true if a
+// fault or an election may have prevented the sweep.
 func (f *facts) sweptOrDisturbed(w history.Window) bool {
 	margin := judging.Failover(f.t)
 	from, to := w.Start-margin, w.End+margin

@@ -65,9 +65,10 @@ var losesCatalog = alone("separates an engine from the catalog", 7*time.Second, 
 	return f.Is("partition:region") || f.Role == catalog.Role && judging.Crashes.Has(f.Kind)
 })
 
-// alone returns a [labs.Guarantee.Exercised] that requires a fault that satisfies is and lasts for the duration least
-// or longer. No other harmful fault may be active during that fault, or in the period grace before it. does describes
-// the fault in the reason, as in "cuts off a region".
+// alone returns a [labs.Guarantee.Exercised] function that requires a suitable fault in the schedule. The fault must
+// satisfy the given predicate, and must last for at least the given duration. No other harmful fault may be active during
+// that fault or in the grace period before it. The first argument describes the fault for the verdict's reason, as in
+// "cuts off a region".
 func alone(does string, least time.Duration, is func(nemesis.Fault) bool) func(nemesis.Schedule) string {
 	return func(s nemesis.Schedule) string {
 		for i, f := range s {
@@ -99,8 +100,9 @@ func noCommitInside(h *history.History) history.Result {
 	return history.Passed("no query engine committed while it was cut off")
 }
 
-// duringOutage returns the requests to an engine that could not reach the catalog, while no other fault was active.
-// Each started at least settle after the outage did, and had its full timeout before the outage ended.
+// duringOutage returns the operations that were sent to an engine while it could not reach the catalog. It considers only
+// outages during which no other fault was active. It skips operations at the start of an outage, for the duration given
+// by the argument. It also skips operations whose timeout extends beyond the end of the outage.
 func (f *facts) duringOutage(settle time.Duration) (ops []*history.Op) {
 	for _, w := range f.h.Windows {
 		region, without := withoutCatalog(f.h.Members, w)
@@ -121,8 +123,8 @@ func (f *facts) duringOutage(settle time.Duration) (ops []*history.Op) {
 	return ops
 }
 
-// servesCached checks A3: an engine that cannot reach the catalog must still answer 95% of the queries on snapshots
-// that it served within the last cachedFor.
+// servesCached checks A3: an engine that cannot reach the catalog must still answer 95% of the queries on cached
+// snapshots. A snapshot counts as cached for the duration cachedFor after the engine has answered a query on it.
 func servesCached(f *facts) history.Result {
 	queries := 0
 	var missed []*history.Op
@@ -152,7 +154,7 @@ func servesCached(f *facts) history.Result {
 }
 
 // reportsOutage checks T17: an engine that cannot reach the catalog must reply to 99% of requests before the client's
-// timeout, if only with an error.
+// timeout. An error counts as a reply.
 func reportsOutage(f *facts) history.Result {
 	ops := f.duringOutage(time.Second)
 	late := slices.DeleteFunc(slices.Clone(ops), func(op *history.Op) bool { return op.Return <= op.Call+waitFor(op.In) })

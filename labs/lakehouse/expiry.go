@@ -60,8 +60,9 @@ func (f *facts) objectsExist() history.Result {
 	return history.Passed("retained snapshots were readable")
 }
 
-// snapshotsExpire fails if a superseded snapshot expires after less than l.Kept without an admin request, or if it is
-// still retained after the catalog's leader has counted keptMost.
+// snapshotsExpire fails if a superseded snapshot expires too early or too late. The snapshot must be retained for at
+// least l.Kept, unless an admin request expires it. It must expire within keptMost, as measured by the catalog's leader:
+// see facts.counted.
 func (f *facts) snapshotsExpire() history.Result {
 	requested := slices.IndexFunc(f.h.Windows, func(w history.Window) bool { return w.Form == "expire" })
 	born, newest, oldest := map[uint64]time.Duration{}, uint64(0), uint64(0)
@@ -83,8 +84,9 @@ func (f *facts) snapshotsExpire() history.Result {
 	return history.Passed("snapshots expired on time")
 }
 
-// counted returns the part of the interval from..to that counts towards the expiry of a snapshot: the time since the
-// last election, less the pauses of catalog nodes. An interval of at most keptMost counts in full.
+// counted returns how much of the interval from..to counts towards the expiry of a snapshot. Time before the last
+// election does not count. Time during which a catalog node is paused does not count either. As a shortcut, an interval
+// that is no longer than keptMost counts in full.
 func (f *facts) counted(from, to time.Duration) time.Duration {
 	if to-from <= keptMost {
 		return to - from // too short to matter, so the events need not be searched
@@ -103,8 +105,9 @@ func (f *facts) counted(from, to time.Duration) time.Duration {
 	return counted
 }
 
-// expiredAreRejected fails if an engine answers a query on a snapshot that it knows to have expired. An engine knows
-// that once it has answered a query for the newest snapshot that started after the expiry.
+// expiredAreRejected fails if an engine answers a query on a snapshot although it knows that the snapshot has expired. An
+// engine learns of an expiry when it answers a query for the newest snapshot. That query must have started after the
+// expiry.
 func (f *facts) expiredAreRejected() history.Result {
 	type learned struct {
 		at     time.Duration
@@ -127,8 +130,8 @@ func (f *facts) expiredAreRejected() history.Result {
 	return history.Passed("expired snapshots were rejected")
 }
 
-// commitsExpire fails if the catalog aborts a commit less than openLeast after its first attempt, or applies a commit
-// that it has aborted.
+// commitsExpire fails if the catalog aborts a commit too early, or applies a commit that it has already aborted. A commit
+// must stay open for at least the duration openLeast after its first attempt.
 func (f *facts) commitsExpire() history.Result {
 	closed := map[string]time.Duration{}
 	for _, e := range f.log {
@@ -146,7 +149,7 @@ func (f *facts) commitsExpire() history.Result {
 	return history.Passed("unfinished commits expired on time")
 }
 
-// readsAlike fails if one query reads different amounts of data at one snapshot.
+// readsAlike fails if two runs of the same query on the same snapshot read different numbers of bytes.
 func (f *facts) readsAlike() history.Result {
 	first := map[l.SQL]answered{}
 	for _, a := range f.answers {
@@ -214,8 +217,8 @@ func leaks(f *facts) history.Result {
 		"stores were listed after the clean-up"), f.removed, 20, "objects were garbage-collected")
 }
 
-// objects returns the names of the objects in the snapshots that were retained at a given time. A name maps to true if
-// the object's table had reduced replication.
+// objects returns a map with the names of all objects in the snapshots that were retained at the given time. A name maps
+// to true if the object's table had reduced replication at that time.
 func (f *facts) objects(at time.Duration) map[string]bool {
 	oldest, log := f.until(at)
 	cold := map[string]bool{}

@@ -31,7 +31,7 @@ type facts struct {
 	unknown []applied // without events: commits of unknown outcome, with the first snapshot that each may have made
 }
 
-// An applied commit is a client's request with the snapshot that it made.
+// applied is a client's commit that took effect. It holds the request and the number of the resulting snapshot.
 type applied struct {
 	snapshot uint64
 	request  any
@@ -229,8 +229,8 @@ func parts(m l.Model) []string {
 	return append(all, fmt.Sprint("error ", m.Error), fmt.Sprint(m.Rows, " rows"))
 }
 
-// until returns the oldest retained snapshot at a given time, according to the catalog's events, and the entries up to
-// that time.
+// until returns the catalog's log entries up to the given time. It also returns the number of the oldest snapshot that
+// was retained at that time.
 func (f *facts) until(at time.Duration) (oldest uint64, log []entry) {
 	for i, e := range f.log {
 		if e.at > at {

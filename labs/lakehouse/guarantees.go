@@ -101,8 +101,9 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 	})
 }
 
-// listed returns the sale numbers of one table in the result of the query listing, which reads both tables. table is
-// "1" for sales, and "2" for stock. ok is false if op is not a successful run of that query.
+// listed returns one table's sale numbers from the result of op. op must be a successful run of the SQL text in the
+// constant "listing", which reads both tables. Otherwise ok is false. The argument table is "1" for sales, and "2" for
+// stock.
 func listed(op *history.Op, table string) (sales []int64, ok bool) {
 	in, _ := op.In.(l.SQL)
 	out, ok := op.Out.(l.Rows)
@@ -121,7 +122,8 @@ func listed(op *history.Op, table string) (sales []int64, ok bool) {
 // lasting reports whether a sale is the first of its append. The workload never deletes those sales.
 func lasting(sale int64) bool { return sale%together == 1 }
 
-// rows presents an operation as an addition to, or a read of, the set of sales that are never deleted.
+// rows converts an operation into an add or a read for the set checker. The set contains the sales that the workload
+// never deletes.
 func rows(op *history.Op) (s checker.SetOp[int64], ok bool) {
 	if in, sells := op.In.(l.Append); sells {
 		for _, sale := range sold(in, "sales") {
@@ -151,8 +153,8 @@ func sold(in l.Append, table string) (sales []int64) {
 	return sales
 }
 
-// appends presents an operation as a transaction on two lists, one per table. The lists contain only the sales that are
-// never deleted.
+// appends converts an operation into a list-append transaction on two lists, one per table. The lists contain only the
+// sales that the workload never deletes.
 func appends(op *history.Op) (ops []txn.Op, ok bool) {
 	if in, sells := op.In.(l.Append); sells {
 		for _, table := range []string{"sales", "stock"} {
@@ -177,8 +179,9 @@ func appends(op *history.Op) (ops []txn.Op, ok bool) {
 	return ops, true
 }
 
-// newest returns the snapshot that a commit created, or that a query for the newest snapshot read. ok is false for
-// other operations, and for the retry of another client's commit, whose snapshot may be much older than the retry.
+// newest returns the snapshot number that op observed as the newest. For a commit, that is the created snapshot. For a
+// query that names no snapshot, it is the snapshot that was read. ok is false for other operations. It is also false for
+// a retry of another client's commit, because that commit's snapshot may be much older than the retry.
 func newest(op *history.Op) (r checker.Reading, ok bool) {
 	switch op.Out.(type) {
 	case l.Committed, l.Rows, l.Model:
@@ -187,8 +190,8 @@ func newest(op *history.Op) (r checker.Reading, ok bool) {
 	return checker.Reading{Of: "the snapshot number", Number: int64(snapshotOf(op))}, ok
 }
 
-// asked returns the comparisons with the oracle for the selected results. It omits results that the oracle
-// cannot compute.
+// asked compares query results with the oracle's results, and returns the comparisons. The argument is a filter that
+// selects the results to compare. A result is skipped if the oracle cannot compute it.
 func (f *facts) asked(of func(a *answered) bool) (all []checker.Answer) {
 	for i := range f.answers {
 		if a := &f.answers[i]; of(a) && !a.open {
@@ -219,7 +222,8 @@ func differ(a, b []string) (row int, inA, inB string) {
 	return 0, "", ""
 }
 
-// short quotes a row. It shortens a long row to the part around its first difference from other.
+// short returns the text of a row in quotes. It keeps at most 40 bytes on each side of the first position at which the
+// two arguments differ.
 func short(text, other string) string {
 	at := 0
 	for at < min(len(text), len(other)) && text[at] == other[at] {
@@ -239,7 +243,7 @@ func queries(f *facts) []checker.Answer {
 func models(f *facts) []checker.Answer { return f.asked(func(a *answered) bool { return a.models }) }
 
 // enoughChanges passes if the run committed at least one delete and one compaction, and is inconclusive otherwise. A
-// snapshot that no known commit made counts as a compaction.
+// snapshot counts as a compaction unless a client's commit is known to have created it.
 func enoughChanges(f *facts) history.Result {
 	last := f.seenBefore(math.MaxInt64)
 	deletes, compactions := 0, int(last)

@@ -20,7 +20,7 @@ const (
 	commitMost   = 2500 * time.Millisecond
 )
 
-// settling returns how long after a fault the budgets apply again.
+// settling returns the time that the system has to recover from a fault before the latency budgets apply again.
 func settling(t nodes.Topology) time.Duration { return judging.Elections(t, 5*time.Second) }
 
 // latency checks T12: while no fault is active, the p99 of queries, and the median and p99 of commits, must be within

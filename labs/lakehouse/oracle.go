@@ -174,8 +174,8 @@ next:
 	return m
 }
 
-// determinant returns the determinant of the first n rows and columns of m. If the parameter instead is not -1, the
-// column with that index is replaced by column n, as Cramer's rule requires.
+// determinant returns the determinant of the first n rows and columns of m. For Cramer's rule, the last argument is the
+// index of a column to replace with column n. If that argument is -1, no column is replaced.
 func determinant(m [][]*big.Rat, n, instead int) *big.Rat {
 	sum := new(big.Rat)
 	var add func(row int, taken []int, sign int64, product *big.Rat)

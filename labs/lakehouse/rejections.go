@@ -37,8 +37,8 @@ const (
 	valueMost = 64 << 10 // bytes per value
 )
 
-// spoil makes an append invalid in one random way. The rows that it adds have sale numbers that the set and atomicity
-// checks ignore: see lasting.
+// spoil adds one random defect to an append, which makes the append invalid. The set and atomicity checks ignore the sale
+// numbers of any added rows: see the function lasting.
 func spoil(c *labs.Client, b l.Append) l.Append {
 	switch c.Rand.IntN(9) {
 	case 0:
@@ -104,8 +104,9 @@ func fits(t l.Table, row []l.Value) bool {
 	return true
 }
 
-// rejections checks T8: invalid requests are never accepted, and valid ones are not rejected, except for a commit that
-// timed out or a model with too few rows. T4 judges the rejections of queries that name a snapshot.
+// rejections checks T8: no invalid request is accepted, and no valid request is rejected. There are two exceptions: a
+// commit may be rejected after it has timed out, and a Train request may be rejected while the table has too few rows.
+// Rejected queries that name a snapshot are judged by T4 instead.
 func rejections(f *facts) history.Result {
 	const fitNeeds = 30 // commits after which a table is assumed to have enough distinct rows for a model
 	invalid := 0

@@ -62,8 +62,10 @@ func stays(f *facts) history.Result {
 }
 
 // mustBeKept reports whether the history proves that a query's snapshot had to be retained throughout the query. The
-// snapshot must have existed, must not have been superseded l.Kept or more before the query returned, and no admin
-// request may have expired it.
+// proof has three conditions:
+//   - The snapshot existed when the query started.
+//   - The retention period l.Kept, which starts when a snapshot is superseded, had not ended when the query returned.
+//   - No admin request can have expired the snapshot.
 func (f *facts) mustBeKept(query *history.Op) bool {
 	newestUntil := query.Call // the snapshot was not superseded before this time
 	if at := pinnedAt(query); at > 0 {
@@ -82,8 +84,9 @@ func (f *facts) mustBeKept(query *history.Op) bool {
 	})
 }
 
-// inFlightUntil returns the last time at which the request of the admin operation w may take effect. A fault can delay
-// the request, so that time is the end of the first fault-free period after w that lasts as long as a failover.
+// inFlightUntil returns the latest time at which the admin operation w may take effect. A fault can delay the operation's
+// request. The result is therefore the first time after w at which no fault has been active for the duration of a
+// failover.
 func (f *facts) inFlightUntil(w history.Window) time.Duration {
 	faultFree, period := judging.FaultFree{Of: judging.Harmful | judging.Reorders}, judging.Failover(f.t)
 	from := w.End

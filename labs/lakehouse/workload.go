@@ -119,8 +119,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return w.engine(c, l.SQL{Text: w.query(c)}), true
 }
 
-// again returns a repetition of a recent query, usually one from the client's region, on the same snapshot or the next
-// one.
+// again returns a request that repeats a recent query, usually a query from the client's region. The request reads the
+// same snapshot as the original query, or the next snapshot.
 func (w *workload) again(c *labs.Client) any {
 	all := w.asked[[]string{"", c.Region, c.Region}[c.Rand.IntN(3)]]
 	x := all[c.Rand.IntN(len(all))]
@@ -130,8 +130,9 @@ func (w *workload) again(c *labs.Client) any {
 	return x.ask()
 }
 
-// old picks a random target age of at least aged, and returns a repetition of the oldest answered query that does not
-// exceed that age. Ages count back from the last answered query.
+// old returns a request that repeats an old query on its original snapshot. It picks a random age limit, whose minimum is
+// the constant "aged". It then selects the oldest answered query within that limit. Ages are measured from the last
+// answered query.
 func (w *workload) old(c *labs.Client) any {
 	from := w.past[len(w.past)-1].when - aged - time.Duration(c.Rand.Int64N(int64(aged*5/4)))
 	i, _ := slices.BinarySearchFunc(w.past, from, func(x pinned, at time.Duration) int { return cmp.Compare(x.when, at) })
@@ -269,8 +270,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
-// findCompactions records the snapshot of an acknowledged commit. An earlier snapshot that no client's commit made is
-// probably a compaction, so two queries are queued, each to run on that snapshot and on the one before it.
+// findCompactions records the snapshot of an acknowledged commit, and looks for earlier snapshots that no acknowledged
+// commit created. Such a snapshot is probably a compaction. To test it, findCompactions queues two queries, and each
+// query runs on that snapshot and on the previous one.
 func (w *workload) findCompactions(c *labs.Client, snapshot uint64) {
 	const inFlight = 3 // snapshots whose acknowledgements may still arrive
 	w.made[snapshot] = true
@@ -294,8 +296,8 @@ func commitOf(in any) string {
 	return ""
 }
 
-// due reports whether client c should retry the oldest commit with an unknown outcome. That commit must come from
-// another client, and must have ended more than the delay over before the last answered query.
+// due reports whether client c should retry the oldest commit with an unknown outcome. The commit must come from another
+// client. It must also be old enough: its age at the last answered query must exceed the constant "over".
 func (w *workload) due(c *labs.Client) bool {
 	return len(w.lost) > 0 && len(w.past) > 0 && w.past[len(w.past)-1].when > w.lost[0].when+over && !strings.HasPrefix(commitOf(w.lost[0].body), string(c.ID)+"/")
 }

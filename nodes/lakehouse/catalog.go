@@ -127,7 +127,7 @@ func (c *catalog) moved(changes []Change) bool {
 	})
 }
 
-// ends records that the newest snapshot is the first that no longer contains an object.
+// ends records that the newest snapshot removed an object from its table.
 func (c *catalog) ends(name string) {
 	if x, known := c.Objects[name]; known {
 		x.To = c.Newest
@@ -135,8 +135,9 @@ func (c *catalog) ends(name string) {
 	}
 }
 
-// expire removes the snapshots before oldest, and the versions and objects that only they used. It emits a Logged
-// event, which also lists the aborted commits in closed.
+// expire removes the snapshots whose numbers are below the parameter oldest. It also removes the table versions and
+// objects that no remaining snapshot uses. It emits a Logged event. The parameter closed lists the aborted commits to
+// report in that event.
 func (c *catalog) expire(env nodes.Env, oldest uint64, closed []string) {
 	c.Oldest = max(c.Oldest, oldest)
 	for table, all := range c.Versions {

@@ -14,17 +14,18 @@ const (
 	backFor = 4  // ticks for which later commits wait for the engine's retry, about one round trip
 )
 
-// turns is the leader's queue of commits. A commit succeeds only on top of the current version of each table, so a
-// table is reserved for one commit at a time: while the commit is proposed or, after a conflict, while its engine
-// prepares it again. Other commits wait in arrival order. Otherwise nearby engines would always win, and distant
-// engines could starve.
+// turns is the leader's queue of commits. A commit succeeds only if it is based on the current version of each of its
+// tables. A table is therefore reserved for one commit at a time, and other commits wait in arrival order. The
+// reservation covers the proposal. After a conflict, it also covers the time in which the engine prepares the commit
+// again. Without reservations, nearby engines would always win, and distant engines could starve.
 type turns struct {
 	waiting []waiting
 	turn    map[string]turn // reservations, by table
 }
 
-// A waiting is a commit in the queue. After its engine has got NotYet, the entry is vacant: it has no pending request.
-// A retry takes the same position again, and no other commit overtakes it if the retry arrives within backFor ticks.
+// A waiting is the queue entry of a commit. After the leader has replied NotYet, the entry is vacant, which means that it
+// has no pending request. A retry gets the same position in the queue. If the retry arrives within backFor ticks, no
+// other commit overtakes it.
 type waiting struct {
 	replicated.Asker
 	Commit
@@ -33,8 +34,8 @@ type waiting struct {
 
 func (w *waiting) vacant() bool { return w.Asker == replicated.Asker{} }
 
-// first reports whether a queued commit still blocks the commits behind it. After its engine has got NotYet, the commit
-// does so for only backFor ticks, unless the engine retries.
+// first reports whether a queued commit still blocks the commits behind it. A commit blocks them while it has a pending
+// request. After a NotYet reply, it blocks them for another backFor ticks, to give its engine time to retry.
 func (d *leader) first(w *waiting) bool { return !w.vacant() || d.ticks-w.since < backFor }
 
 // answer replies to the pending request of a queued commit, and marks the entry as having no pending request.
@@ -59,8 +60,9 @@ func (d *leader) queue(a replicated.Asker, b Commit) {
 	d.waiting[i] = waiting{a, b, d.ticks}
 }
 
-// admit proposes each waiting commit whose tables are free, and reserves those tables for it. A commit with an outdated
-// parent version gets the current snapshot at once. That needs no log entry, because a replaced version never returns.
+// admit proposes each waiting commit whose tables are free, and reserves those tables for the commit. If such a commit is
+// based on an outdated table version, admit replies with the newest snapshot instead of proposing it. That reply needs no
+// log entry, because a replaced version never becomes current again.
 func (d *leader) admit(env nodes.Env) {
 	all := d.waiting
 	d.waiting = nil
@@ -84,8 +86,8 @@ func (d *leader) admit(env nodes.Env) {
 	}
 }
 
-// taken reports whether a commit must wait, because one of its tables is reserved for another commit or awaited by an
-// earlier one.
+// taken reports whether a commit must wait. It must wait if one of its tables is reserved for another commit, or if an
+// earlier commit in the queue is waiting for one of its tables.
 func (d *leader) taken(b Commit, awaited map[string]bool) bool {
 	return slices.ContainsFunc(b.Changes, func(x Change) bool {
 		t := d.turn[x.Table]
@@ -94,8 +96,8 @@ func (d *leader) taken(b Commit, awaited map[string]bool) bool {
 }
 
 // hold keeps a commit in the queue. After holdFor ticks it replies NotYet, so that the engine retries instead of
-// suspecting the leader. An entry that then stays vacant for another holdFor ticks is dropped, because its engine has
-// given up.
+// suspecting a leader failure. If no retry arrives within another holdFor ticks, hold assumes that the engine has given
+// up, and drops the commit from the queue.
 func (d *leader) hold(env nodes.Env, w waiting, awaited map[string]bool) {
 	if d.ticks-w.since >= holdFor {
 		if w.vacant() {

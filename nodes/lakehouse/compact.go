@@ -33,8 +33,8 @@ func (e *engine) tidy(env nodes.Env, versions []*Snapshot) {
 	}
 }
 
-// asked handles a Compact request. It starts the compaction and replies NotYet, and replies Done to the first retry
-// after the compaction has finished.
+// asked handles a Compact request. The first attempt starts the compaction. Attempts get the reply NotYet while the
+// compaction runs. The first retry after the compaction has finished gets the reply Done.
 func (e *engine) asked(env nodes.Env, client nodes.ID, table string) {
 	switch done, begun := e.asks[table]; {
 	case done:
@@ -48,8 +48,9 @@ func (e *engine) asked(env nodes.Env, client nodes.ID, table string) {
 	env.Send(client, replicated.NotYet{Why: "it is being compacted"})
 }
 
-// compact rewrites a table into full files, without the rows that were deleted as of the snapshot at which it started.
-// Later appends and deletes are kept. The new files carry that snapshot's number, so later deletes still apply to them.
+// compact rewrites a table into full data files. It reads the snapshot at which the compaction starts, and omits the rows
+// that are deleted in that snapshot. Later appends and deletes are preserved. The new files carry the number of that
+// snapshot, so later deletes still apply to them.
 func (e *engine) compact(env nodes.Env, name string) {
 	e.commits++
 	e.tidying[name] = true

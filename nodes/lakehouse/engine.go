@@ -188,9 +188,10 @@ func (e *engine) answer(env nodes.Env, q *query, tip Tip) {
 	}
 }
 
-// lacks handles a query that failed to fetch an object. name is the object if no store has it, and "" if the stores
-// were only unreachable. If no store has it and the snapshot came from the engine's cache, the snapshot has probably
-// expired, so lacks looks it up in the catalog and runs the query again. In all other cases the client gets NotNow.
+// lacks handles a query that failed to fetch an object. If all stores lack the object, the parameter name identifies it.
+// If the stores were only unreachable, name is "". When an object is missing and the snapshot came from the engine's
+// cache, the snapshot has probably expired. The engine then looks the snapshot up in the catalog, and runs the query
+// again. In all other cases the client gets NotNow.
 func (e *engine) lacks(env nodes.Env, q *query, tip Tip, name string, err error) {
 	if name != "" && !q.asked {
 		q.at, q.asked = tip.Number, true
@@ -203,7 +204,7 @@ func (e *engine) lacks(env nodes.Env, q *query, tip Tip, name string, err error)
 	e.cannot(env, q.client, replicated.NotNow{Why: err.Error()})
 }
 
-// An unsaid is a NotNow reply that is held back until the engine hears from a store: see engine.cannot.
+// An unsaid is a delayed NotNow reply. The engine sends it only after a store has responded: see engine.cannot.
 type unsaid struct {
 	client nodes.ID
 	word   replicated.NotNow
@@ -230,8 +231,9 @@ func (e *engine) heard(env nodes.Env) {
 	e.unsaid = nil
 }
 
-// gather fetches objects, and then calls then with the number of bytes that came from other regions. err is set if a
-// fetch failed, and nowhere names an object that no store has.
+// gather fetches the named objects, and then runs the callback. The callback's argument "carried" is the number of bytes
+// that came from other regions. If a fetch failed, err is set. If an object is missing from all its stores, the argument
+// "nowhere" is the name of that object.
 func (e *engine) gather(env nodes.Env, names []string, then func(env nodes.Env, carried int, nowhere string, err error)) {
 	left, carried, lacking := len(names), 0, ""
 	var err error

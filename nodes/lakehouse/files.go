@@ -36,8 +36,9 @@ func NameOf(data []byte) string {
 
 const placeColumn = "_place"
 
-// A format is the Parquet layout of a table's files. Parquet sorts columns by name, so leaves has the Parquet index of
-// each of the table's columns, followed by that of the position column.
+// A format is the Parquet layout of a table's files. Parquet sorts columns by name, so the field "leaves" maps each of
+// the table's columns to its Parquet index. The last element is the Parquet index of the column that stores row
+// positions.
 type format struct {
 	schema *parquet.Schema
 	leaves []int

@@ -14,15 +14,16 @@ func checkCell(v Value, x cell) {
 	}
 }
 
-// promised tracks a commit for the invariant checks, independently of the fields that the engine decides by.
+// promised tracks the progress of a commit for the invariant checks. It is separate from the state that the engine uses
+// for its decisions.
 type promised struct {
 	over   bool
 	silent bool            // a proposal got no definite reply
 	unsure map[string]bool // proposed versions that may have been committed
 }
 
-// checkHeard records the catalog's answer to a proposal, for checkEnd. After a conflict the proposal can no longer take
-// effect.
+// checkHeard records the catalog's reply to a proposal, so that checkEnd can verify the commit's outcome. If the reply
+// reports a conflict, the proposal can no longer take effect.
 func (c *commit) checkHeard(changes []Change, answer any) {
 	switch answer.(type) {
 	case Tip:
@@ -33,8 +34,10 @@ func (c *commit) checkHeard(changes []Change, answer any) {
 	}
 }
 
-// checkEnd panics if a commit ends twice, if it is reported as not applied although it may be applied, or if its client
-// gets no reply although it definitely failed.
+// checkEnd panics in three cases:
+//   - The commit ends twice.
+//   - The commit is reported as not applied, although it may still take effect.
+//   - The client gets no reply, although the commit definitely failed.
 func (c *commit) checkEnd(answer any) {
 	_, nothing := answer.(replicated.NotNow)
 	switch {

@@ -83,8 +83,8 @@ func (v *view) checkCost(said any) {
 // compares is the bit mask of the comparison operators that can skip files for any numeric column.
 const compares = sqlite3.INDEX_CONSTRAINT_EQ | sqlite3.INDEX_CONSTRAINT_GT | sqlite3.INDEX_CONSTRAINT_GE | sqlite3.INDEX_CONSTRAINT_LT | sqlite3.INDEX_CONSTRAINT_LE
 
-// checkPlan panics if a query plan ignores a comparison on a numeric column that could skip files, or if it takes more
-// arguments from SQLite than its index string has entries.
+// checkPlan panics if a query plan ignores a comparison on a numeric column, because such a comparison could skip files.
+// It also panics if the plan takes more arguments from SQLite than the plan's index string describes.
 func (t *virtual) checkPlan(idx *sqlite3.IndexInfo) {
 	args := 0
 	for i, u := range idx.ConstraintUsage {

@@ -36,15 +36,15 @@ func at(t nodes.Topology, place int) (all []nodes.ID) {
 	return all
 }
 
-// Stores returns all object stores: first the stores for one half of the objects, one per region, and then those for
-// the other half.
+// Stores returns all object stores. The objects are split into two shards, and each shard has one store per region. The
+// stores of the first shard come first.
 func Stores(t nodes.Topology) []nodes.ID { return slices.Concat(at(t, 1), at(t, 2)) }
 
 // Engines returns the query engines, one per region.
 func Engines(t nodes.Topology) []nodes.ID { return at(t, 3) }
 
-// Homes returns the stores that should hold an object: one in each region, or one fewer if cold is true, which means
-// that the object's table has reduced replication.
+// Homes returns the stores that should hold an object, normally one in each region. The parameter cold is true if the
+// object's table has reduced replication. One of the stores is then left out.
 func Homes(t nodes.Topology, name string, cold bool) []nodes.ID {
 	all := at(t, 1+int(name[0])%2)
 	if cold {

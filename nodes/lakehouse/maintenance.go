@@ -127,9 +127,9 @@ func (d *leader) tend(env nodes.Env) {
 	}
 }
 
-// sweep starts a garbage collection by requesting every store's inventory. The catalog is read only afterwards. A
-// commit is opened before its objects are stored, so that read includes the commit of every listed object, and no new
-// object looks unused.
+// sweep starts a garbage collection by requesting every store's inventory. The catalog must be read after the
+// inventories. A commit is opened before its objects are stored, so the catalog then knows the commit of every listed
+// object. A new object therefore never looks unused.
 func (d *leader) sweep(env nodes.Env) {
 	d.swept, d.lists = d.ticks, map[nodes.ID][]Item{}
 	for _, id := range d.stores {
@@ -194,9 +194,9 @@ func (d *leader) judge(env nodes.Env) {
 	})
 }
 
-// needs reports whether a store must keep an object, because the object's commit is open or a retained snapshot
-// contains it. has lists the stores that hold the object. If the table has reduced replication, the surplus replica is
-// needed only until all stores that should hold the object are in has.
+// needs reports whether a store must keep an object. An object is needed while its commit is open or a retained snapshot
+// contains it. If the table has reduced replication, the surplus replica is needed only until all required replicas
+// exist. The last argument lists the stores that currently hold the object.
 func (c *catalog) needs(t nodes.Topology, store nodes.ID, item Item, has []nodes.ID) bool {
 	if c.Open[item.Commit] && c.bug != takesUnborn {
 		return true

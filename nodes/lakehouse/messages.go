@@ -185,8 +185,8 @@ type (
 		At   uint64 `json:"at"`
 		Name string `json:"name"`
 	}
-	// Swept reports a finished sweep: the numbers of stores that replied, of open commits, and of missing replicas to
-	// be copied.
+	// Swept reports that a garbage collection has finished. It counts the stores that replied, the open commits, and the
+	// missing replicas that the stores were instructed to copy.
 	Swept struct {
 		Stores int `json:"stores"`
 		Open   int `json:"open,omitempty"`

@@ -46,8 +46,8 @@ type putting struct {
 	then  func(env nodes.Env, ok bool)
 }
 
-// put uploads an object to its stores. It calls then with true once all but one have acknowledged it, or with false
-// after CommitTimeout.
+// put uploads an object to its stores. It calls the callback with true once all stores but one have acknowledged the
+// object. If that does not happen within CommitTimeout, it calls the callback with false.
 func (e *engine) put(env nodes.Env, b Put, then func(env nodes.Env, ok bool)) {
 	p := &putting{Put: b, homes: Homes(env.Topology(), b.Name, false), begun: e.ticks, then: then}
 	e.puts = append(e.puts, p)
@@ -85,8 +85,8 @@ type fetching struct {
 	then  []func(env nodes.Env, k *known, nowhere bool)
 }
 
-// fetch downloads an object and calls then. k is nil if no store returned the object, and nowhere is true if all of its
-// stores replied without it.
+// fetch downloads an object, and then runs the callback. The callback's argument k is nil if no store returned the
+// object. Its argument "nowhere" is true if all of the object's stores replied that they do not have it.
 func (e *engine) fetch(env nodes.Env, name string, then func(env nodes.Env, k *known, nowhere bool)) {
 	for _, f := range e.fetches {
 		if f.name == name {

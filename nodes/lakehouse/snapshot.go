@@ -18,9 +18,9 @@ type Snapshot struct {
 	Deletes []Gone
 }
 
-// A File is the metadata of a data file. Number is the snapshot whose state the file holds: the snapshot that appended
-// it, or the one that a compaction read. In the encoded form, 0 stands for the version's own snapshot, whose number was
-// not known when the version was written.
+// A File is the metadata of a data file. For an appended file, Number is the snapshot that added the file. For a
+// compacted file, Number is the snapshot that the compaction read. In an encoded table version, a Number of 0 stands for
+// the version's own snapshot, because that number is not yet known when the version is written.
 type File struct {
 	_         struct{} `cbor:",toarray"`
 	Name      string
@@ -43,7 +43,8 @@ type Bounds struct {
 	low, high cell // Min and Max, parsed
 }
 
-// Gone is a pending delete. Its predicate applies to the files whose Number is lower than its own.
+// Gone is a delete that no compaction has applied to the data files yet. Its predicate applies to every file whose Number
+// is lower than the delete's Number.
 type Gone struct {
 	_      struct{} `cbor:",toarray"`
 	Number uint64
@@ -100,8 +101,8 @@ func (s *Snapshot) encode() []byte {
 	return data
 }
 
-// know completes a decoded version. It replaces each Number of 0 with the version's snapshot number, and parses the
-// bounds.
+// know completes a table version after decoding. The argument is the version's snapshot number. It is assigned to every
+// file and delete whose Number is 0. know also parses the minimum and maximum of each column in each file.
 func (s *Snapshot) know(number uint64) {
 	t, _ := TableOf(s.Table)
 	for i := range s.Files {

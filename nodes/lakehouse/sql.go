@@ -35,7 +35,7 @@ type session struct {
 	now *now
 }
 
-// now is the state of the statement that a session is running, which its virtual tables share.
+// now holds the state of the SQL statement that a session is running. The session's virtual tables share this state.
 type now struct {
 	view    *view
 	work    int
@@ -74,8 +74,9 @@ func (e *engine) sql() *session {
 	return s
 }
 
-// allows is SQLite's authorizer. A query may only read the tables and call deterministic functions. A delete predicate
-// may read only its own table, must have no subquery, and may call only the functions that the variable total lists.
+// allows is SQLite's authorizer callback. A query may only read the tables and call deterministic functions. A delete
+// predicate may read only its own table, and must have no subquery. It may call only the functions in the list named
+// "total".
 func (n *now) allows(action sqlite3.AuthorizerActionCode, first, second, _, _ string) sqlite3.AuthorizerReturnCode {
 	fine := false
 	switch action {
@@ -123,8 +124,8 @@ func (l *stepLimit) Err() error {
 	return nil
 }
 
-// recoverMemory turns the panic of an SQLite that has run out of heap or stack into an error, and ends the session.
-// A violated invariant panics with a string, and is passed on.
+// recoverMemory recovers from the panic that SQLite raises when it runs out of heap or stack. It sets *err and closes the
+// SQLite connection. A panic whose value is not an error, such as an invariant violation, is raised again.
 func (s *session) recoverMemory(err *error) {
 	switch cause := recover().(type) {
 	case nil:
@@ -137,8 +138,8 @@ func (s *session) recoverMemory(err *error) {
 	}
 }
 
-// each runs one SQL statement on a view, and calls row for each row of the result. only is the table of a predicate, or
-// "" for a query.
+// each runs one SQL statement on a view, and calls the callback for each row of the result. For a delete predicate, the
+// parameter "only" names the single table that the statement may read. For a query, that parameter is "".
 func (s *session) each(v *view, only, text string, row func(*sqlite3.Stmt) error) (err error) {
 	*s.now = now{view: v, only: only}
 	defer func() { s.now.view = nil }()
