@@ -65,8 +65,9 @@ func (f *facts) staysOnItsSide(op *history.Op, away string) bool {
 	return op.Region != away || !writes(op)
 }
 
-// lacksCopy reports whether an operation went to a PoP in region away that came back without its disk during the cut.
-// Such a PoP needs a copy of the releases and values from across the cut.
+// lacksCopy reports whether op went to a PoP in the cut-off region that restarted with an empty disk during the
+// partition. The parameter away names that region. Such a PoP cannot get the releases and values until the partition
+// heals.
 func lacksCopy(h *history.History, op *history.Op, away string, f checker.Faults) bool {
 	return labs.RegionOf(op.Node) == away && slices.ContainsFunc(h.Windows, func(w history.Window) bool {
 		lost := judging.LosesData.Has(w.Kind) && slices.Contains(w.Down, op.Node) && w.End <= op.Call

@@ -12,9 +12,9 @@ import (
 	p "faultlab/nodes/edge"
 )
 
-// views translates the operations on objects into operations on counters, and returns them by operation index. Only the
-// first request with each call ID is included. Invalid calls, calls of the method dive and the requests of the tenant
-// runaway are left out.
+// views translates the operations on objects into operations on counters, and returns them by operation index. It
+// includes only the first request with each call ID. It omits invalid calls and calls of the method "dive". It also
+// omits the requests of the tenant whose programs exceed their limits.
 func (f *facts) views() map[int][]linear.Op {
 	views, seen := map[int][]linear.Op{}, map[string]bool{}
 	for i := range f.h.Ops {
@@ -51,12 +51,12 @@ func (f *facts) views() map[int][]linear.Op {
 	return views
 }
 
-// placed returns a copy of views in which each operation is fixed to one instant, in the order of its object's log. An
-// operation of unknown outcome that is in no log is marked as failed. If a log contradicts the operations' times,
-// placed returns views unchanged.
+// placed returns a copy of views in which each operation starts and ends at a single instant. The instants follow the
+// order of the object's log. An operation with an unknown outcome is marked as failed if no log contains it. If a log
+// contradicts the operations' real-time order, placed returns views unchanged.
 //
-// Many calls of unknown order can make the linearizability search too large. The nodes' events cannot prove a
-// violation, but an order that passes the check is a valid linearization wherever it came from.
+// Fixing the order keeps the linearizability search small. The order comes from the nodes' events, so it cannot prove a
+// violation. An order that passes the check is still a valid linearization.
 func (f *facts) placed(views map[int][]linear.Op) map[int][]linear.Op {
 	type call struct {
 		object, id string
@@ -112,7 +112,7 @@ func keyOf(in any) string {
 	return ""
 }
 
-// idOf returns the ID of a call or an invocation. direct is true for a call.
+// idOf returns the ID of op, which is a Call or an Invoke request. direct is true for a Call.
 func idOf(op *history.Op) (id string, direct bool) {
 	if b, calls := op.In.(p.Call); calls {
 		return b.ID, true

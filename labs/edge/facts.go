@@ -27,8 +27,8 @@ type facts struct {
 	moves    []move
 }
 
-// A move is the period from when an object's old region stopped accepting calls until the control nodes recorded its
-// new region. region is "" if the move never finished.
+// A move is the period in which an object moves between regions. It starts when the old region stops accepting calls.
+// It ends when the control nodes record the new region. The field region is "" if the move never finished.
 type move struct {
 	object   string
 	region   string
@@ -77,8 +77,8 @@ func factsOf(t nodes.Topology, h *history.History) *facts {
 	return f
 }
 
-// lost describes each object that was still moving at the end of the run, although its move had started more than the
-// settle time earlier.
+// lost returns a message for each object whose move never finished. It ignores moves that started in the last f.settle
+// of the run.
 func (f *facts) lost() (all []string) {
 	for _, m := range f.moves {
 		if m.region == "" && m.from < f.h.End-f.settle {
@@ -98,9 +98,9 @@ func (f *facts) mayHaveMoved(object string, by time.Duration) bool {
 		})
 }
 
-// region returns the region in which an object lives at the given time. It returns "" from 1 s before a move until
-// f.settle after it. If the nodes emit no events, the region is known only until the time patience before the first
-// request to move the object.
+// region returns the region that holds an object at the given time, or "" if the region is uncertain. The region is
+// uncertain from 1 s before a move until f.settle after the move. If the nodes emit no events, the region is uncertain
+// from 3 s (the constant patience) before the first request to move the object.
 func (f *facts) region(object string, at time.Duration) string {
 	if len(f.h.Events) == 0 && f.mayHaveMoved(object, at+patience) {
 		return ""
@@ -135,8 +135,8 @@ func objectOf(op *history.Op) string {
 	return ""
 }
 
-// writes reports whether an operation writes to core's state: a deployment, or a direct or indirect write to the
-// key-value store.
+// writes reports whether op writes to the control nodes' state. Such an operation is a deployment, or a write to the
+// key-value store by a client or by a tenant's program.
 func writes(op *history.Op) bool {
 	switch b := op.In.(type) {
 	case p.KVPut, p.Deploy:
@@ -158,8 +158,8 @@ func administers(op *history.Op) bool {
 	return false
 }
 
-// unaffected reports whether no disruptive fault hit the PoP, a control node or the clients' links at the time at, or
-// up to f.settle earlier.
+// unaffected reports whether a PoP was free of disruptive faults at the given time and during the preceding f.settle.
+// Faults on control nodes and on the clients' links also count.
 func (f *facts) unaffected(pop string, at time.Duration) bool {
 	concerns := func(id string) bool { return id == pop || slices.Contains(f.controls, id) }
 	ends := func(l history.Link) bool {

@@ -170,8 +170,9 @@ func linearizable(f *facts) history.Result {
 	return r
 }
 
-// callOnce checks E4 by comparing the results of calls with the same ID. A second effect with the same result would
-// violate E3 instead. If the nodes report their effects, callOnce also counts those, so that a failure names the call.
+// callOnce checks E4: calls with the same ID must return the same result. A call that takes effect twice but returns
+// the same result violates E3 instead. If the nodes emit events, callOnce also counts the effects of each call, so that
+// a failure can name the call.
 func callOnce(f *facts) history.Result {
 	result := func(op *history.Op) int64 {
 		out, _ := op.Out.(p.Answered)
@@ -250,7 +251,8 @@ type change struct {
 	op     int
 }
 
-// newest returns the change with the highest number among those that were acknowledged before the time by.
+// newest returns the change with the highest index or version. It considers only the changes that were acknowledged
+// before the given time.
 func newest(all []change, by time.Duration) (c change) {
 	for _, x := range all {
 		if x.at < by && x.number > c.number {
@@ -260,8 +262,9 @@ func newest(all []change, by time.Duration) (c change) {
 	return c
 }
 
-// puts returns the acknowledged writes, by key. No reply gives the index of a guest's write, so puts uses a lower
-// bound: the index exceeds every index that a client had seen before the request started.
+// puts returns the acknowledged writes to the key-value store, grouped by key. The index of a write by a tenant's
+// program appears in no reply, so puts uses a lower bound for that index. The bound is based on the highest index that
+// clients had seen before the request started.
 func (f *facts) puts() map[string][]change {
 	above := f.above(func(op *history.Op) uint64 {
 		switch out := op.Out.(type) {
@@ -295,8 +298,9 @@ func (f *facts) puts() map[string][]change {
 	return puts
 }
 
-// above returns a function that gives the highest number in any reply before the given time. That function must be
-// called with non-decreasing times.
+// above returns a function that maps a time to the highest index or version in the replies before that time. The
+// parameter number extracts the index or version from an operation. The returned function must be called with
+// non-decreasing times.
 func (f *facts) above(number func(*history.Op) uint64) func(by time.Duration) uint64 {
 	var shown []change
 	for i := range f.h.Ops {
@@ -353,8 +357,9 @@ func converges(f *facts) history.Result {
 	return judging.Enough(late.Or(r), n, 50, "puts were acknowledged")
 }
 
-// releases returns the acknowledged deployments and rollbacks, by tenant. No reply gives the version of a rollback, so
-// releases uses a lower bound: the version exceeds every version that a client had seen before the request started.
+// releases returns the acknowledged deployments and rollbacks, grouped by tenant. The reply to a rollback has no
+// version, so releases uses a lower bound. The bound is 1 plus the highest version that clients had seen before the
+// rollback started.
 func (f *facts) releases() map[string][]change {
 	above := f.above(func(op *history.Op) uint64 {
 		switch out := op.Out.(type) {
@@ -380,8 +385,9 @@ func (f *facts) releases() map[string][]change {
 	return all
 }
 
-// safeDeploy returns the checker of E7: no PoP serves a release that fails its test, and PoPs switch to a new release
-// within servedWithin. A stall of the machine that runs the lab can excuse only the second kind of violation.
+// safeDeploy returns the checker of E7. No PoP may serve a release that fails its test. PoPs must switch to a new
+// release within servedWithin. A stall of the host machine can excuse a late switch, but never the serving of a failed
+// release.
 func safeDeploy(known *labs.Facts[*facts]) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		f := known.In(h)
@@ -397,7 +403,8 @@ func safeDeploy(known *labs.Facts[*facts]) checker.Checker {
 	})
 }
 
-// brokenReleases returns the versions that fail their test, and the number of deployments of such modules.
+// brokenReleases examines the deployments of modules that fail their test. It returns the versions that were wrongly
+// accepted, and the number of such deployments that got a reply.
 func (f *facts) brokenReleases() (broken map[uint64]bool, tries int) {
 	broken = map[uint64]bool{}
 	for i := range f.h.Ops {

@@ -56,8 +56,9 @@ func Lab() labs.Lab {
 	})
 }
 
-// lasting returns one form of a fault for each duration from..to, in seconds. Listing a fault several times makes it
-// more frequent, which some guarantees need for their scenarios.
+// lasting returns a list of fault specifications, such as "kill:role:for=7s", with one entry for each whole number of
+// seconds in [from, to]. A fault with several entries is picked more often. Some guarantees need that higher frequency
+// to be exercised.
 func lasting(fault string, from, to int) (all []string) {
 	for ; from <= to; from++ {
 		all = append(all, fmt.Sprint(fault, ":for=", from, "s"))

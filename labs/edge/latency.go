@@ -91,9 +91,10 @@ func latency(t nodes.Topology, f *facts) history.Result {
 	return checker.All{checker.Func(func(*history.History) history.Result { return f.inTime() }), local, calls, puts}.Check(f.h)
 }
 
-// isolated judges E18: programs that exceed their limits add at most slowerMost to the p99 latency of other tenants. It
-// compares the fault-free invocations that started less than besideFor after such a program at the same PoP with the
-// remaining ones. Only invocations that need no other node count.
+// isolated checks E18: programs that exceed their limits add at most slowerMost to the p99 latency of other tenants. It
+// compares two groups of invocations. An invocation is in the first group if it started less than besideFor after such
+// a program on the same PoP. Otherwise it is in the second group. Both groups contain only invocations that need no
+// other node and ran while no fault was active.
 func isolated(f *facts) history.Result {
 	ran := map[string][]time.Duration{} // by PoP: when programs that exceed their limits were invoked
 	for i := range f.h.Ops {
@@ -135,8 +136,8 @@ func p99(took []time.Duration) time.Duration {
 	return took[(len(took)*99+99)/100-1]
 }
 
-// inTime checks that each deployment takes at most releasedIn while no fault is active, and that each invocation at a
-// fully loaded PoP in the final phase takes at most nextDoor.
+// inTime checks two latency limits. The constant releasedIn limits each deployment while no fault is active. The
+// constant nextDoor limits each invocation at a fully loaded PoP in the final phase.
 func (f *facts) inTime() history.Result {
 	n, leaves := 0, f.leaves()
 	for i := range f.h.Ops {
@@ -191,8 +192,8 @@ func ordersDone(f *facts) history.Result {
 		n, 1, "admin requests came while no fault was active")
 }
 
-// free reports whether no fault could lose or delay messages between from and to, or up to f.settle before from. It
-// returns false if from is in the first 2 s of the run.
+// free reports whether the interval [from-f.settle, to] had no fault that can lose or delay messages. It always returns
+// false if the parameter from lies in the first 2 s of the run.
 func (f *facts) free(from, to time.Duration) bool {
 	return from > 2*time.Second && judging.FaultFree{Of: judging.Harmful | judging.Reorders, Grace: f.settle}.Between(f.h, from, to)
 }

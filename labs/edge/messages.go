@@ -10,7 +10,7 @@ const protocolIntro = "## Overview\n\n" +
 	"Clients send requests to an edge server, also called a point of presence (PoP).\n" +
 	"The field `why` of `refused` is `invalid`, `steps`, `memory` or `trap`."
 
-// protocol declares the requests that external nodes get.
+// protocol returns the requests that a third-party node must handle, each with an example and its reply.
 func protocol() []labs.Endpoint {
 	return append([]labs.Endpoint{
 		standard.Endpoint("Releases a tenant's module. The release is activated once it has answered its test request everywhere.",

@@ -18,7 +18,7 @@ import (
 
 const trap = "trap" // the reason in the refusal of a request whose guest trapped
 
-// due returns the reason with which a request must be refused, or "" if the request should succeed.
+// due returns the expected reason for refusing a request, or "" if the request should succeed.
 func due(in any) string {
 	switch in := in.(type) {
 	case p.Invoke:
@@ -52,7 +52,8 @@ func due(in any) string {
 	return ""
 }
 
-// callable reports whether the body of an invocation, such as "c o3 add 1", describes a well-formed call.
+// callable reports whether the body of an invocation is a well-formed call to an object. For example, "c o3 add 1"
+// calls the method "add" of the object o3 with the argument 1.
 func callable(body string) bool {
 	part := strings.Fields(body)
 	_, err := strconv.ParseInt(part[len(part)-1], 10, 64)
@@ -71,8 +72,9 @@ func (f *facts) forgot(op *history.Op) bool {
 	})
 }
 
-// hadRelease reports whether op's PoP must know a release of op's tenant. A deployment must have been acknowledged more
-// than shownWithin before op, and either that was in the warm-up or the PoP was unaffected by faults.
+// hadRelease reports whether the PoP that received op must already have a release of op's tenant. That requires a
+// deployment that was acknowledged more than shownWithin before op started. Unless the deployment was in the warm-up
+// phase, the PoP must also have been unaffected by faults at the time of the acknowledgement.
 func (f *facts) hadRelease(op *history.Op) bool {
 	tenant := objectsOf
 	if in, invokes := op.In.(p.Invoke); invokes {
@@ -118,7 +120,7 @@ func (f *facts) written() map[value]bool {
 	return all
 }
 
-// right checks E10 by comparing each reply with the reply that its request requires.
+// right checks E10: every reply is correct for its request, and every refusal gives the true reason.
 func right(f *facts) history.Result {
 	written, changes := f.written(), map[uint64]value{}
 	asked, releases := map[string]string{}, map[string]uint64{} // by ID: a call's body, and a deployment's version
@@ -265,7 +267,8 @@ func (f *facts) leaves() (all []leave) {
 	return all
 }
 
-// left reports whether some PoP may have been drained during op, so that op's client may have had to try another PoP.
+// left reports whether any PoP may have been drained during op. In that case, the client may have had to try another
+// PoP.
 func left(leaves []leave, op *history.Op) bool {
 	return slices.ContainsFunc(leaves, func(l leave) bool { return l.from <= op.Return+shownWithin && l.to+shownWithin > op.Call })
 }
@@ -293,7 +296,7 @@ func withdrawn(f *facts) history.Result {
 		times, 1, "edge servers stayed drained for long enough to check")
 }
 
-// keepsUp checks E12: a PoP keeps following core while one other node or one link is down.
+// keepsUp checks E12: a PoP keeps receiving writes from the control nodes while one other node or one link is down.
 func keepsUp(f *facts, within time.Duration) history.Result {
 	puts, n := f.puts(), 0
 	for i := range f.h.Ops {
@@ -315,8 +318,8 @@ func keepsUp(f *facts, within time.Duration) history.Result {
 		n, 20, "reads came while another node or a link was down")
 }
 
-// oneDown reports whether the faults between from and to took down exactly one link, or exactly one node other than
-// pop. A node is down if it is crashed, paused or cut off.
+// oneDown reports whether exactly one link or exactly one node was down in the interval [from, to]. The node must not
+// be the given PoP. A node is down if it has crashed, is paused or is cut off.
 func (f *facts) oneDown(pop string, from, to time.Duration) bool {
 	harm := slices.DeleteFunc(judging.Harmful.Windows(f.h.Windows), func(w history.Window) bool { return w.Start > to || w.End < from })
 	if len(harm) == 1 && len(harm[0].Cuts) > 0 {

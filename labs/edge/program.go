@@ -68,7 +68,9 @@ func module(failsAt byte) []byte {
 	)
 }
 
-// handle is (func (param $p i32) (param $n i32) (result i64) (local $x i32) (local $y i32) ...).
+// handle returns the WebAssembly code of the module's request handler. The first letter of the request's body selects
+// the handler's behaviour. The handler traps if that letter equals failsAt. Its signature is (func (param $p i32)
+// (param $n i32) (result i64) (local $x i32) (local $y i32)).
 func handle(failsAt byte) []byte {
 	when := func(letter byte, then ...any) []byte { // (if (i32.eq (local.get $x) letter) (then ...))
 		return join(0x20, 2, number(int(letter)), 0x46, 0x04, empty, join(then...), 0x0b)
@@ -113,13 +115,14 @@ func handle(failsAt byte) []byte {
 	)
 }
 
-// load returns code that reads an object's counter into memory: (drop (call $get leakAt 1 countAt 8)). The key is "l",
-// the first byte at leakAt.
+// load returns WebAssembly code that reads an object's counter into memory at the address countAt. The code is (drop
+// (call $get leakAt 1 countAt 8)). The counter's key is "l", which is the byte at the address leakAt.
 func load() []byte {
 	return join(number(leakAt), number(1), number(countAt), number(8), 0x10, 3, 0x1a)
 }
 
-// add is (func (param $by i64) (result i64) ...). It adds $by to the object's counter, and returns the new value.
+// add returns the WebAssembly code of the object method "add". The method adds $by to the object's counter and returns
+// the new value. Its signature is (func (param $by i64) (result i64)).
 func add() []byte {
 	return join(load(),
 		number(countAt), number(countAt), 0x29, 0, 0, 0x20, 0, 0x7c, 0x37, 0, 0, // (i64.store countAt (i64.add (i64.load countAt) $by))
@@ -127,11 +130,13 @@ func add() []byte {
 		number(countAt), 0x29, 0, 0, 0x7c)
 }
 
-// read is (func (param i64) (result i64) ...). It returns the object's counter.
+// read returns the WebAssembly code of the object method "read". The method returns the object's counter. Its signature
+// is (func (param i64) (result i64)).
 func read() []byte { return join(load(), number(countAt), 0x29, 0, 0) }
 
-// spread is (func (param $by i64) (result i64) ...). It calls the object o5, writes the key "o5" of the store, and
-// then does the same as add.
+// spread returns the WebAssembly code of the object method "spread". The method calls the object o5 and writes the key
+// "o5" to the key-value store. It then adds $by to its own object's counter and returns the new value. Its signature is
+// (func (param $by i64) (result i64)).
 func spread() []byte {
 	return join(
 		number(otherAt), number(len(other)), number(roomAt), number(roomFor), 0x10, 2, 0x1a, // (drop (call $call ...))
@@ -139,8 +144,9 @@ func spread() []byte {
 		add())
 }
 
-// dive is (func (param i64) (result i64) (local $x i32)). It calls dive on the object o5, and writes a value to the
-// key-value store. It returns the nested call's result plus 1, or 1 if that call was refused.
+// dive returns the WebAssembly code of the recursive object method "dive". The method calls "dive" on the object o5,
+// and writes a value to the key-value store. It returns the nested call's result plus 1, or 1 if the nested call was
+// refused. Its signature is (func (param i64) (result i64) (local $x i32)).
 func dive() []byte {
 	return join(
 		number(deepAt), number(len(deeper)), number(roomAt), number(roomFor), 0x10, 2, 0x21, 1, // $x = (call $call ...)

@@ -64,8 +64,8 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{t: t, order: map[nodes.ID][]nodes.ID{}, asked: map[nodes.ID]any{}, sure: map[nodes.ID]bool{}, drain: map[nodes.ID]nodes.ID{}, calm: map[nodes.ID]int{}, final: map[nodes.ID]int{}, released: map[string]int{}}
 }
 
-// Roles returns the number of clients that are needed to fill all slots of one PoP per region, and to send that PoP one
-// more request.
+// Roles returns the number of clients that the final phase needs: five per region. Four clients fill the execution
+// slots of one PoP, and the fifth sends that PoP another request.
 func (w *workload) Roles() int { return 5 * len(w.t.Regions()) }
 
 // Next returns a client's next request.
@@ -165,8 +165,9 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return w.near(c, w.look(c)), true
 }
 
-// release returns a deployment for a tenant that has fewer than two releases, which happens if clients were too few or
-// too slow in the warm-up. ok is false if there is no such tenant, or if such a deployment is in progress.
+// release returns a Deploy request for a tenant that has fewer than two releases. A tenant can lack releases if the
+// warm-up phase had too few clients or slow clients. ok is false if every tenant has two releases, or if an earlier
+// request from this function is still in progress.
 func (w *workload) release(c *labs.Client, id string) (r labs.Request, ok bool) {
 	i := slices.IndexFunc(tenants, func(t string) bool { return w.released[t] < 2 })
 	if i < 0 || w.releasing != "" {
@@ -176,8 +177,9 @@ func (w *workload) release(c *labs.Client, id string) (r labs.Request, ok bool) 
 	return w.near(c, p.Deploy{Tenant: w.releasing, ID: id, Wasm: module(fails), Test: "test"}), true
 }
 
-// again returns a retry of the client's last request, for 25% of calls and 50% of deployments. Occasionally it reuses
-// the ID of a successful call with another argument.
+// again returns a retry of the client's last request. It retries a call with probability 0.25, and a deployment with
+// probability 0.5. If the call had succeeded, 20% of the retries keep the ID but change the argument. ok is false if
+// there is no retry.
 func (w *workload) again(c *labs.Client) (r labs.Request, ok bool) {
 	before, sure := w.asked[c.ID], w.sure[c.ID]
 	delete(w.asked, c.ID)
@@ -215,8 +217,8 @@ func (w *workload) look(c *labs.Client) p.KVGet {
 	return p.KVGet{Tenant: tenants[c.Rand.IntN(3)], Key: keys[c.Rand.IntN(len(keys))]}
 }
 
-// last returns a client's next request in the final phase. The clients first overload one PoP in each region, and then
-// read every key at every PoP.
+// last returns a client's next request in the final phase. The clients first overload one PoP in each region. Each
+// client then reads every key from its assigned PoP.
 func (w *workload) last(c *labs.Client) (labs.Request, bool) {
 	all, key := p.Pops(w.t), w.final[c.ID]-1
 	if key < 0 {

@@ -57,8 +57,9 @@ func (p *pop) recover(env nodes.Env) {
 	p.serve(env, p.world)
 }
 
-// follow polls a control node for changes. A PoP without a replica requests the whole state from the control nodes'
-// leader instead, because a Raft follower may lag behind the values that this PoP served before it lost its replica.
+// follow polls a control node for changes to the global state. If the PoP has no replica, follow requests the whole
+// state from the leader of the control nodes instead. The PoP may have served values before it lost its replica, and a
+// Raft follower may not have those values yet.
 func (p *pop) follow(env nodes.Env) {
 	if !p.known {
 		if !p.asking {
@@ -87,9 +88,9 @@ func (p *pop) ask(env nodes.Env, control nodes.ID) {
 	env.Send(control, Follow{p.world.Index})
 }
 
-// heard applies a page of changes from a control node, and requests the next page if there is one. It ignores a page
-// from a control node that is behind the source of the previous page. A page omits entries that its source has since
-// overwritten, so a node that is behind could not supply the missing entries.
+// heard applies a page of changes from a control node, and requests the next page if there is one. It ignores the page
+// if the sender is less up to date than the sender of the previous page. The previous page may omit entries that were
+// later overwritten, and an outdated sender cannot supply their new values.
 func (p *pop) heard(env nodes.Env, from nodes.ID, part World) {
 	p.silent = 0
 	p.checkCopy(part)
@@ -124,8 +125,8 @@ func (p *pop) take(env nodes.Env, part World) {
 	p.serve(env, part)
 }
 
-// serve prepares and activates the releases in part. If a release fails its test on this PoP, the previous release
-// stays active.
+// serve compiles, tests and activates the releases in the given page of changes. If a release fails its test on this
+// PoP, the previous release stays active.
 func (p *pop) serve(env nodes.Env, part World) {
 	for _, tenant := range slices.Sorted(maps.Keys(part.Releases)) {
 		s, why := p.prepare(env, tenant, part.Releases[tenant])

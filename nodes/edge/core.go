@@ -76,7 +76,8 @@ func (c *core) Do(env nodes.Env, request any) any {
 	return Entered{}
 }
 
-// release applies a deployment or a rollback, unless its id belongs to another request.
+// release applies a deployment or a rollback. It refuses the request if a different request has already used the same
+// ID.
 func (c *core) release(env nodes.Env, e releaseEntry) (answer any) {
 	name, digest := e.identify()
 	before := c.Versions

@@ -118,8 +118,9 @@ func (d *deployer) decide(env nodes.Env, id, why string) {
 	d.l.Propose(env, replicated.Asker{}, Decide{id, why})
 }
 
-// Tick resends [Try] to the PoPs that have not replied. After reachMost ticks, it accepts a release that at least one
-// PoP has tested. The unreachable PoPs test the release themselves before they serve it.
+// Tick resends [Try] to the PoPs that have not replied. After reachMost ticks, Tick stops waiting and accepts the
+// release, provided that at least one PoP has passed the test. Each remaining PoP tests the release later, before
+// serving it.
 func (d *deployer) Tick(env nodes.Env) {
 	for _, t := range d.Trials {
 		x := d.trials[t.ID]

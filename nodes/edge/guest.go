@@ -67,14 +67,15 @@ type task struct {
 	late   string // the reason for a temporary failure
 }
 
-// A had is the recorded result of one import. there is false if the key does not exist or the call was refused.
+// A had is the recorded result of a key-value read or an object call by a tenant's program. The field named there is
+// false if the key does not exist or the call was refused.
 type had struct {
 	text  string
 	there bool
 }
 
-// run runs the guest once, within the steps that remain for t, and stores the effects in t. If the guest fails, its
-// writes are discarded.
+// run executes the tenant's program once and stores the effects in t. All executions for t share a budget of StepsMost
+// steps. If the program fails, its writes are discarded.
 func (p *pop) run(t *task) {
 	t.puts, t.sets, t.next, t.calls, t.wants = nil, map[string][]byte{}, 0, 0, nil
 	r := &wasm.Run{Steps: uint32(StepsMost - min(t.steps, StepsMost)), Memory: &p.memory}
@@ -107,8 +108,9 @@ func (p *pop) run(t *task) {
 	}
 }
 
-// answer executes the import with the given name and the arguments a and b. A write returns 0. A read or a call copies
-// as much of its result to b as fits and returns the full length, or returns -1 if there is no result.
+// answer executes a host function that the tenant's program has imported. The parameter name selects the function, and
+// the byte slices are its arguments. A write returns 0. A read or a call copies its result into b, truncated to fit,
+// and returns the untruncated length. It returns -1 if there is no result.
 func (p *pop) answer(r *wasm.Run, t *task, name string, a, b []byte) int32 {
 	give := func(text string, there bool) int32 {
 		if !there {
@@ -161,8 +163,9 @@ func (p *pop) answer(r *wasm.Run, t *task, name string, a, b []byte) int32 {
 	return give(t.had[t.next-1].text, t.had[t.next-1].there)
 }
 
-// read parses the text of a guest's call, such as "o3 add 1", and derives the call's ID from that of t. It panics,
-// which traps the guest, if the text is malformed, t is a test request, or the calls nest too deeply.
+// read parses a call that a tenant's program makes, such as "o3 add 1". It derives the call's ID from t.id. It panics
+// if the text is malformed, if t is a test request, or if calls are nested too deeply. The panic makes the program
+// trap.
 func (t *task) read(text string) *Call {
 	part := strings.Fields(text)
 	if len(part) != 3 || t.test || t.depth >= depthMost {
@@ -179,8 +182,9 @@ func (t *task) read(text string) *Call {
 	return &Call{Tenant: t.tenant, Object: part[0], ID: t.id + join + strconv.Itoa(t.calls), Method: part[1], Arg: arg, Depth: t.depth + 1}
 }
 
-// work runs a task to completion, including its nested calls, and then calls then. The task occupies one of the PoP's
-// execution slots while the guest runs, but not while it waits for a call.
+// work runs a task to completion, including its nested calls, and passes the finished task to the callback. The task
+// occupies one of the PoP's execution slots while the tenant's program runs. It frees the slot while it waits for a
+// nested call.
 func (p *pop) work(env nodes.Env, t *task, then func(nodes.Env, *task)) {
 	if t.module == nil {
 		s, there := p.serves[t.tenant]
@@ -226,7 +230,7 @@ func (p *pop) work(env nodes.Env, t *task, then func(nodes.Env, *task)) {
 	})
 }
 
-// A served is a compiled release that this PoP can run.
+// A served holds the compiled module and the version of a release that this PoP can run.
 type served struct {
 	module  *wasm.Module
 	version uint64

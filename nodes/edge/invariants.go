@@ -128,8 +128,9 @@ func (s *region) Holds() {
 	}
 }
 
-// checkActed panics if applying b repeated a call, recorded or counted the call wrongly, or modified the object's
-// values in place. was and is are the object before and after the call.
+// checkActed panics if the call b was applied twice, or was recorded or counted incorrectly. It also panics if the
+// object's values were modified in place. The two Object parameters hold the object's state before and after the call,
+// in that order.
 func (s *region) checkActed(was, is Object, b Act) {
 	if s.bug != "" {
 		return
@@ -160,8 +161,8 @@ func (p *pop) checkKnown() {
 	}
 }
 
-// checkNext panics if the page part would not advance the PoP's replica, or comes from a control node that is behind
-// the source of the previous page.
+// checkNext panics if the given page of changes would not advance the PoP's replica. It also panics if the page's
+// sender is less up to date than the sender of the previous page.
 func (p *pop) checkNext(part World) {
 	if p.bug == "" && (part.Index <= p.world.Index || part.Of < p.world.Of) {
 		panic(fmt.Sprintf(
@@ -170,8 +171,8 @@ func (p *pop) checkNext(part World) {
 	}
 }
 
-// checkCopy panics if the PoP's replica is complete up to the same index as the control node's reply said, but their
-// checksums differ.
+// checkCopy compares the checksum of the PoP's replica with the checksum in a control node's reply, and panics if they
+// differ. It compares them only if the replica is complete and has the same index as the reply.
 func (p *pop) checkCopy(said World) {
 	if p.bug == "" && said.Sum != 0 && said.Index == p.world.Index && !p.world.more() && said.Sum != p.world.sum() {
 		panic(fmt.Sprintf("edge: the PoP's replica differs from the control nodes' state at change %d", said.Index))

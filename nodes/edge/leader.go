@@ -51,10 +51,10 @@ func (k *keeper) Asked(env nodes.Env, a replicated.Asker, request any) {
 }
 
 // call runs a method on the object's current state, and commits the effects as an [Act]. If the object has changed in
-// the meantime, call runs the method again, at most tries more times.
+// the meantime, call runs the method again. The parameter tries limits the number of such reruns.
 //
-// Retries of the call wait in the wait list name. If each retry ran the method itself, the retries would multiply at
-// each level of nested calls.
+// Duplicate requests for the same call wait in the wait list with the given name. If each duplicate ran the method
+// itself, the duplicates would multiply at each level of nested calls.
 func (k *keeper) call(env nodes.Env, name string, b Call, tries int, told map[Call]had) {
 	object := b.Tenant + "/" + b.Object
 	o := k.Objects[object]
@@ -109,8 +109,8 @@ func (k *keeper) tell(env nodes.Env, name, id string, call Said, answer any) {
 	})
 }
 
-// answer sends a reply to all requests in the wait list name. A nil answer means that the outcome is unknown; the
-// requests are then released without a reply, and their senders retry.
+// answer sends a reply to all requests in the wait list with the given name. A nil reply means that the outcome is
+// unknown. In that case, the requests are removed from the list without a reply, and their senders retry.
 func (k *keeper) answer(env nodes.Env, name string, answer any) {
 	k.l.Release(name, func(w *replicated.Waiter) bool {
 		if answer != nil {
@@ -123,8 +123,8 @@ func (k *keeper) answer(env nodes.Env, name string, answer any) {
 // Told does nothing, because no messages are addressed to a region's leader.
 func (k *keeper) Told(nodes.Env, any) {}
 
-// Tick advances each move that has started. It first sends the object's state to the new region, and then has the
-// control nodes record the new location. After each step, it proposes a [Leave].
+// Tick advances each unfinished move of an object. The first step sends the object's state to the new region. The
+// second step records the new location on the control nodes. After each step, Tick proposes a [Leave].
 func (k *keeper) Tick(env nodes.Env) {
 	for _, object := range slices.Sorted(maps.Keys(k.Objects)) {
 		o := k.Objects[object]

@@ -76,11 +76,12 @@ type (
 		Object string `json:"object" doc:"The object."`
 		To     string `json:"to" doc:"The destination region."`
 	}
-	// Drain makes a PoP ignore users, who then try the next PoP. If Off is set, it ends the drain.
+	// Drain makes a PoP ignore user requests, so that users try the next PoP. If Off is set, the request ends the
+	// drain.
 	//
-	// After is the index of the PoP's last drain change that the sender knows of, as in [replicated.Reseat]. The sender
-	// starts with 1, and then uses the value from [replicated.NotYet]. A delayed request therefore cannot undo a later
-	// one. If After is 0, the request is always applied.
+	// After prevents a delayed request from undoing a later request, as in [replicated.Reseat]. The request has no
+	// effect if the PoP's drain state was set at an index above After. The sender first sets After to 1, and then to
+	// the index in the [replicated.NotYet] reply. If After is 0, the request is always applied.
 	Drain struct {
 		Pop   nodes.ID `json:"pop" doc:"The PoP."`
 		Off   bool     `json:"off,omitempty" doc:"Ends the drain."`
@@ -124,23 +125,25 @@ type (
 		ID  string `json:"id"`
 		Why string `json:"why"`
 	}
-	// Write commits a guest's writes to the key-value store, at most once for each request.
+	// Write commits the key-value writes of a tenant's program, at most once for each request.
 	Write struct {
 		replicated.Once
 		Puts   []KVPut `json:"puts"`
 		Digest uint64  `json:"digest,omitempty"` // the digest of the invocation; 0 for a call
 	}
-	// wrote is the reply to a Write that has a digest. It holds the digest of the first Write with that session and
-	// number, so that the PoP can detect a reused ID.
+	// wrote is the reply to a [Write] whose Digest is set. It holds the digest of the first Write that had the same
+	// session and sequence number. The PoP compares the two digests to detect a reused ID.
 	wrote struct {
 		Digest uint64 `json:"digest"`
 	}
-	// findRelease checks whether a tenant has a release. The reply is Entered if it has one, and a refusal otherwise.
+	// findRelease is a request to check whether a tenant has a release. The reply is [Entered] if the tenant has a
+	// release, and a refusal otherwise.
 	findRelease struct {
 		Tenant string `json:"tenant"`
 	}
-	// releaseEntry is the log entry of a deployment or a rollback. Applying it also stores a hash of the request, to
-	// detect a reused ID. An old log has the plain request instead, which stores no hash.
+	// releaseEntry is the log entry of a deployment or a rollback. Applying the entry also stores a hash of the
+	// request, so that a reused ID can be detected. Older logs contain the bare request instead, and no hash is stored
+	// for such a request.
 	releaseEntry struct {
 		Deploy   *Deploy   `json:"deploy,omitempty"`
 		Rollback *Rollback `json:"rollback,omitempty"`
@@ -156,8 +159,8 @@ type (
 
 // Entries of a region's log, and the replies of a region.
 type (
-	// Act commits the effects and the result of a call. It has no effect unless the object is still in this region, in
-	// the same Epoch, and its number of changes still equals Seen.
+	// Act commits the effects and the result of a call. It takes effect only if the object is still in this region and
+	// is unchanged: the object's epoch must equal Epoch, and its change count must equal Seen.
 	Act struct {
 		Object string            `json:"object"`
 		Epoch  uint64            `json:"epoch"`
@@ -187,9 +190,9 @@ type (
 		Object string `json:"object"`
 		State  Object `json:"state"`
 	}
-	// Leave records in an object's old region that the new region has taken over the object and, if Known is set, that
-	// the control nodes have its new location. Epoch is the epoch in which the move started, so a delayed Leave has no
-	// effect on an object that has returned.
+	// Leave records the progress of a move in the object's old region. It states that the new region has taken over the
+	// object. If Known is set, the control nodes have also recorded the new location. Epoch is the object's epoch at
+	// the start of the move. A delayed Leave therefore has no effect if the object has since moved back.
 	Leave struct {
 		Object string `json:"object"`
 		Epoch  uint64 `json:"epoch"`

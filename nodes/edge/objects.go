@@ -32,7 +32,8 @@ type (
 		Left    bool              `json:"left,omitempty"` // the region To has adopted the object
 		Known   bool              `json:"known,omitempty"`
 	}
-	// A Caller records the last request of one caller, with each call to this object that the request has made.
+	// A Caller is an object's deduplication record for one caller. It holds the number of the caller's last request,
+	// and the results of that request's calls to the object.
 	Caller struct {
 		Number uint64          `json:"number"`
 		Calls  map[string]Said `json:"calls"`
@@ -75,8 +76,8 @@ func written(id string, puts []KVPut) Write {
 
 func (c Call) asked() string { return fmt.Sprint(c.Method, " ", c.Arg) }
 
-// said returns the reply to a call that must not run: the recorded result for a retry, or a refusal for an outdated or
-// reused ID. It returns nil for a new call.
+// said returns the reply to a call that must not be executed. A retry gets the recorded result. A call with an outdated
+// or reused ID gets a refusal. For a new call, said returns nil.
 func (o *Object) said(id, asked string) any {
 	n, _ := nameOf(id)
 	last := o.Callers[n.caller]
@@ -140,8 +141,8 @@ func (s *region) Do(env nodes.Env, request any) any {
 	return Entered{}
 }
 
-// act applies the effects of a call, records its result, and returns the reply. It returns [Void] if the object has
-// changed or has started to move since the method ran.
+// act applies the effects of a call, records its result, and returns the reply. It returns [Void] if the object changed
+// or started to move after the method read the object's state.
 func (s *region) act(env nodes.Env, b Act) any {
 	o := s.Objects[b.Object]
 	if s.lives(b.Object) != nil {

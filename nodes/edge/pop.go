@@ -54,7 +54,7 @@ type pop struct {
 	warm map[string]int // bug cold-read-asks-core only: the tick at which each key was last read
 }
 
-// A job is a guest's run that is waiting for a free slot.
+// A job is an execution of a tenant's program that is queued until an execution slot is free.
 type job struct {
 	run  func() time.Duration
 	then func(nodes.Env)
@@ -100,8 +100,8 @@ func (p *pop) Start(env nodes.Env) {
 	env.After(popTick, ticking)
 }
 
-// makeSure checks that this control node keeps up with core's leader. PoPs may still reach a control node that is cut
-// off from the other control nodes, so such a node must stop serving its outdated state.
+// makeSure checks that this control node keeps up with the leader of the control nodes. A control node can be cut off
+// from its peers but remain reachable by PoPs. Such a node must stop serving its outdated state.
 func (p *pop) makeSure(env nodes.Env) {
 	env.After(sureEach, sureTimer)
 	p.unsure++
@@ -118,8 +118,9 @@ func (p *pop) makeSure(env nodes.Env) {
 	})
 }
 
-// Wake handles a timer. On a tick, a PoP polls for changes when that is due, and reports a changed load to its region.
-// Any other timer of a PoP frees a slot. A control node runs makeSure.
+// Wake handles a timer. On a control node, it calls makeSure. On a PoP, the tick timer triggers the periodic poll for
+// changes and reports any change in load to the region's other PoPs. Every other timer on a PoP frees an execution
+// slot.
 func (p *pop) Wake(env nodes.Env, timer string) {
 	if p.control {
 		p.makeSure(env)
@@ -334,8 +335,8 @@ func (p *pop) busy(env nodes.Env) (n int) {
 	return n
 }
 
-// compute calls run as soon as a slot is free. The slot stays busy for the duration that run returns, after which then
-// is called.
+// compute calls the first callback, run, as soon as an execution slot is free. That callback returns the duration for
+// which the slot stays busy. After that duration, the second callback is called.
 func (p *pop) compute(env nodes.Env, run func() time.Duration, then func(nodes.Env)) {
 	for i := range p.slots {
 		if p.slots[i] == nil {

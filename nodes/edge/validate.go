@@ -16,8 +16,8 @@ var limits = intake.Limits{"value": valueBytesMax, "test": valueBytesMax}
 
 const reusedID = "another request had this id"
 
-// validate implements [replicated.Design.Validate]. It limits the names of tenants, keys and objects only in writes, so
-// all stored data can still be read and called.
+// validate implements [replicated.Design.Validate]. The limits on the names of tenants, keys and objects apply only to
+// writes. Stored keys and objects with longer names therefore remain accessible.
 func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Deploy:
@@ -69,7 +69,7 @@ func (p *pop) refuseUnreleased(tenant string, reply func(nodes.Env, any)) func(n
 	}
 }
 
-// identify returns the name of a deployment or a rollback in core.Digests, and the digest of its body.
+// identify returns the entry's key in core.Digests, and the digest of the entry's deployment or rollback request.
 func (e releaseEntry) identify() (name string, digest intake.Digest) {
 	if b := e.Deploy; b != nil {
 		return "deploy " + b.ID, intake.DigestOf(b.Tenant, string(b.Wasm), b.Test)

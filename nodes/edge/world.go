@@ -38,8 +38,8 @@ type (
 		Epoch  uint64 `json:"epoch"`
 		At     uint64 `json:"at"`
 	}
-	// A Withdraw is a PoP's drain state. Off is true while the PoP is drained, which is the opposite of its meaning in
-	// [Drain].
+	// A Withdraw is a PoP's drain state. Off is true while the PoP is drained. The field Off of [Drain] has the
+	// opposite meaning.
 	Withdraw struct {
 		Off bool   `json:"off"`
 		At  uint64 `json:"at"`
@@ -61,8 +61,8 @@ const pageMost = 8
 // more reports whether further pages follow w: the state from which w was taken has changes after w.Index.
 func (w *World) more() bool { return w.Index < w.Of }
 
-// since returns a page with the oldest changes after the given index, at most pageMost of them. If after is 0, it
-// returns the whole state.
+// since returns a page with the oldest changes that follow the given index. The page holds at most pageMost changes. If
+// the index is 0, the page holds the whole state.
 func (w *World) since(bug string, after uint64) World {
 	if after >= w.Index {
 		return World{Index: w.Index, Of: w.Index, Sum: w.sum()}
@@ -122,7 +122,8 @@ func merge[T dated](into, from map[string]T) {
 	}
 }
 
-// each calls do for every entry of w, with a description of the entry and the index of its last change.
+// each calls the callback for every entry of w. The arguments are a description of the entry and the index of the
+// entry's last change.
 func each(w *World, do func(what string, at uint64)) {
 	for name, v := range w.Values {
 		do("value "+name, v.At)
