@@ -130,9 +130,9 @@ func (f *facts) stillRunning() (left []string) {
 	return left
 }
 
-// stuckJobs returns a message for each job that started before the last heal and did not finish within the recovery
-// time, according to the nodes' events. It adds a message if, from halfway through the recovery time, clients requested
-// jobs but no job ran a step.
+// stuckJobs uses the nodes' events to find jobs that are stuck. It returns a message for each job that started before
+// the last fault healed and did not finish within the recovery time. It also examines the period from the middle of the
+// recovery time onwards. It adds a message if clients requested jobs in that period but no job ran a step.
 func (f *facts) stuckJobs() (left []string) {
 	since, until := f.h.Healed+judging.Recovery/2, f.h.End-7*time.Second
 	stepped := slices.ContainsFunc(f.jobs, func(j *job) bool { return len(j.steps) > 0 && j.steps[len(j.steps)-1].at > since })
@@ -152,8 +152,8 @@ func (f *facts) stuckJobs() (left []string) {
 	return left
 }
 
-// backlog returns a message for the first shard whose outbox, after recovery, holds more than 20 edge updates, and more
-// than the number of writes that clients sent in the preceding 2 s.
+// backlog returns a message about the first shard that has a backlog of edge updates after the recovery time. A shard
+// has a backlog if the size of its outbox exceeds both 20 and the number of client writes in the preceding 2 s.
 func backlog(h *history.History) []string {
 	const recently, spare = 2 * time.Second, 20
 	for _, e := range h.Events {

@@ -17,8 +17,8 @@ const (
 	repeatedMost  = checkpointAge + 1          // the steps repeated after a failure, including the interrupted one
 )
 
-// saved checks B12: while no fault is active, a job's newest checkpoint is at most checkpointAge steps old, and a
-// requested checkpoint is taken within saveLate steps. More frequent checkpoints always pass.
+// saved checks B12, which applies while no fault is active. A job's newest checkpoint must be at most checkpointAge
+// steps old. A requested checkpoint must be taken within saveLate steps. Taking checkpoints more often is allowed.
 func (l limits) saved(f *facts) history.Result {
 	judged := 0
 	for _, j := range f.jobs {
@@ -50,7 +50,8 @@ func (l limits) saved(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, judged, 5, "supersteps needed a checkpoint while no fault was active")
 }
 
-// ignoredRequest returns an acknowledged checkpoint request that attempt b did not carry out, or nil.
+// ignoredRequest returns an acknowledged Checkpoint request after which job j took no checkpoint within saveLate steps.
+// It examines only the attempt b, and only periods without faults. It returns nil if there is no such request.
 func (l limits) ignoredRequest(f *facts, j *job, b begin, started map[int]time.Duration) *history.Op {
 	stepAt := func(t time.Duration) int {
 		step := b.Step
@@ -74,8 +75,8 @@ func (l limits) ignoredRequest(f *facts, j *job, b begin, started map[int]time.D
 	return nil
 }
 
-// redone checks B7: after one node fails, a job repeats at most repeatedMost steps, and reaches its previous step again
-// within l.regain.
+// redone checks B7, which limits the cost of a single node failure. A job may repeat at most repeatedMost steps. Within
+// l.regain, the job must again reach the step that it had reached before the failure.
 func (l limits) redone(f *facts) history.Result {
 	if r := f.resumed(); r.Verdict == history.Fail {
 		return r
@@ -114,8 +115,9 @@ func (l limits) redone(f *facts) history.Result {
 	return judging.EnoughInFault(r, failures, 1, "jobs lost a node while no other fault was active")
 }
 
-// progressBefore returns the highest step that the job reached before the given attempt, and the time at which the
-// given attempt or a later one reached that step again. The time is math.MaxInt64 if the job never did.
+// progressBefore returns the highest step that the job reached before the given attempt. regained is the time at which
+// the job reached that step again, in the given attempt or a later attempt. regained is math.MaxInt64 if the job never
+// reached the step again.
 func (j *job) progressBefore(attempt int) (reached int, regained time.Duration) {
 	regained = math.MaxInt64
 	for _, s := range j.steps {
@@ -128,8 +130,9 @@ func (j *job) progressBefore(attempt int) (reached int, regained time.Duration) 
 	return reached, regained
 }
 
-// resumed fails if a job restarted from an earlier step than that of its last complete checkpoint, although no disk was
-// lost and all nodes were reachable while the shards looked for the checkpoint.
+// resumed checks that each job restarts from its last complete checkpoint. A restart from an earlier step is allowed if
+// a disk had been lost. It is also allowed if a node may have been unreachable while the shards looked for the
+// checkpoint.
 func (f *facts) resumed() history.Result {
 	reachable := judging.FaultFree{Of: judging.Harmful, Grace: graph.CheckpointWait}
 	disksKept := judging.FaultFree{Of: judging.LosesData}

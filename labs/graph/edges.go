@@ -18,9 +18,9 @@ func initial(from, to int) bool {
 		slices.ContainsFunc(graph.Founding()[from], func(t graph.Tie) bool { return t.Vertex == to })
 }
 
-// linearizable checks B1: links, unlinks and one-hop queries of outgoing edges are linearizable. It models a vertex as
-// the set of neighbours by which it differs from the initial graph. It skips a vertex that may have been dropped, or
-// that may have an edge to such a vertex.
+// linearizable checks B1: links, unlinks and one-hop queries of outgoing edges are linearizable. It models each vertex
+// as a set. The set holds the neighbours that were added or removed relative to the initial graph. The check skips
+// vertices that may have been deleted, and vertices that may have an edge to a deleted vertex.
 func linearizable(f *facts) history.Result {
 	shaky := map[int]bool{} // vertices that may be dropped, or that have such a neighbour
 	for v, ties := range graph.Founding() {
@@ -77,8 +77,8 @@ func linearizable(f *facts) history.Result {
 	return r
 }
 
-// bothEnds checks B6 on the one-hop queries of the final phase: the source and the target of an edge must agree that it
-// exists, and no edge may lead to a deleted vertex.
+// bothEnds checks B6, using the one-hop queries of the final phase. An edge must appear both in the outgoing edges of
+// its source and in the incoming edges of its target. No edge may lead to a deleted vertex.
 func bothEnds(f *facts) history.Result {
 	type edge struct{ from, to int }
 	type end struct {
@@ -139,7 +139,8 @@ func bothEnds(f *facts) history.Result {
 	return judging.Enough(judging.Enough(r, crossing, 100, "cross-shard edges were read"), len(gone), drops, "vertices were dropped")
 }
 
-// far checks B8: it compares the final queries over two or more hops with the graph that the writes produce.
+// far checks B8: the multi-hop queries of the final phase return the right vertices. It computes the expected results
+// by applying the clients' writes to the initial graph.
 func far(f *facts) history.Result {
 	writes, knownUntil := f.applied()
 	if knownUntil < f.h.End {

@@ -121,8 +121,8 @@ func (f *facts) named(name string) *job {
 	return f.jobs[n-1]
 }
 
-// stays returns the region of the shard that serves a write or a one-hop query. one is false for any other request, and
-// if the vertex is invalid or may have moved to another shard.
+// stays returns the region of the shard that serves op, if op is a write or a one-hop query. The boolean result is
+// false for any other request. It is also false if the vertex is invalid or may have moved to another shard.
 func (f *facts) stays(op *history.Op) (region string, one bool) {
 	w, _ := wants(op.In)
 	vertex := w.From
@@ -140,7 +140,8 @@ func (f *facts) stays(op *history.Op) (region string, one bool) {
 	return regionOf(vertex), true
 }
 
-// alone reports whether w was the only fault, of the kinds that others selects, between w's start and until.
+// alone reports whether w was the only fault in the interval [w.Start, until]. The parameter others selects the kinds
+// of fault that count.
 func (f *facts) alone(w history.Window, until time.Duration, others judging.FaultFree) bool {
 	others.Only = func(o history.Window) bool {
 		return o.Start != w.Start || o.Kind != w.Kind || !slices.Equal(o.Nodes, w.Nodes)

@@ -40,7 +40,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	}, available(t, known), implementation(t, known))
 }
 
-// implementation returns the checks of the lab's own nodes.
+// implementation returns the guarantees that apply only to the built-in implementation of the graph engine.
 func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	check := func(id, name, statement string, c checker.Checker) labs.Guarantee {
 		return labs.Guarantee{

@@ -19,8 +19,8 @@ func (f *facts) results(job string) (ops []*history.Op) {
 	return ops
 }
 
-// starts returns a list that holds only the index of the first Run operation that was answered with the given job, or
-// nil if there is no such operation.
+// starts finds the first Run operation whose reply names the given job. It returns the operation's index as a
+// one-element list, or nil if there is no such operation.
 func (f *facts) starts(job string) []int {
 	for _, op := range f.runs() {
 		if op.Out.(graph.Running).Job == job {
@@ -30,8 +30,9 @@ func (f *facts) starts(job string) []int {
 	return nil
 }
 
-// right checks B3: the job results that clients read must equal those of a sequential program on the job's snapshot.
-// Clients read a sample of the vertices, so it also compares the checksum of all values where the nodes reported one.
+// right checks B3: each job's result must equal the result of a sequential program on the job's snapshot. Clients read
+// the values of only a sample of the vertices. The check therefore also compares the checksum of all values, if the
+// nodes reported that checksum.
 func right(f *facts) history.Result {
 	judged, restarted, kinds := 0, 0, map[string]bool{}
 	for _, s := range f.snapshots() {
@@ -84,7 +85,8 @@ func right(f *facts) history.Result {
 	return judging.Enough(r, len(kinds), 3, "kinds of job finished")
 }
 
-// once checks B4: it compares the messages that each shard sent with those that the others received one step later.
+// once checks B4: every message between vertices is delivered exactly once, in the next step. For each pair of shards,
+// it compares the number of messages sent with the number received.
 func once(f *facts) history.Result {
 	type way struct {
 		from, to string

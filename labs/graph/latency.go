@@ -85,8 +85,9 @@ func (l limits) latency(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, jobs, 1, "jobs ran while no fault was active")
 }
 
-// queued reports whether op is a Run that took longer than beginMost while jobs ran back to back, with gaps of at most
-// beginMost. A Run is acknowledged only when its job starts, and a long outage leaves a queue of jobs.
+// queued reports whether op is a Run request that was slow because it waited for earlier jobs. Such a request took
+// longer than beginMost. While it waited, jobs ran one after another with gaps of at most beginMost. The wait is
+// expected after a long outage, because a Run is acknowledged only when its job starts.
 func (f *facts) queued(op *history.Op) bool {
 	if _, runs := op.In.(graph.Run); !runs || op.Return-op.Call <= beginMost {
 		return false
@@ -100,7 +101,8 @@ func (f *facts) queued(op *history.Op) bool {
 	return op.Return <= busyUntil+beginMost
 }
 
-// previousEnd returns the time at which the predecessor of op's job ended, or 0 if that job has no predecessor.
+// previousEnd returns the end time of the job that ran directly before op's job. It returns 0 if there is no earlier
+// job.
 func (f *facts) previousEnd(op *history.Op) time.Duration {
 	out, _ := op.Out.(graph.Running)
 	if j := f.named(out.Job); j != nil && j.Job > 1 {

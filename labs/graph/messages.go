@@ -9,7 +9,7 @@ import (
 const protocolIntro = "## Overview\n\n" +
 	"Any node accepts any request. A request id is the client's name, a slash and an increasing number."
 
-// protocol declares the requests that external nodes get.
+// protocol returns the requests that a third-party node must handle, each with an example and its replies.
 func protocol() []labs.Endpoint {
 	return append([]labs.Endpoint{
 		standard.Endpoint("Creates an edge, or changes its weight.",

@@ -34,7 +34,7 @@ func (w whole) write(b engine.Wrote) {
 	}
 }
 
-// snapshot returns a copy of the graph without the edges to dropped vertices.
+// snapshot returns a copy of the graph. The copy omits edges that lead to deleted vertices.
 func (w whole) snapshot() whole {
 	all := make(whole, len(w))
 	for v, ties := range w {

@@ -85,7 +85,8 @@ func rejections(f *facts) history.Result {
 	return judging.Enough(r, no, 10, "requests were invalid")
 }
 
-// mayHaveExpired reports whether enough later jobs may have run by the given time for a job's result to be discarded.
+// mayHaveExpired reports whether a job's result may have been discarded by the given time. That is possible once
+// clients have requested graph.ResultsKept jobs that may have run after this job.
 func (f *facts) mayHaveExpired(job string, by time.Duration) bool {
 	runs := f.runs()
 	i := slices.IndexFunc(runs, func(op *history.Op) bool { return op.Out.(graph.Running).Job == job })

@@ -10,9 +10,9 @@ import (
 	"faultlab/nodes/graph"
 )
 
-// exact checks B2 by timestamps. A write must have a higher timestamp than any that its client had seen. A job's
-// snapshot must include the writes that were acknowledged before the job was requested, and none that started after the
-// job was acknowledged.
+// exact checks B2 by comparing timestamps. A write's timestamp must exceed every timestamp that its client had seen. A
+// job's snapshot must include every write that was acknowledged before the job was requested. The snapshot must not
+// include a write that started after the job was acknowledged.
 func exact(f *facts) history.Result {
 	if r := f.stampsCoverReads(); r.Verdict == history.Fail {
 		return r
@@ -45,8 +45,9 @@ func exact(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, len(runs), 10, "jobs were started")
 }
 
-// stampsCoverReads fails if a query's timestamp is below one that its client had seen, or below that of an edge in the
-// query's result. The client's next write could then get a lower timestamp than a write that the client has observed.
+// stampsCoverReads checks the timestamp in the reply to each query. It must be at least the highest timestamp that the
+// client had seen. It must also be at least the timestamp of each returned edge. Otherwise the client's next write
+// could be ordered before a write that the client has observed.
 func (f *facts) stampsCoverReads() history.Result {
 	writes, knownUntil := f.applied()
 	created := map[[2]int]uint64{} // the stamp of each edge's first link
@@ -80,7 +81,8 @@ func (f *facts) stampsCoverReads() history.Result {
 	return history.Passed("no query returned an edge that is newer than the query's timestamp")
 }
 
-// seenBy returns the highest stamp that the client of a write had seen.
+// seenBy returns the field Seen of a write request: the highest timestamp that the client had received. It returns 0
+// for any other request.
 func seenBy(request any) uint64 {
 	switch in := request.(type) {
 	case graph.Link:
@@ -104,7 +106,7 @@ func (f *facts) runs() (ops []*history.Op) {
 	return ops
 }
 
-// A shot is a job, together with the graph that its snapshot must contain.
+// A shot describes a job and holds the expected contents of the job's snapshot.
 type shot struct {
 	graph.Running
 	what  string
@@ -112,8 +114,9 @@ type shot struct {
 	graph whole
 }
 
-// snapshots returns the jobs whose snapshot can be reconstructed from the known writes, each with that graph, sorted by
-// timestamp. It includes jobs that only the nodes reported, because the client's request timed out.
+// snapshots returns the jobs with their expected snapshots, sorted by timestamp. It omits a job if the known writes are
+// not enough to reconstruct the snapshot. It includes jobs that are known only from the nodes' events, which happens if
+// a client's request timed out.
 func (f *facts) snapshots() []*shot {
 	if f.shots != nil {
 		return f.shots

@@ -81,7 +81,8 @@ func hot(pool int) (all []int) {
 	return all
 }
 
-// pick returns a random vertex of a pool, usually from the client's region.
+// pick returns a random vertex v with v%pools == pool. With probability 5/6, it picks from the client's region.
+// Otherwise it picks from a random region.
 func (w *workload) pick(c *labs.Client, pool int) int {
 	region := c.Region
 	if c.Rand.IntN(6) == 0 {
@@ -163,9 +164,9 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return w.look(c, graph.Near{Of: from, Hops: 1, Seen: seen}), true
 }
 
-// analyse returns the next request of a client that runs jobs. While no job runs, that is a Run with probability 1/idle.
-// While a job runs, it is a Result for random vertices with probability 1/2. ok is false if the client should send an
-// ordinary request.
+// analyse returns the next request of a client that runs jobs. If no job is running, it returns a Run request with
+// probability 1/12 (see the constant idle). If a job is running, it returns a Result request for random vertices with
+// probability 1/2. ok is false if the client should send an ordinary request instead.
 func (w *workload) analyse(c *labs.Client) (r labs.Request, ok bool) {
 	switch {
 	case w.asked != "", w.job.Job == "" && c.Rand.IntN(idle) > 0:
@@ -218,8 +219,9 @@ func home(write any) int {
 	return graph.CommunityOf(w.From)
 }
 
-// ends returns a client's next final query. The clients divide the vertices of poolSafe among them. For each vertex, they
-// query its outgoing edges, its incoming edges, and its neighbours within two or three hops.
+// ends returns a client's next query in the final phase. Each client gets a share of the vertices in poolSafe. For each
+// vertex, the client sends three queries: for the outgoing edges, for the incoming edges, and for the neighbours within
+// two or three hops.
 func (w *workload) ends(c *labs.Client) (labs.Request, bool) {
 	all := hot(poolSafe)
 	n := w.final[c.ID]/3*18 + c.Place()
@@ -229,8 +231,8 @@ func (w *workload) ends(c *labs.Client) (labs.Request, bool) {
 	return w.look(c, []graph.Near{{Of: all[n], Hops: 1}, {Of: all[n], Hops: 1, Back: true}, {Of: all[n], Hops: 2 + n%7/6}}[w.final[c.ID]%3]), true
 }
 
-// look returns the request for a neighbour query. Its timeout per node exceeds [graph.ReadTimeout], so that a node has
-// time to reply not_now. The client tries the next node only if no reply arrives.
+// look returns the request for a neighbour query. The client waits longer than [graph.ReadTimeout] for each node, so
+// that the node has time to reply with not_now. The client tries the next node only if no reply arrives.
 func (w *workload) look(c *labs.Client, b graph.Near) labs.Request {
 	r := labs.Near(w.t, c, b)
 	r.Wait = graph.ReadTimeout + 100*time.Millisecond

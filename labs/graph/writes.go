@@ -13,7 +13,8 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// A write summarizes the operations that were sent under one id: the first one, and the first acknowledged one.
+// A write represents all operations that share one write ID. It records the first operation and the first acknowledged
+// operation.
 type write struct {
 	graph.Wrote // Stamp is 0 if no operation was acknowledged
 
@@ -21,7 +22,8 @@ type write struct {
 	settled      bool // a reply or the request itself shows whether the write was applied
 }
 
-// collectWrites sets f.writes, f.again and f.drops.
+// collectWrites groups the history's write operations by ID and stores the groups in f.writes. It records retries in
+// f.again. It records the target vertices of Drop requests in f.drops.
 func (f *facts) collectWrites() {
 	byID := map[string]*write{}
 	for i := range f.h.Ops {
@@ -50,8 +52,8 @@ func (f *facts) collectWrites() {
 }
 
 // applied returns the writes that took effect, sorted by timestamp. The list is complete for the writes that started
-// before knownUntil. It comes from the clients' history, or from the shards' logs if a write's outcome is unknown and
-// the nodes reported their logs.
+// before knownUntil. The list normally comes from the clients' history. If a write has an unknown outcome and the nodes
+// reported their logs, the list comes from those logs instead.
 func (f *facts) applied() (writes []graph.Wrote, knownUntil time.Duration) {
 	knownUntil = math.MaxInt64
 	for _, w := range f.writes {
@@ -106,8 +108,8 @@ func writtenOnce(f *facts) history.Result {
 	return judging.Enough(r, acks, 200, "writes were acknowledged")
 }
 
-// logged checks B19: the shards' logs contain every acknowledged write, and no write more often than clients requested
-// it.
+// logged checks B19. The shards' logs must contain every acknowledged write. No write may appear in the logs more often
+// than clients requested it.
 func logged(f *facts) history.Result {
 	inLog, requested := map[graph.Wrote]bool{}, map[graph.Wrote]int{}
 	for _, w := range f.writes {
@@ -141,7 +143,8 @@ func logged(f *facts) history.Result {
 		judging.Count(acked, "acknowledged write")), acked, 1, "writes were acknowledged")
 }
 
-// wants returns the log entry that a write produces, without its stamp and shard. ok is false for other requests.
+// wants returns the expected log entry for a write request. The entry's timestamp and shard are not set. ok is false if
+// the request is not a write.
 func wants(request any) (w graph.Wrote, ok bool) {
 	switch in := request.(type) {
 	case graph.Link:

@@ -144,9 +144,10 @@ func (d *driver) logCheckpoints(env nodes.Env) {
 	}
 }
 
-// Tick resends the command for the current step. A shard that has not acknowledged it gets it every againTicks. The other
-// shards get it less often, because their leader may have changed. That includes a shard that has completed the step:
-// other shards may lack messages that were lost with its previous leader.
+// Tick resends the command for the current step. A shard that has not acknowledged the command gets it again every
+// againTicks ticks. The other shards get it every 3*againTicks ticks, because their leaders may have changed. Even a
+// shard that has completed the step gets the command: a change of its leader may have lost messages that other shards
+// need.
 func (d *driver) Tick(env nodes.Env) {
 	d.answer(env)
 	if d.s.running(d.Job, d.Attempt) == nil || d.task == nil {

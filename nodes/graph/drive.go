@@ -101,8 +101,9 @@ func (d *driver) Applied(env nodes.Env) {
 // queuedTicks is how long a [Run] waits for earlier jobs until it gets not_yet. An HTTP client waits for 5 s.
 const queuedTicks = int(4 * time.Second / replicated.TickInterval)
 
-// answer replies to waiting [Run] requests. A request gets Running once its job has a snapshot, a refusal if its id
-// belongs to a different job, and not_yet if it has waited queuedTicks for earlier jobs.
+// answer replies to waiting [Run] requests. The reply is [Running] once the job has a snapshot. The reply is a refusal
+// if the request's ID belongs to a different job. The reply is not_yet if the request has waited queuedTicks ticks for
+// earlier jobs to finish.
 func (d *driver) answer(env nodes.Env) {
 	d.l.Late(env, 0, func(id string, w *replicated.Waiter) any {
 		n := d.s.named(id)
@@ -122,8 +123,8 @@ func (d *driver) answer(env nodes.Env) {
 	})
 }
 
-// insist sends a request to a shard, and passes the reply to then. It retries after each timeout or NotNow, for as long
-// as this member leads.
+// insist sends a request to a shard, and passes the reply to the callback. It retries after each timeout or NotNow
+// reply, as long as this node is the coordinator's leader.
 func (d *driver) insist(env nodes.Env, shard string, request any, then func(nodes.Env, any)) {
 	d.l.Node.Ask(env, shard, request, func(env nodes.Env, answer any) {
 		_, not := answer.(replicated.NotNow)
@@ -138,7 +139,8 @@ func (d *driver) insist(env nodes.Env, shard string, request any, then func(node
 	})
 }
 
-// all sends a request to all shards. It calls heard with each reply, and calls then after the last one.
+// all sends a request to every shard. It passes each reply to the first callback. After the last reply, it calls the
+// second callback.
 func (d *driver) all(env nodes.Env, request any, heard func(answer any), then func(nodes.Env)) {
 	waiting := len(Shards)
 	for _, shard := range Shards {

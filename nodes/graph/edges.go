@@ -24,7 +24,8 @@ func (s *shard) unlink(env nodes.Env, from, to int, stamp uint64) {
 	s.post(env, Copy{From: from, To: to, Stamp: stamp})
 }
 
-// kill marks the live edge to a vertex as removed at the given timestamp.
+// kill marks the edge to the given vertex as removed at the given timestamp. Edges that were already removed stay
+// unchanged.
 func kill(edges []Edge, to int, stamp uint64) {
 	for i := range edges {
 		if e := &edges[i]; e.Vertex == to && e.Died == 0 {
@@ -76,9 +77,9 @@ func (c Copy) community() int {
 	return CommunityOf(c.To)
 }
 
-// take applies an edge update. It records a link or an unlink at the edge's target, unless a newer update is recorded
-// there. If Cut is set, it removes the edge at its source instead. A link to a dropped vertex is answered with such a
-// Cut. Updates may arrive late, more than once and in any order.
+// take applies an edge update. It records a link or an unlink at the edge's target, unless the target already has a
+// newer update. If c.Cut is set, take removes the edge at its source instead. If a link leads to a deleted vertex, take
+// sends an update with Cut set back to the source. Updates may arrive late, more than once and in any order.
 func (s *shard) take(env nodes.Env, c Copy) {
 	p := s.Parts[c.community()]
 	if c.Cut {

@@ -199,8 +199,8 @@ func (s *search) heard(env nodes.Env, answer any) {
 	env.Send(s.client, Found{s.found, s.stamp})
 }
 
-// sorry reports to a client that a shard is unavailable, but only if a shard of this region still answers. A node that is
-// cut off from all others thus stays silent, and its clients try another node.
+// sorry notifies a client that a shard is unavailable. It first queries a shard in the local region, and notifies the
+// client only if the query succeeds. A fully isolated node therefore sends no reply, and its clients try another node.
 func (r *role) sorry(env nodes.Env, client nodes.ID) {
 	me, _ := env.Topology().Member(env.ID())
 	near := slices.IndexFunc(r.places[:], func(shard string) bool { return strings.HasPrefix(shard, me.Region) })

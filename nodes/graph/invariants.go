@@ -37,9 +37,9 @@ func (s *shard) Holds() {
 	}
 }
 
-// checkVertex panics if v is not a valid successor of old, the previous version of vertex n. An outgoing edge is created
-// and removed at most once, each time at the shard's current timestamp. The record of an incoming edge is replaced only
-// by one that is at least as new.
+// checkVertex panics if the change of vertex n from its old state to the state v is invalid. An outgoing edge may be
+// created once and removed once, each time at the shard's current timestamp. The record of an incoming edge must not be
+// replaced by an older record.
 func (s *shard) checkVertex(n int, old, v *Vertex) {
 	if s.bug != "" {
 		return
@@ -106,8 +106,8 @@ func (s *shard) checkTotal() {
 	}
 }
 
-// checkAdopted panics if a community that has just moved here contains a vertex of another community, or a vertex whose
-// deletion or outgoing edge has a timestamp above this shard's.
+// checkAdopted checks a community that has just moved to this shard. It panics if the data includes a vertex of another
+// community. It also panics if a vertex deletion or an outgoing edge has a timestamp above the shard's timestamp.
 func (s *shard) checkAdopted(community int) {
 	for n, v := range s.Parts[community].Vertices {
 		if late := func(e Edge) bool { return max(e.Born, e.Died) > s.Stamp }; s.bug == "" && (CommunityOf(n) != community || v.Dropped > s.Stamp || slices.ContainsFunc(v.Out, late)) {
@@ -117,8 +117,9 @@ func (s *shard) checkAdopted(community int) {
 	}
 }
 
-// Holds panics if a community's location or move is invalid, or if jobs do not run one at a time and in order. It also
-// panics unless exactly the last ResultsKept finished jobs have a result, and no finished job has a checkpoint.
+// Holds panics if the coordinator's state violates an invariant. Each community's location and any move in progress
+// must be valid. Jobs must run one at a time and in order. Of the finished jobs, exactly the most recent ResultsKept
+// jobs must have a result. No finished job may have a checkpoint.
 func (s *jobs) Holds() {
 	if m := s.Move; m != nil && s.Places[m.Community] == m.To {
 		panic(fmt.Sprintf("graph: community %d is moving to shard %s, which already holds it", m.Community, m.To))
@@ -150,7 +151,7 @@ func (s *jobs) Holds() {
 	}
 }
 
-// A told records whether a query has been answered.
+// The type told records whether a query has been answered.
 type told struct{ once bool }
 
 // tells records that a query was answered, and panics if it had been answered before.
@@ -161,7 +162,8 @@ func (t *told) tells() {
 	t.once = true
 }
 
-// checkTotals panics if the shards together did not run a step on exactly the number of vertices in the snapshot.
+// checkTotals panics unless the number of vertices that ran the step, summed over all shards, equals the number of
+// vertices in the snapshot.
 func (d *driver) checkTotals(t Totals) {
 	if want := int64(Vertices - len(d.task.Dropped)); d.s.bug == "" && t.Count != want {
 		panic(fmt.Sprintf("graph: step %d of job %d ran on %d vertices, but the graph has %d",
@@ -169,8 +171,8 @@ func (d *driver) checkTotals(t Totals) {
 	}
 }
 
-// checkMail panics unless a step received exactly one batch from each shard's previous step. It also panics if the worker
-// keeps outdated batches or checkpoint records.
+// checkMail panics unless a step received exactly one batch from each shard, sent in the previous step. It also panics
+// if the worker still holds outdated batches or outdated checkpoint records.
 func (w *worker) checkMail(told *Stepped) {
 	if w.s.bug != "" {
 		return

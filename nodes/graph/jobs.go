@@ -13,7 +13,8 @@ import (
 // ResultsKept is the number of finished jobs whose results are kept.
 const ResultsKept = 8
 
-// A jobs is the replicated state of S, the coordinator's Raft group: the shard of each community, and all jobs.
+// The type jobs is the replicated state of the coordinator's Raft group, which is named S. It records all jobs and the
+// assignment of communities to shards.
 type jobs struct {
 	bug    string
 	Places []string // the shard of each community

@@ -103,8 +103,8 @@ type (
 		Community int    `json:"community"`
 		List      []Copy `json:"list"`
 	}
-	// A Copy is an edge update. It notifies an edge's target that the edge was linked or unlinked. If Cut is set, it
-	// instead makes the edge's source remove the edge, because the target was dropped.
+	// A Copy is an edge update. It notifies the edge's target vertex that the edge was created or removed. If Cut is
+	// set, the target has been deleted, and the update instead makes the source vertex remove the edge.
 	Copy struct {
 		Number uint64 `json:"number"` // identifies the update in the sender's outbox
 		From   int    `json:"from"`
@@ -118,8 +118,8 @@ type (
 	Sent struct {
 		Numbers []uint64 `json:"numbers"`
 	}
-	// Open starts a job's snapshot. The shard discards the removed edges that it kept for earlier jobs, and keeps those
-	// that are removed from now on.
+	// Open is the first request to a shard when a job's snapshot is taken. The shard discards the records of removed
+	// edges, which only earlier jobs needed. The shard keeps the records of edges that are removed later.
 	Open struct {
 		Job int `json:"job"`
 	}
@@ -165,7 +165,8 @@ type (
 		At      uint64 `json:"at"`
 		Dropped []int  `json:"dropped"`
 	}
-	// Attempt restarts a job from its last complete checkpoint, or from step 0 if Without is set.
+	// Attempt restarts a job from its last complete checkpoint. If the field Without is set, the job restarts from step
+	// 0 instead.
 	Attempt struct {
 		Job     int  `json:"job"`
 		Number  int  `json:"number"`
@@ -237,8 +238,8 @@ type (
 		Messages int    `json:"messages"` // the number of messages that the shard sent
 		Totals   Totals `json:"totals"`   // the aggregates over the shard's vertices
 	}
-	// Lost reports that a shard cannot continue the attempt, typically because it has a new leader. If Without is set,
-	// the shard could not find its checkpoint either.
+	// Lost reports that a shard cannot continue the job's current attempt, typically because the shard has a new
+	// leader. The field Without is set if the shard could not find its checkpoint.
 	Lost struct {
 		Place
 		By      string `json:"by"`

@@ -124,8 +124,8 @@ func Sign(vertex int) (all [Width]int64) {
 	return all
 }
 
-// embed computes a vertex's embedding: the sum of Sign over the start vertices of all walks of 1 to 3 edges that end at
-// the vertex.
+// embed computes a vertex's embedding. It considers every walk of 1 to 3 edges that ends at the vertex. Each walk adds
+// [Sign] of its first vertex to the embedding.
 func embed(m *mail, v *vertex) {
 	var sum [Width]int64
 	if m.step == 0 {
@@ -147,7 +147,8 @@ func embed(m *mail, v *vertex) {
 	}
 }
 
-// triangles finds the directed cycles u, v, w in which u is the lowest vertex. The value of w lists the pairs u, v.
+// triangles finds the directed cycles of length 3. Each cycle u -> v -> w -> u is found once, with u as its lowest
+// vertex. The pair (u, v) is appended to the value of vertex w.
 func triangles(m *mail, v *vertex) {
 	switch m.step {
 	case 0:

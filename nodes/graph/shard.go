@@ -50,8 +50,8 @@ type Vertex struct {
 	Back    []Edge `json:"back"`
 }
 
-// An Edge exists from the timestamp Born until the timestamp Died. In the record of an incoming edge, the higher of the
-// two is the timestamp of the last update that was applied.
+// An Edge is an edge with its lifetime. Born is the timestamp of its creation, and Died is the timestamp of its
+// removal. For an incoming edge, max(Born, Died) is the timestamp of the last applied update.
 type Edge struct {
 	_      struct{} `cbor:",toarray"`
 	Vertex int      `json:"vertex"`
@@ -85,7 +85,8 @@ func (p *Part) vertex(n int) *Vertex {
 	return &Vertex{Out: edges(Founding()[n]), Back: edges(foundingBack()[n])}
 }
 
-// change replaces vertex n with a copy that do has modified, and updates the shard's checksum.
+// change copies vertex n, lets the callback modify the copy, and stores the copy in place of the vertex. It also
+// updates the shard's checksum.
 func (s *shard) change(n int, do func(v *Vertex)) {
 	p := s.Parts[CommunityOf(n)]
 	old := p.vertex(n)
@@ -99,7 +100,8 @@ func (s *shard) change(n int, do func(v *Vertex)) {
 	p.Vertices[n] = v
 }
 
-// next returns the timestamp for a new write. It is higher than seen and than all earlier timestamps of this shard.
+// next returns the timestamp for a new write. The timestamp is higher than the argument and higher than all earlier
+// timestamps of this shard.
 func (s *shard) next(seen uint64) uint64 {
 	s.Stamp = max(s.Stamp, seen) + 1
 	return s.Stamp
@@ -166,9 +168,9 @@ func (s *shard) Do(env nodes.Env, request any) any {
 	return Entered{}
 }
 
-// write applies a client's write to a vertex at most once, by calling do with the write's timestamp, and returns the
-// reply. The parameter edge serves only to detect an id that is reused for another write: its weight is 0 for an unlink,
-// and it is the zero Tie for a drop.
+// write applies a client's write to a vertex at most once, and returns the reply. The callback performs the write and
+// receives its timestamp. The parameter edge is used only to detect the reuse of an ID for a different write. For an
+// unlink, edge has the weight 0. For a vertex deletion, edge is the zero Tie.
 func (s *shard) write(id string, vertex int, edge Tie, seen uint64, do func(stamp uint64)) any {
 	p := s.Parts[CommunityOf(vertex)]
 	if p == nil {

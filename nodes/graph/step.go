@@ -55,7 +55,8 @@ func (m *mail) put(to int, message ...int64) {
 	m.at[to] = int32(len(b.Targets))
 }
 
-// join combines two messages to the same vertex, by element-wise minimum or sum, and stores the result in into.
+// join combines two messages to the same vertex, and overwrites the first message with the result. The result is the
+// element-wise minimum if m.least is set, and the element-wise sum otherwise.
 func (m *mail) join(into, more []int64) {
 	for i, n := range more {
 		if m.least {
@@ -112,7 +113,8 @@ func (e *engine) add(n int, out []Tie) {
 	}
 }
 
-// ties returns the outgoing edges that vertex n had at a timestamp, without those to dropped vertices.
+// ties returns the outgoing edges that vertex n had at the given timestamp. It omits edges that lead to deleted
+// vertices.
 func (p *Part) ties(n int, at uint64, gone []bool) []Tie {
 	v := p.Vertices[n]
 	if v == nil {
@@ -204,7 +206,7 @@ func (e *engine) values() []byte {
 	})
 }
 
-// readValues decodes the output of engine.values, and calls each for every vertex.
+// readValues decodes the output of engine.values. It calls the callback with each vertex and its value.
 func readValues(data []byte, each func(vertex int, value []int64)) {
 	pack.Read(data, func(p *pack.Pack) {
 		for p.Left() {

@@ -46,8 +46,8 @@ func validate(_ *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 	return nil
 }
 
-// nearOverflow reports whether seen, a timestamp from a client, exceeds 2^63 plus the Unix time in microseconds. Such a
-// value could make a shard's timestamps overflow. The limit rises faster than timestamps do: with a fixed limit, one
+// nearOverflow reports whether a timestamp from a client is so high that a shard's timestamps could overflow. The limit
+// is 2^63 plus the Unix time in microseconds, so it rises faster than the shards' timestamps. With a fixed limit, one
 // write at the limit would make all later timestamps invalid.
 func nearOverflow(env nodes.Env, seen uint64) bool {
 	return seen > seenMost && int64(seen-seenMost) > env.Now().UnixMicro()

@@ -145,8 +145,9 @@ func (p Place) older(than Place) bool {
 	return p.Job < than.Job || p.Job == than.Job && p.Attempt < than.Attempt
 }
 
-// goOn handles a command from the coordinator's leader. It runs the step, repeats the last step's report, sends the
-// job's final values, or starts a new attempt. If this shard's leader lacks the state for the step, it reports Lost.
+// goOn handles a command from the coordinator's leader. Depending on the command, it runs a step, resends the last
+// step's report, sends the job's final values, or starts a new attempt. It reports [Lost] if the worker lacks the state
+// that the step needs.
 func (w *worker) goOn(env nodes.Env, b Go) {
 	e := w.e
 	if b.Job < w.s.Job || e != nil && b.older(e.Place) {
