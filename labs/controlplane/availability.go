@@ -49,8 +49,9 @@ var calls = standard.Requests{
 
 func succeeded(op *history.Op) bool { return op.Outcome == history.OK }
 
-// strain counts the faults that take capacity or automation from a region, although [labs.Harmful] omits them: wear,
-// drains, lost telemetry and freezes. Duplicate submissions count twice, because no forecast provides for double load.
+// strain counts the faults that reduce a region's capacity or automation: memory failures, drains, lost telemetry and
+// freezes. [labs.Harmful] does not count these faults. A duplicate-submit fault counts as two, because no load forecast
+// allows for a doubled load.
 func strain(windows []history.Window) (n int) {
 	for _, w := range windows {
 		switch {
@@ -63,7 +64,8 @@ func strain(windows []history.Window) (n int) {
 	return n
 }
 
-// disturb reports whether [labs.Harmful] or strain counts any of the faults.
+// disturb reports whether any of the faults may degrade a region. A fault qualifies if [labs.Harmful] returns it or if
+// strain() counts it.
 func disturb(windows []history.Window) bool { return len(labs.Harmful(windows))+strain(windows) > 0 }
 
 func availability(t nodes.Topology) []labs.Guarantee {
@@ -104,8 +106,9 @@ func availability(t nodes.Topology) []labs.Guarantee {
 	return append(all, recovery(t))
 }
 
-// machineDown returns A1: high-priority services stay available while one node is down. If the faults include one that
-// strain counts, such as a drain or wear, A1 applies only if strain returns 1 and no harmful fault is active.
+// machineDown returns guarantee A1: high-priority services stay available while one node is down. Some faults reduce a
+// region's capacity or automation, such as drains and memory failures: see strain(). If such faults are present, A1
+// applies only if strain() returns 1 and [labs.Harmful] finds no other fault.
 func machineDown(t nodes.Topology) standard.Outage {
 	gold := standard.Matching(func(op *history.Op) bool { _, gold, _ := call(op); return gold })
 	o := standard.OneNodeDown(t, standard.Requests{Name: "calls to high-priority services",
@@ -121,8 +124,9 @@ func machineDown(t nodes.Topology) standard.Outage {
 	return o
 }
 
-// inEachRegion judges o for each region separately. when reports whether the guarantee applies to a region under some
-// faults, and covers selects the region's calls.
+// inEachRegion returns a guarantee that checks the availability requirement o separately for each region. The callback
+// when() reports whether the guarantee applies to a region under the given faults. The callback covers() selects the
+// calls that count for a region.
 func inEachRegion(t nodes.Topology, o standard.Outage, when func(region string, f checker.Faults) bool,
 	covers func(op *history.Op, region string) bool,
 ) labs.Guarantee {
@@ -155,8 +159,8 @@ func inEachRegion(t nodes.Topology, o standard.Outage, when func(region string, 
 	return g
 }
 
-// goldFirst returns A5: a full region may reject only calls to low-priority services. A5 is enforced whenever no fault
-// is active, but a pass needs 20 low-priority calls that their own region did not serve.
+// goldFirst returns guarantee A5: a full region may reject only calls to low-priority services. A5 can fail whenever no
+// fault is active. It passes only if at least 20 low-priority calls could not be served in the service's own region.
 func goldFirst(t nodes.Topology) labs.Guarantee {
 	g := inEachRegion(t, standard.Outage{
 		ID: "A5", Name: "gold-first",
@@ -191,7 +195,8 @@ func usesVolume(op *history.Op) bool {
 	return false
 }
 
-// uncontrolled reports whether a region's only fault keeps all its controllers down.
+// uncontrolled reports whether a region has exactly one fault, and that fault keeps all of the region's controllers
+// down.
 func uncontrolled(region string, f checker.Faults) bool {
 	all := felt(region, f.All())
 	faults := labs.Harmful(all)
@@ -209,8 +214,8 @@ var downsControllers = labs.Lacks("no fault of this run stops exactly the contro
 	return labs.DownsOne(nemesis.Schedule{f}) == "" && (areControllers(f.Nodes) || strings.HasPrefix(f.Role, everyController))
 })
 
-// muted reports whether lost telemetry is the only fault that can affect a region. The window of ops:mute does not name
-// its region, so every region is judged during it.
+// muted reports whether the loss of telemetry (ops:mute) is the only fault that can affect a region. The fault's window
+// does not name its region, so an ops:mute fault counts for every region.
 func muted(region string, f checker.Faults) bool {
 	active := felt(region, f.Active)
 	mutes := slices.ContainsFunc(active, func(w history.Window) bool { return w.Form == "mute" })
@@ -231,8 +236,8 @@ func recovery(t nodes.Topology) labs.Guarantee {
 	}.Guarantee()
 }
 
-// unread returns a message for each volume that no read of the final phase returned. It skips a region whose clients
-// sent no such read.
+// unread returns a message for each volume that could not be read in the final phase. It skips a region if the region's
+// clients sent no read in that phase.
 func unread(t nodes.Topology, h *history.History) (all []string) {
 	read, requested := map[string]bool{}, map[string]bool{}
 	for i := range h.Ops {

@@ -35,8 +35,8 @@ var seconds = judging.Seconds
 
 func sorted[T any](m map[string]T) []string { return slices.Sorted(maps.Keys(m)) }
 
-// coverDeaths adds a wear window for the downtime of each machine that died of wear, unless a wear window already covers
-// that time.
+// coverDeaths makes sure that a fault window covers the downtime after each simulated memory failure. If no existing
+// ops:wear or ops:replace window covers the downtime, coverDeaths adds an ops:wear window.
 func (f *facts) coverDeaths() {
 	for _, d := range f.deaths {
 		back := min(d.at+p.DeadFor, f.h.End)
@@ -73,7 +73,8 @@ type granted struct {
 	at time.Duration
 }
 
-// grant returns the permission for a machine's request with the given number, or nil if none was granted.
+// grant looks up a machine's request to stop a replica by the request's number. It returns the permission that the
+// controllers granted for the request, or nil if they granted none.
 func (f *facts) grant(service, machine string, number uint64) *granted {
 	for i := len(f.grants) - 1; i >= 0; i-- {
 		if g := &f.grants[i]; g.Number == number && g.Service == service && string(g.Machine) == machine {
@@ -174,8 +175,9 @@ func (f *facts) readEvents() {
 	}
 }
 
-// down reports whether a machine was definitely crashed or paused throughout a window. A rolling restart does not record
-// when each node was down, and a node with a failing disk runs until its next write.
+// down reports whether a machine was definitely crashed or paused throughout the fault window w. It returns false for a
+// rolling restart or an upgrade, because those windows do not record when each node was down. It returns false for a
+// disk fault, because the node keeps running until its next write.
 func down(w history.Window, machine string) bool {
 	return w.Took && w.Kind != "disk" && w.Kind != "restart-all" && w.Kind != "upgrade" && slices.Contains(w.Down, machine)
 }
@@ -233,7 +235,8 @@ func (f *facts) faultsIn(region string, from, to time.Duration) []history.Window
 	return append(turned, slices.DeleteFunc(felt(region, f.faults(from, to)), isSwitch)...)
 }
 
-// isOn reports whether, at the time at, a region's mode what (mute, freeze or shadow) had been on for longer than d.
+// isOn reports whether a mode of a region was on at the given time, and had been on for longer than d. The first
+// argument names the mode: "mute", "freeze" or "shadow".
 func (f *facts) isOn(what, region string, d, at time.Duration) bool {
 	return slices.ContainsFunc(f.turned, func(w history.Window) bool {
 		return w.Form == what && w.Nodes[0] == region && w.Start+d < at && at < w.End
@@ -254,7 +257,8 @@ func felt(region string, windows []history.Window) []history.Window {
 // switches lists the modes that can be turned on and off in a region.
 var switches = []string{"mute", "freeze", "shadow"}
 
-// on returns a window for each interval in which a region's log had the given mode on.
+// on returns one window for each interval in which a mode was turned on in a region. The argument names the mode, such
+// as "freeze". The intervals come from the regions' Raft logs.
 func (f *facts) on(what string) (all []history.Window) {
 	for _, e := range f.log {
 		b, ok := e.event.(p.Switched)
@@ -280,6 +284,6 @@ func (f *facts) changes() (n int) {
 	return n
 }
 
-// stalled reports whether stalls of the host that runs the lab disturbed the interval from at-d to at. A node's
-// knowledge may then be stale.
+// stalled reports whether the lab's host stalled during the period of length d that ends at the given time. After such
+// a stall, a node may act on stale information.
 func (f *facts) stalled(at, d time.Duration) bool { return soften.Disturbed(f.h, at-d, at) }

@@ -19,8 +19,9 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	return standard.Tiered(slices.Concat(safety(t, known), availability(t)), checks(t, known))
 }
 
-// safety returns the guarantees other than availability and recovery. Those with Inside set are judged from the nodes'
-// events, because no reply shows an incident, a repair or the set of ready replicas.
+// safety returns all guarantees except those for availability and recovery. A guarantee whose Inside field is true is
+// checked against the events that nodes emit. Replies to clients are not enough, because they do not show incidents,
+// repairs or the set of ready replicas.
 func safety(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	return []labs.Guarantee{
 		{
@@ -145,7 +146,8 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 // hasFault serves as Guarantee.Exercised for a guarantee about the response to any fault.
 var hasFault = labs.Lacks("this run has no fault", func(nemesis.Fault) bool { return true })
 
-// has returns Guarantee.Exercised for a guarantee that needs one kind and form of fault.
+// has returns a Guarantee.Exercised function that requires the fault schedule to contain the given fault, such as
+// "ops:wear".
 func has(spec string) func(nemesis.Schedule) string {
 	return labs.Lacks("this run has no "+spec, func(f nemesis.Fault) bool { return f.Is(spec) })
 }

@@ -15,7 +15,7 @@ import (
 // outageLeast is how long a machine must be down for its incident to be judged.
 const outageLeast = p.IncidentOpensWithin + time.Second
 
-// An outage is a time in which a region's only fault keeps one machine down.
+// An outage is an interval in which one machine is down and its region has no other fault.
 type outage struct {
 	machine, region string
 	from, to        time.Duration
@@ -42,8 +42,9 @@ func (f *facts) outages() (all []outage) {
 	return all
 }
 
-// downsOnly returns the machine that w kills, pauses or cuts off, or "" if w affects any other node. A flapping
-// partition keeps no machine down: reports get through between its cuts.
+// downsOnly returns the machine that the fault w kills, pauses or cuts off. It returns "" unless w affects exactly one
+// node and that node is a machine. It also returns "" for a flapping partition, because the machine's reports still
+// arrive whenever the network is briefly restored.
 func (f *facts) downsOnly(w history.Window) string {
 	one := len(w.Nodes) == 1 && isMachine(w.Nodes[0])
 	if one && w.Took && w.Form != "flapping" && labs.OneDown(len(f.h.Members), []history.Window{w}) {

@@ -89,8 +89,8 @@ func topology(n int) (nodes.Topology, error) {
 	return t, nil
 }
 
-// ground returns the targets of faults. Each cell of four machines is a group too, because a volume tolerates the loss of
-// only one machine of its cell.
+// ground returns the targets of faults. Machines form cells of four, and each volume is stored within one cell. Each
+// cell is listed as a group, like a Raft group, because a volume tolerates the loss of only one machine of its cell.
 func ground(t nodes.Topology) nemesis.Ground {
 	g := labs.Grouped(t, groups(t))
 	l := layoutOf(t)

@@ -165,8 +165,9 @@ func prompt(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, judged, plansLeast, "placement plans were made while no fault was active")
 }
 
-// lateWork describes, for a verdict's reason, the first deadline that plan x missed, or returns "". Machines must apply
-// the plan within appliedWithin. Replicas and volumes must match it within doneWithin, unless a newer plan replaces it.
+// lateWork returns a description of the first deadline that plan x missed, or "" if x met all deadlines. Machines must
+// apply the plan within appliedWithin. Replicas and volumes must match the plan within doneWithin, unless a newer plan
+// replaces it.
 func (f *facts) lateWork(x planned, applied map[string]map[plan]time.Duration) string {
 	due := x.at + doneWithin
 	for _, id := range f.layout.Machines[x.region] {

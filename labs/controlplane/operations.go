@@ -64,8 +64,8 @@ var operations = append(labs.Administered(groups),
 	turned("shadow", "a second autoscaling policy runs in a region in dry-run mode"),
 )
 
-// machines returns an Operation.Aims function with one target for each machine. at returns the nodes of the target for
-// machine i of a region.
+// machines returns an Operation.Aims function that yields one target for each machine. The callback argument returns
+// the target's nodes for the machine with index i in a region.
 func machines(at func(l *layout, region string, i int) []nodes.ID) func(nodes.Topology) []nemesis.Aim {
 	return func(t nodes.Topology) (all []nemesis.Aim) {
 		l := layoutOf(t)
@@ -78,7 +78,8 @@ func machines(at func(l *layout, region string, i int) []nodes.ID) func(nodes.To
 	}
 }
 
-// turned returns an operation that keeps a mode of a region on for the duration of the fault.
+// turned returns an admin operation that turns a region's mode on when the fault starts, and off when the fault ends.
+// The first argument names the mode, such as "freeze". The second argument is the operation's description.
 func turned(what, about string) labs.Operation {
 	return labs.Operation{
 		Kind: "ops", Name: what, About: about, Ask: controllers,
@@ -97,8 +98,9 @@ func controllers(t nodes.Topology, a nemesis.Aim) []nodes.ID {
 	return layoutOf(t).Controllers[a.Group[:1]]
 }
 
-// unlessHeldBack relaxes g, the guarantee that admin operations complete: a drain or drill that the limits on repairs
-// may have blocked is exempt (see heldBack). A machine that has died of wear counts as another fault.
+// unlessHeldBack relaxes g, the guarantee that admin operations complete. A drain or a replica restart drill is exempt
+// if the limits on repairs may have blocked it: see heldBack. The downtime of a machine after a simulated memory
+// failure counts as another fault.
 func unlessHeldBack(g labs.Guarantee, known *labs.Facts[*facts]) labs.Guarantee {
 	completes := g.Checker
 	g.Statement += " Machine drains and replica restart drills may wait while their region has automation frozen, " +
@@ -111,9 +113,9 @@ func unlessHeldBack(g labs.Guarantee, known *labs.Facts[*facts]) labs.Guarantee 
 	return g
 }
 
-// heldBack reports whether w is an unfinished drain or drill during which its region was frozen, lacked telemetry or
-// ended the repair of another machine. The window of a drill does not name its region, so every region counts for a
-// drill.
+// heldBack reports whether the limits on repairs may have blocked w, an unfinished drain or replica restart drill. That
+// is the case if, during w, the region had automation frozen, lacked telemetry, or finished the repair of another
+// machine. The window of a drill does not name its region, so all regions are considered for a drill.
 func (f *facts) heldBack(w history.Window) bool {
 	if w.Took || w.Form != "drain" && w.Form != "drill" {
 		return false

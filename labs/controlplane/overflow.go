@@ -15,8 +15,9 @@ const (
 	ended  = p.LentFor + 2*time.Second        // replicas elsewhere must stop within this time once they are not needed
 )
 
-// helpsOut checks H12: a service whose region is full gets replicas in another region, and they stop once they are not
-// needed. It judges only the low-priority services, because high-priority ones get room first.
+// helpsOut checks H12. If a service's region is full, the service must get replicas in another region. Those replicas
+// must stop when the service no longer needs them. Only low-priority services are checked, because high-priority
+// services are placed first.
 func helpsOut(f *facts) history.Result {
 	judged := 0
 	for _, region := range f.layout.Regions {
@@ -37,18 +38,22 @@ func helpsOut(f *facts) history.Result {
 		judging.Count(judged, "capacity shortage"))
 }
 
-// quiet reports whether no fault that may delay an overflow was active in any region between from and to. To let earlier
-// faults wear off, it looks back a further f.settle plus 2 s, or f.settle for the modes in the regions' logs.
+// quiet reports whether the interval from..to was free of faults that may delay the start of replicas in another
+// region. Faults in every region count. A fault also counts if it ended at most f.settle plus 2 s before the interval.
+// For a region's mute and freeze modes, that margin is f.settle.
 func (f *facts) quiet(from, to time.Duration) bool {
 	return !slices.ContainsFunc(f.faults(from-f.settle-2*time.Second, to), slowsHelp) &&
 		!slices.ContainsFunc(f.turned, func(w history.Window) bool { return slowsHelp(w) && w.Start < to && w.End > from-f.settle })
 }
 
-// slowsHelp reports whether a fault may delay the overflow into another region, or take away the room for it.
+// slowsHelp reports whether a fault may delay the start of a service's replicas in another region, or may reduce the
+// capacity that is available for those replicas.
 func slowsHelp(w history.Window) bool { return w.Form != "shadow" && w.Form != "snapshot" }
 
-// shortages returns how often, with no fault active, a region's low-priority service lacked room and got replicas in
-// another region. If the service got none in time although another region had room, why describes that violation.
+// shortages examines the fault-free periods in which a region's low-priority service lacked capacity. If another region
+// had free capacity, the service must get replicas in another region in time. The first result is the number of
+// shortages in which the service got such replicas. The second result describes the first violation, and is empty if
+// there is none.
 func (f *facts) shortages(region string) (relieved int, why string) {
 	service := region + bronze
 	since, counted := time.Duration(-1), false
@@ -80,8 +85,8 @@ func (f *facts) shortages(region string) (relieved int, why string) {
 	return relieved, ""
 }
 
-// needlessHelp describes the violation if a region's low-priority service kept using an overflow region that it did not
-// need. Otherwise it returns "".
+// needlessHelp checks that a region's low-priority service stopped using another region's capacity once that capacity
+// was no longer needed. It returns a description of the violation, or "" if there is none.
 func (f *facts) needlessHelp(region string) string {
 	service := region + bronze
 	plans := f.plans[region+" "+service]
@@ -117,8 +122,9 @@ func (f *facts) planAt(region, service string, at time.Duration) (last p.Plan) {
 	return last
 }
 
-// roomy returns a region that had capacity for a replica of the given size throughout from..to, sampled every 250 ms.
-// The parameter not names a region to exclude. roomy returns "" if no region qualifies.
+// roomy returns a region that had free capacity for a replica of the given size throughout the interval from..to. It
+// samples the capacity every 250 ms. The first argument names a region to exclude. roomy returns "" if no region
+// qualifies.
 func (f *facts) roomy(not string, from, to time.Duration, size int) string {
 	for _, region := range f.layout.Regions {
 		had := region != not

@@ -72,8 +72,9 @@ func plansInForce(f *facts) history.Result {
 	return judging.Enough(r, f.changes(), plansLeast, "placement plans were made")
 }
 
-// settledPlans returns the plans of each service whose newest plan was made at least doneWithin before the run ended. It
-// returns none if the run ended within the recovery time after the last heal.
+// settledPlans returns all plans of each service that has had time to converge. A service qualifies if its newest plan
+// was made at least doneWithin before the run ended. No service qualifies if the run ended before the recovery time had
+// elapsed.
 func (f *facts) settledPlans() (services [][]planned) {
 	for _, name := range sorted(f.plans) {
 		all := f.plans[name]
@@ -108,7 +109,8 @@ func converges(f *facts) history.Result {
 	return judging.Enough(r, f.changes(), plansLeast, "placement plans were made")
 }
 
-// deviation returns a verb phrase for the first difference between a machine and a plan, or "" if there is none.
+// deviation compares a machine's replicas and volume copies with a plan. It returns a verb phrase that describes the
+// first difference, such as "has no ready replica". It returns "" if they match.
 func deviation(plan p.Plan, id nodes.ID, has p.Runs) string {
 	switch planned, ready := slices.Contains(plan.Replicas, id), slices.Contains(has.Ready, plan.Service); {
 	case planned && !ready:

@@ -15,11 +15,13 @@ import (
 // mostUnits is the size of the largest valid call.
 const mostUnits = p.Able / 2
 
-// withoutRegion returns /s1 for A/s1. It accepts the empty string, because a manual request may have any name.
+// withoutRegion removes the region from a service name: it returns "/s1" for "A/s1". It accepts the empty string,
+// because a manually sent request may contain any name.
 func withoutRegion(service string) string { return service[min(1, len(service)):] }
 
-// possible reports whether a Want is valid in a region with the given number of machines. It ignores Want.If. It
-// requires the volumes that the workload's operators list: none for the low-priority service, and otherwise exactly v1.
+// possible reports whether a Want request is valid in a region with the given number of machines. It ignores the
+// condition Want.If. The volume list must match the workload's list: it must be empty for the low-priority service, and
+// must contain only v1 for any other service.
 func possible(w p.Want, machines int) bool {
 	own := []string{"v1"} // the volumes of the service
 	if withoutRegion(w.Service) == bronze {
@@ -31,7 +33,8 @@ func possible(w p.Want, machines int) bool {
 	return class && replicas && size && slices.Equal(w.Volumes, own)
 }
 
-// invalid reports whether a request must be rejected. It returns false for a Want, which the function possible judges.
+// invalid reports whether a request must be rejected. It always returns false for a Want request; use possible() to
+// validate a Want.
 func invalid(request any) bool {
 	known := func(service string) bool { return sizes[withoutRegion(service)] > 0 }
 	switch in := request.(type) {

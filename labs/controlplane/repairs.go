@@ -51,13 +51,14 @@ func guardrails(f *facts) history.Result {
 	return judging.EnoughInFault(r, started, repairsLeast, "machine repairs started")
 }
 
-// breakerOpen reports whether the circuit breaker forbids an automatic repair of a machine, given when its repairs failed.
+// breakerOpen reports whether a machine's circuit breaker is open at the given time. An open breaker forbids automatic
+// repairs. The first argument lists the times at which repairs of the machine failed.
 func breakerOpen(failed []time.Duration, at time.Duration) bool {
 	n := len(failed)
 	return n >= 3 && failed[n-1]-failed[n-3] <= p.BreakerFor && at-failed[n-1] < p.BreakerFor
 }
 
-// silent returns how many machines of a region the controllers must regard as silent at the given time.
+// silent returns the number of machines in a region that the controllers must regard as unresponsive at the given time.
 func (f *facts) silent(region string, at time.Duration) (n int) {
 	for _, id := range f.layout.Machines[region] {
 		if f.isOn("mute", region, noticed, at) || slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
@@ -90,7 +91,8 @@ func repairsAreReal(f *facts) history.Result {
 	return judging.EnoughInFault(r, ended, 1, "machine repairs ended")
 }
 
-// wrongOutcome returns a verb phrase that says why the outcome of a repair is wrong, or "" if it is right.
+// wrongOutcome checks the success or failure that was reported for a repair. It returns a verb phrase that explains why
+// the reported outcome is wrong, or "" if the outcome is correct.
 func (f *facts) wrongOutcome(b p.Repaired, start, end time.Duration) string {
 	id, moves := string(b.Repair.Machine), b.Repair.Remedy == "move"
 	switch {
@@ -120,17 +122,19 @@ func (f *facts) wrongOutcome(b p.Repaired, start, end time.Duration) string {
 // contents lists a machine's replicas and volume copies for a verdict's reason. It returns "" for an empty machine.
 func contents(has p.Runs) string { return judging.List(slices.Concat(has.Ready, has.Copies)) }
 
-// hears reports whether the controllers definitely received a machine's reports at the time at. That requires that, for
-// f.settle before, its region had no fault except admin operations other than mute, wear and replace.
+// hears reports whether the controllers were definitely receiving a machine's reports at the given time. This is true
+// if the machine's region had no fault during the preceding f.settle. Admin operations do not count as faults here,
+// except ops:mute, ops:wear and ops:replace.
 func (f *facts) hears(machine string, at time.Duration) bool {
 	return !slices.ContainsFunc(f.faultsIn(labs.RegionOf(machine), at-f.settle, at), func(w history.Window) bool {
 		return !judging.Administers.Has(w.Kind) || w.Form == "mute" || wears(w)
 	})
 }
 
-// mayHearOld reports whether controllers may have received an old report of a machine between at-noticed and at,
-// although the machine went down at the time then. Either a clogged link released the report, or it is a late duplicate
-// for a controller that has restarted and forgotten the machine's serial numbers.
+// mayHearOld reports whether the controllers may have received a stale report from a machine that was down. The first
+// argument is the time at which the machine went down. The stale report must have arrived in the interval
+// at-noticed..at. A stale report has two possible sources. A clogged link may deliver a report late. A restarted
+// controller may accept a late duplicate, because it has forgotten the machine's serial numbers.
 func (f *facts) mayHearOld(then, at time.Duration) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
 		restarts := func(o history.Window) bool {
@@ -143,7 +147,7 @@ func (f *facts) mayHearOld(then, at time.Duration) bool {
 	})
 }
 
-// drains reports whether an administrator keeps a machine drained during w.
+// drains reports whether w is an admin operation that keeps a machine drained for the duration of the window.
 func drains(w history.Window) bool { return w.Took && (w.Form == "drain" || w.Form == "replace") }
 
 // drainsHold checks that no plan puts a replica on a drained machine until the drain ends.
@@ -178,8 +182,9 @@ func (f *facts) drainsHold() history.Result {
 	return history.Passed("drained machines stayed empty")
 }
 
-// undrained returns when a request to end the drain r took effect, or the end of the run. The windows do not show that time:
-// a fault can delay the request that ends an earlier drain of the machine until r is under way.
+// undrained returns the time at which the drain r ended according to the region's log. If the drain never ended, it
+// returns the end of the run. The fault windows do not show this time. For example, a delayed request to end an earlier
+// drain of the same machine can end r instead.
 func (f *facts) undrained(r p.Repair) time.Duration {
 	for _, e := range f.log {
 		if b, ok := e.event.(p.Undrained); ok && b.Machine == r.Machine && b.After >= r.Number {

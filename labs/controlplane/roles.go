@@ -15,7 +15,8 @@ const (
 	busiest         = "busiest machine of "
 )
 
-// roles returns the names of the lab's own roles. A name is repeated so that faults target that role more often.
+// roles returns the names of the lab-specific roles that faults can target. Each name appears several times, so that
+// faults target the role more often.
 func roles(l *layout) (all []string) {
 	for _, region := range l.Regions {
 		for range 3 {
@@ -43,8 +44,8 @@ func resolve(h *history.History, role string) (ids []nodes.ID) {
 	return ids
 }
 
-// busy returns the machine of a region that has the most ready replicas and volume copies, or nil if no machine has
-// reported any. In a tie, it returns the first machine.
+// busy returns the busiest machine of a region, measured by its number of ready replicas plus volume copies. In a tie,
+// it returns the first machine. It returns nil if no machine has reported a replica or a copy.
 func busy(h *history.History, region string) []nodes.ID {
 	last := map[string]int{}
 	for i := range h.Events {

@@ -17,8 +17,8 @@ func sum(all []int) (n int) {
 	return n
 }
 
-// plansFollowLive checks that each plan that changes a replica count because of load uses the count that the live
-// autoscaling policy decided, and not that of the dry-run policy.
+// plansFollowLive checks the plans that change a replica count because of load. Each such plan must follow the decision
+// of the live autoscaling policy, and not the decision of the dry-run policy.
 func (f *facts) plansFollowLive() history.Result {
 	for _, name := range sorted(f.plans) {
 		all := f.plans[name]
@@ -117,7 +117,8 @@ func byPolicy(f *facts) history.Result {
 	return judging.Enough(r, len(f.decided), 5, "autoscaling decisions were made")
 }
 
-// requested returns bounds on the units of work that local clients requested of a service between from and to.
+// requested returns a lower and an upper bound on the units of work that were requested from a service in the interval
+// from..to. It counts only calls from clients in the service's own region.
 func (f *facts) requested(service string, from, to time.Duration) (least, most int) {
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]

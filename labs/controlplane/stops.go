@@ -108,8 +108,8 @@ func stopsAreGranted(f *facts) history.Result {
 	return judging.Enough(r, stopped, stopsLeast, "replicas were stopped")
 }
 
-// stopsHavePermission checks that a machine stopped a ready replica only with a permission. This part of H20 does not
-// depend on timing.
+// stopsHavePermission checks that no machine stopped a ready replica without the controllers' permission. This part of
+// H20 does not depend on timing.
 func stopsHavePermission(f *facts) history.Result {
 	for i := range f.h.Events {
 		e := &f.h.Events[i]

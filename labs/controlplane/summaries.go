@@ -101,7 +101,8 @@ func truthful(f *facts) history.Result {
 	return judging.Enough(r, calls, 50, "calls were served")
 }
 
-// wrongSummary returns a noun phrase for the first wrong field of a summary from fault-free time, or "".
+// wrongSummary checks a region's status summary that was read while no fault was active. It returns a noun phrase that
+// describes the first wrong field, or "" if all fields are correct.
 func (f *facts) wrongSummary(op *history.Op, s p.Summary, mostLoad int) string {
 	age := time.Duration(s.AgeMs) * time.Millisecond
 	room := f.room(s.Region, op.Call-age)

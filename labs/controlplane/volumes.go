@@ -95,7 +95,8 @@ func volumesMoveWhole(f *facts) history.Result {
 	return judging.Enough(r, served, 1, "requests were served by volumes")
 }
 
-// keptUntilCopied checks that no machine deletes its copy of a volume before both machines of another pair have one.
+// keptUntilCopied checks that a machine deletes its copy of a volume only after two other machines have a full copy.
+// Those two machines must be a pair to which a plan has assigned the volume.
 func (f *facts) keptUntilCopied() history.Result {
 	for _, region := range f.layout.Regions {
 		for _, id := range f.layout.Machines[region] {
@@ -126,8 +127,9 @@ func (f *facts) mayLose(machine string, from, to time.Duration) bool {
 	})
 }
 
-// copied reports whether, by the time at, both machines of some planned pair had a copy of a volume whose epoch is at
-// least since. A pair that includes the machine "without" does not count.
+// copied reports whether both machines of a pair had a copy of a volume by the given time. A plan must have assigned
+// the volume to that pair. The third argument is the lowest epoch that counts. The fourth argument is a machine to
+// exclude: a pair that contains this machine does not count.
 func (f *facts) copied(region, volume string, since uint64, without nodes.ID, at time.Duration) bool {
 	complete := func(v p.Volume) bool {
 		lacks := func(id nodes.ID) bool {

@@ -34,9 +34,10 @@ func deaths(h *history.History) (all []death) {
 	return all
 }
 
-// withWear returns a copy of h whose windows cover the whole effect of wear. Healing does not stop wear: the machine is
-// still drained, dies and restarts. So each wear window is extended until that restart, and each death gets a kill window.
-// Third-party nodes report no deaths, so for them each window is extended until the latest possible restart.
+// withWear returns a copy of h in which the fault windows cover the whole effect of each simulated memory failure. Such
+// a failure continues after faults are healed: the machine is still drained, dies and restarts. So withWear extends the
+// failure's window until the restart, and adds a kill window for the machine's downtime. Third-party nodes do not
+// report these deaths, so their windows are extended until the latest possible restart.
 func withWear(h *history.History) *history.History {
 	c := *h
 	c.Windows = slices.Clone(h.Windows)
@@ -60,13 +61,15 @@ func withWear(h *history.History) *history.History {
 	return &c
 }
 
-// besidesWear returns a region's faults between from and to, without ops:wear.
+// besidesWear returns the faults that may affect a region in the interval from..to. It omits simulated memory failures
+// (ops:wear).
 func (f *facts) besidesWear(region string, from, to time.Duration) []history.Window {
 	return slices.DeleteFunc(f.faultsIn(region, from, to), func(w history.Window) bool { return w.Form == "wear" })
 }
 
-// otherWear reports whether, between from and to, a machine in d's region was wearing out or down for a death other than
-// d. That is a second fault: a region repairs one machine at a time, and needs the room of the other machines.
+// otherWear reports whether d's region had a memory failure other than d in the interval from..to. A failure lasts from
+// the first rise in errors until the machine restarts. Such a failure counts as a second fault, because a region
+// repairs one machine at a time and needs the capacity of its other machines.
 func (f *facts) otherWear(d death, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.deaths, func(o death) bool {
 		other := labs.RegionOf(o.machine) == labs.RegionOf(d.machine) && (o.machine != d.machine || o.at != d.at)
@@ -74,7 +77,8 @@ func (f *facts) otherWear(d death, from, to time.Duration) bool {
 	})
 }
 
-// mayBeTripped reports whether the circuit breaker may have blocked the drain of a machine before its death.
+// mayBeTripped reports whether the circuit breaker may have blocked the drain of a machine before the machine died of a
+// memory failure.
 func (f *facts) mayBeTripped(d death) bool {
 	failed := 0
 	for _, e := range f.log {
@@ -87,7 +91,8 @@ func (f *facts) mayBeTripped(d death) bool {
 	return failed >= 3
 }
 
-// isolatedDeaths returns the deaths whose prediction and drain no other fault can have disturbed.
+// isolatedDeaths returns the deaths from memory failure that were independent of other faults. It omits a death if
+// another fault may have disturbed the failure prediction or the drain of the machine.
 func (f *facts) isolatedDeaths() []death {
 	return slices.DeleteFunc(slices.Clone(f.deaths), func(d death) bool {
 		start := d.at - p.WearsFor

@@ -78,9 +78,9 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return r, true
 }
 
-// want returns the operator's next Want, or the zero Want if none is due. In each cycle the operator raises a service's
-// minimum and immediately lowers it again, so that plans follow each other closely. It then sends a Want that must be
-// rejected, and a Want that changes nothing.
+// want returns the operator's next update of a service, or the zero Want if no update is due. Each cycle has four
+// updates. The first raises a service's minimum replica count. The second lowers the minimum again, so that two plans
+// are made in quick succession. The third must be rejected. The fourth changes nothing.
 func (w *workload) want(c *labs.Client) (b p.Want) {
 	at, turn := c.Number%wantEach, c.Number/wantEach
 	if at < 20 || at > 23 {
@@ -134,9 +134,9 @@ var odds = []func(region, id string) any{
 	func(region, _ string) any { return p.Enact{Plan: p.Plan{Service: region + "/s1", Generation: 1 << 40}} },
 }
 
-// call returns a random service call. For the high-priority services, its size depends on the simulated time of day. At
-// the default rate, the calls add up to about 40 to 120 units per second for a region's first service, and to less for
-// the others.
+// call returns a random service call. A call to a high-priority service requests more work at simulated noon than at
+// midnight. At the default request rate, a region's first service receives about 40 to 120 units of work per second.
+// The other services receive less.
 func (w *workload) call(c *labs.Client) p.Call {
 	region := slices.Index(w.layout.Regions, c.Region)
 	if c.Rand.IntN(abroadEach) == 0 {

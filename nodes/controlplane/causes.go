@@ -6,8 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// An alarm states that the node "from" gets no messages, or late replies, from the node "to". If from equals to, the
-// alarm is about that machine's own health.
+// An alarm reports that one node (a.from) gets no messages, or only late replies, from another node (a.to). If both
+// fields name the same machine, the alarm is about that machine's own health.
 type alarm struct {
 	from, to nodes.ID
 	symptom  string

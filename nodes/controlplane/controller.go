@@ -200,8 +200,8 @@ func (c *controller) hears(id nodes.ID) bool {
 	return h != nil && c.ticks-h.at <= heardFor || h == nil && c.ticks <= heardFor+decideEach
 }
 
-// tellSilent sends the region's other controllers the list of machines that have not reported recently: see hears. It
-// sends nothing if the list is empty.
+// tellSilent sends the region's other controllers a list of the machines from which this controller has no recent
+// report. It sends nothing if the list is empty.
 func (c *controller) tellSilent(env nodes.Env) {
 	quiet := slices.DeleteFunc(slices.Clone(c.machines), c.hears)
 	for _, id := range c.layout.Controllers[c.region] {

@@ -42,8 +42,8 @@ type role struct {
 	nodes.Node
 }
 
-// Boot runs before the Raft log is read. With the bug oldViewDeletes, a controller sends the stale plans that it has at
-// that point.
+// Boot runs before the Raft log is replayed. It does nothing unless the bug oldViewDeletes is enabled. With that bug, a
+// controller sends machines the stale plans that it has before the replay.
 func (r *role) Boot(env nodes.Env) {
 	if region := regionOf(env.ID()); r.bug == oldViewDeletes && !isMachine(env.ID()) {
 		newController(r.bug, r.n, NewLayout(env.Topology()), region).enact(env)

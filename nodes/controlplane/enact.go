@@ -30,8 +30,8 @@ type sending struct {
 	at         int
 }
 
-// A leaving holds a machine's request to stop a replica, and the other machines that have confirmed that their own
-// replica of the service is ready.
+// A leaving holds a machine's pending request to stop a replica. It also lists the other machines that have confirmed a
+// ready replica of the same service.
 type leaving struct {
 	Leave
 	ready []nodes.ID
@@ -70,7 +70,8 @@ func (c *controller) confirm(from nodes.ID, b Confirm) {
 	c.confirmed[at] = max(c.confirmed[at], b.Generation)
 }
 
-// watch records the tick at which this controller first sees each service's latest permission to stop a replica.
+// watch records when this controller first sees a new grant. A grant is a permission to stop a replica. The time is
+// recorded in ticks, for the latest grant of each service.
 func (c *controller) watch(s *state) {
 	for i := range s.Services {
 		x := &s.Services[i]
@@ -86,7 +87,7 @@ func (c *controller) hold(from nodes.ID, b Have) {
 	c.have[at] = max(c.have[at], b.Epoch)
 }
 
-// settle proposes Settle for each moving volume of which both machines of the new pair have a full copy.
+// settle proposes to finish the move of each volume once both machines of the new pair have a full copy.
 func (c *controller) settle(env nodes.Env, s *state) {
 	for i := range s.Services {
 		for _, v := range s.Services[i].plan().Volumes {
@@ -163,8 +164,8 @@ func (c *controller) ready(env nodes.Env, s *state, from nodes.ID, b Ready) {
 	}
 }
 
-// grant proposes to let a machine stop its replica, and notifies the machine once the Grant is applied. It does nothing
-// while the service's previous grant may still be valid.
+// grant proposes a Grant, which permits a machine to stop its replica. It notifies the machine once the Grant is
+// applied. It does nothing while the service's previous Grant may still be valid.
 func (c *controller) grant(env nodes.Env, x *Service, to nodes.ID, l leaving) {
 	last := c.grants[l.Service]
 	if last.number != x.Grant.Number || last.number != 0 && c.ticks-last.at < overAfter {

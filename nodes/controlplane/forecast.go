@@ -22,9 +22,10 @@ var (
 	Other = Policy{"other", 55}
 )
 
-// Replicas returns the number of replicas that the forecast load needs, limited to the range from least to most. It
-// takes the highest need over the forecasts at the latest readings (see steady), which delays scaling down. If least is
-// above 0, the need includes a spare replica, so that the service can lose one.
+// Replicas returns the number of replicas that the forecast load needs. The second and third arguments are the lower
+// and upper limits of the result. Replicas makes a forecast at each of the last 4 readings and uses the highest one,
+// which delays scaling down. If the lower limit is above 0, the result includes a spare replica, so that the service
+// tolerates the loss of one replica.
 func (p Policy) Replicas(readings []int, least, most int) (replicas int) {
 	for n := max(1, len(readings)-steady+1); n <= len(readings); n++ {
 		// The window has a fixed length, so the forecast at a reading is the same each time that it is computed.
@@ -38,9 +39,9 @@ func (p Policy) Replicas(readings []int, least, most int) (replicas int) {
 	return min(max(replicas, least), most)
 }
 
-// foresee returns the highest load that is expected within the forecast horizon (see ahead). The result is at least the
-// mean of the latest readings, which is the only estimate on the first simulated day. Later, foresee also makes a
-// Holt-Winters forecast from a level, a trend and a seasonal term for each time of day.
+// foresee returns the highest load that is expected within the forecast horizon. The result is at least the mean of the
+// last 4 load readings. Once the readings cover a simulated day, plus 4 readings, foresee also makes a Holt-Winters
+// forecast. That forecast uses a level, a trend and a seasonal term for each time of day.
 func foresee(readings []int) int {
 	last := newest(readings, steady)
 	sum := 0
@@ -85,7 +86,8 @@ var fitted = Weights{-9000, 1000, 250}
 // errorsSeen is the number of readings of memory errors that the regression uses.
 const errorsSeen = 4
 
-// features returns the inputs of the regression: the constant 1, the minimum of the errors, and their mean.
+// features returns the three inputs of the failure prediction model: the constant 1, the lowest of the memory error
+// counts, and the mean of those counts.
 func features(errors []int) (f [3]int) {
 	f[0], f[1] = 1, errors[0]
 	for _, x := range errors {
@@ -123,8 +125,8 @@ func logistic(x int) int {
 	return y
 }
 
-// Learned returns the weights after one gradient step on a machine that had these errors, and that died or survived. Each
-// weight stays within 20% of its initial value.
+// Learned returns the weights after one gradient step on one training example. The example consists of a machine's
+// memory error counts and whether the machine then died. Each weight stays within 20% of its initial value.
 func (w Weights) Learned(errors []int, died bool) Weights {
 	off := -w.Risk(errors)
 	if died {
@@ -149,8 +151,8 @@ const (
 	follows   = 8 // the mean and the deviation move 1/follows of the way to each sample
 )
 
-// see adds a sample, and reports whether the latest samples are an anomaly: a run of outliers of length anomalous or
-// more. An outlier does not change the mean or the deviation.
+// see adds a sample, and reports whether the measurement is now anomalous. It is anomalous if the last 3 samples were
+// all outliers. An outlier does not change the mean or the deviation.
 func (n *norm) see(x int) bool {
 	far := max(x-n.mean, n.mean-x)
 	if n.seen++; n.seen > 8 && x > n.mean+4*max(n.deviation, n.mean/4) {

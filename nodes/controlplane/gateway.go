@@ -119,8 +119,8 @@ func (m *machine) seeVolume(env nodes.Env, j *job) {
 	}
 }
 
-// lacksVolume ends a request for a volume that is in none of this machine's plans. The plans may be stale, so only the
-// controllers can refuse a write permanently.
+// lacksVolume rejects a request for a volume that appears in none of this machine's plans. The plans may be stale, so a
+// write is rejected permanently only if the controllers confirm that the volume does not exist.
 func (m *machine) lacksVolume(env nodes.Env, j *job) {
 	result := Passed{Why: "this machine knows of no such volume"}
 	if starting := len(m.plans) < len(founding); starting || j.Store == nil {
@@ -178,9 +178,9 @@ func (m *machine) route(env nodes.Env, j *job) {
 	m.fail(env, j, "no replica has time for it")
 }
 
-// abroad forwards a call to an untried machine of another region, or fails the call if there is none. In the service's
-// home region, machines that recently timed out are tried last, because the whole region may just be slow. In an
-// overflow region they are skipped.
+// abroad forwards a call to a machine in another region. It picks a machine that has not been tried for this call, and
+// fails the call if none is left. If the target is the service's home region, machines that recently timed out are
+// tried last, because the whole region may just be slow. In any other region, such machines are skipped.
 func (m *machine) abroad(env nodes.Env, j *job, region string) {
 	all := m.layout.Machines[region]
 	for _, silent := range []bool{false, region == home(j.Call.Service)} {
@@ -241,17 +241,18 @@ func (m *machine) met(id nodes.ID, took int) {
 	}
 }
 
-// noReply marks a call as unanswered, because machine id timed out or is skipped after an earlier timeout: see fail. A
-// machine in the plan's Leaving list does not count: it may have stopped its replica, so no other gateway would do
-// better.
+// noReply records that machine id did not answer a call. The machine either timed out, or was skipped because of an
+// earlier timeout. If the call later fails, the client gets no reply and tries another machine. A machine in the plan's
+// Leaving list is ignored: it may have stopped its replica, so a retry through another machine would not help.
 func (m *machine) noReply(j *job, id nodes.ID) {
 	if p := m.plans[j.Call.Service]; p == nil || !slices.Contains(p.Leaving, id) {
 		j.silent = true
 	}
 }
 
-// fail ends a call that no replica served. If a machine that should serve the call did not reply, the client gets no reply
-// either: this machine may be the one that is cut off, and the client then tries another one.
+// fail ends a call that no replica served. It normally sends a rejection. It sends no reply if a machine that should
+// have served the call was unresponsive. In that case this machine itself may be partitioned, so the client should time
+// out and try another machine.
 func (m *machine) fail(env nodes.Env, j *job, why string) {
 	if !j.silent {
 		m.answer(env, j, Passed{Why: why})

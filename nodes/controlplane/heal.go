@@ -31,7 +31,8 @@ type healer struct {
 	worn     map[nodes.ID]*wearing // the machines that are predicted to fail
 }
 
-// A wearing holds the memory errors from which a machine was predicted to fail, and whether the machine then died.
+// A wearing is a training example for the failure prediction model. It holds the memory error counts that led to a
+// prediction of failure, and whether the machine then died.
 type wearing struct {
 	errors []int
 	died   bool
@@ -157,8 +158,8 @@ func (c *controller) learn(env nodes.Env, id nodes.ID) {
 	delete(c.worn, id)
 }
 
-// mend drives the repair that is in progress, or proposes the next one. Drains take precedence over automatic repairs,
-// and drills come last.
+// mend advances the repair that is in progress. If there is none, it proposes the next repair. An administrator's
+// drains come first, then automatic repairs, then test restarts of replicas (drills).
 func (c *controller) mend(env nodes.Env, s *state) {
 	now := c.clock + int64(c.ticks-c.leadFrom)*controllerTick.Milliseconds()
 	if behind := s.Clock - now; behind > 0 { // this node became leader before it had applied the whole log
@@ -230,9 +231,9 @@ func (c *controller) blind() bool {
 	return 2*quiet >= len(c.machines)
 }
 
-// mended reports whether a repair has succeeded. After a restart, the machine must report no stuck replica. After a
-// move, it must report no ready replica and no volume; if it is silent, every service must have its minimum of ready
-// replicas.
+// mended reports whether a repair has succeeded. A restart has succeeded if the machine reports no stuck replica. A
+// move has succeeded if the machine reports no ready replica and no volume. If the machine has sent no recent report, a
+// move has succeeded once every service has its minimum number of ready replicas.
 func (c *controller) mended(s *state, r Repair) bool {
 	h := c.reports[r.Machine]
 	heard := h != nil && c.ticks-h.at < decideEach+2

@@ -28,8 +28,8 @@ func (m *machine) check(me nodes.ID) {
 	}
 }
 
-// wrote applies a journal record to m.written, which tracks the contents of the disk. It panics if the machine's state
-// in memory then differs from m.written.
+// wrote applies a journal record to m.written, which tracks the contents of the disk. It panics if the machine's
+// in-memory state differs from the updated m.written.
 func (m *machine) wrote(r record, me nodes.ID) {
 	if m.bug == "" {
 		m.written.redo(r)
@@ -37,7 +37,7 @@ func (m *machine) wrote(r record, me nodes.ID) {
 	}
 }
 
-// checkDisk panics if a machine would have other plans or volumes after a restart.
+// checkDisk panics if the plans or volumes in the machine's memory differ from those on its disk.
 func (m *machine) checkDisk(me nodes.ID) {
 	same := m.lost == m.written.lost && len(m.plans) == len(m.written.plans) && len(m.held) == len(m.written.held)
 	for name, p := range m.plans {
@@ -54,7 +54,8 @@ func (m *machine) checkDisk(me nodes.ID) {
 	}
 }
 
-// checkVolume panics if a machine's copy of a volume, or its fetch of one, contradicts the plan.
+// checkVolume panics if the machine's state for volume v contradicts the plan. It checks both the machine's copy of the
+// volume and any pending fetch of a copy.
 func (m *machine) checkVolume(me nodes.ID, v Volume) {
 	h, f, mine := m.held[v.Name], m.fetching[v.Name], slices.Contains(v.Pair, me)
 	current := h != nil && h.Epoch == v.Epoch
@@ -82,8 +83,8 @@ func (h *held) checkMirror(v Volume, from nodes.ID, b Mirror) {
 	}
 }
 
-// checkSource panics if h, the copy from which a volume is moved, is not based on the last epoch in which the volume was
-// served.
+// checkSource checks h, the source copy for a move of volume v. It panics unless h is based on the last epoch in which
+// the volume was served.
 func (m *machine) checkSource(h *held, v Volume) {
 	if h.Epoch != v.Base && h.Base != v.Base && m.bug == "" {
 		panic(fmt.Sprintf("volume %s is copied as of epoch %d, but was last served in epoch %d", v.Name, h.Epoch, v.Base))

@@ -75,8 +75,9 @@ func (s *state) checkPlan(x *Service) {
 	}
 }
 
-// checkSuccessor panics if plan p cannot follow the plan before. The generation must rise, a removed replica must be
-// listed in Leaving, no volume may disappear, and a volume may change its pair only with a higher epoch.
+// checkSuccessor panics if p is not a valid successor of the previous plan. The generation must increase. A removed
+// replica must be listed in p.Leaving. No volume may disappear. A volume may move to another pair of machines only with
+// a higher epoch.
 func checkSuccessor(before, p Plan) {
 	name := fmt.Sprintf("plan %d of %s", p.Generation, p.Service)
 	if p.Generation <= before.Generation {
@@ -120,8 +121,9 @@ func (s *state) checkPlaced(x *Service, used map[nodes.ID]int) {
 	}
 }
 
-// checkRepairs panics if several repairs are in progress, if the number of started repairs differs from the number of
-// recorded and running ones, or if a machine is out of use without an incident or a drain.
+// checkRepairs panics if an invariant of repairs is violated. At most one repair may be in progress. The number of
+// started repairs must equal the number of finished repairs plus the number in progress. A machine may be out of use
+// only because of an incident or a drain.
 func (s *state) checkRepairs() {
 	if len(s.Repairs) > 1 {
 		panic(fmt.Sprintf("%d machines are under repair at once", len(s.Repairs)))

@@ -25,7 +25,8 @@ type belongings struct {
 
 func nothing() belongings { return belongings{plans: map[string]*Plan{}, held: map[string]*held{}} }
 
-// A record is a journal entry: either a change of a machine's belongings, or a snapshot of them.
+// A record is an entry in a machine's journal. It is either one change to the machine's plans and volume copies, or a
+// snapshot of all of them.
 type record struct {
 	Whole  bool   `json:"whole,omitempty"` // the record is a snapshot, and replaces all earlier state
 	Lost   bool   `json:"lost,omitempty"`
@@ -37,8 +38,8 @@ type record struct {
 	Drop   string `json:"drop,omitempty"` // the volume whose copy is deleted
 }
 
-// recover restores the machine's belongings from its journal. If the journal is empty or unreadable, the machine starts
-// without any.
+// recover restores the machine's plans and volume copies from its journal. If the journal is empty or unreadable, the
+// machine starts with no plans and no volumes.
 func (m *machine) recover(env nodes.Env) {
 	m.log = env.Disk().Log("machine")
 	snapshot, _, records, err := m.log.Read()
@@ -78,8 +79,8 @@ func (b *belongings) redo(r record) {
 	delete(b.held, r.Drop)
 }
 
-// keep writes a change that is already made in memory to the journal. The record is synced before any message leaves this
-// machine.
+// keep appends r to the journal. The caller must already have applied the change in memory. The record is synced to
+// disk before this machine sends any message.
 func (m *machine) keep(env nodes.Env, r record) {
 	if m.records++; m.records > keepMost {
 		r = record{Whole: true}
@@ -105,7 +106,8 @@ func (m *machine) keep(env nodes.Env, r record) {
 	m.wrote(r, env.ID())
 }
 
-// forget discards the machine's plans and volumes, and records on disk that the disk is new.
+// forget discards the machine's plans and volumes. It gives the disk a new random ID, and writes a journal record that
+// marks the disk as new.
 func (m *machine) forget(env nodes.Env) {
 	m.disk = env.Rand().Uint64() | 1
 	clear(m.plans)

@@ -64,7 +64,7 @@ func (m *machine) Start(env nodes.Env) {
 
 func sorted[K cmp.Ordered, T any](m map[K]T) []K { return slices.Sorted(maps.Keys(m)) }
 
-// newest returns the longest suffix of the slice whose length does not exceed the parameter most.
+// newest returns the last elements of a slice. The second argument is the maximum number of elements to return.
 func newest[T any](all []T, most int) []T { return all[max(0, len(all)-most):] }
 
 // ask requests the current plans for a machine with an empty disk, and retries until it gets them. The request goes

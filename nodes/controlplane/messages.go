@@ -55,8 +55,8 @@ type (
 	}
 )
 
-// Want sets the desired state of a service. If the field If is not 0, the request is a compare-and-set: If must equal
-// the generation that the service's last accepted Want got.
+// Want sets the desired state of a service. A nonzero value in Want.If makes the request a compare-and-set. That value
+// must equal the generation that was assigned to the service's last accepted Want.
 type Want struct {
 	ID      string   `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 	Service string   `json:"service" doc:"The service, as REGION/NAME."`
@@ -84,7 +84,7 @@ type (
 		Machine nodes.ID `json:"machine" doc:"The machine."`
 		Off     bool     `json:"off,omitempty" doc:"Ends the drain."`
 	}
-	// Drill stops a replica of a service and starts it again, once for each ID.
+	// Drill requests a test restart of one replica of a service. Requests with the same ID cause only one restart.
 	Drill struct {
 		Service string `json:"service" doc:"The service."`
 		ID      string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
@@ -164,7 +164,7 @@ type (
 		OK     bool   `json:"ok"`
 		Clock  int64  `json:"clock"`
 	}
-	// Blame opens an incident, or closes it if Over is set.
+	// Blame is a request to open an incident. If the field Over is true, it closes the incident instead.
 	Blame struct {
 		Cause   string `json:"cause"` // a machine, a controller, a rack, a link, or the region
 		Symptom string `json:"symptom"`
@@ -207,13 +207,13 @@ type (
 	Lend struct {
 		Want Want `json:"want"`
 	}
-	// Expire removes the replicas that a region runs for another region's service, unless the Lend for them has been
-	// renewed since the leader proposed Expire.
+	// Expire removes the replicas that a region runs for another region's service. It has no effect if the other region
+	// renewed its Lend request after the leader proposed Expire.
 	Expire struct {
 		Service string `json:"service"`
 		Renewed uint64 `json:"renewed"`
 	}
-	// Entered is the reply to these requests. It holds the region's latest generation.
+	// Entered is the reply to a controller's proposal that was accepted. It holds the region's latest plan generation.
 	Entered struct {
 		Generation uint64 `json:"generation"`
 	}
@@ -225,8 +225,8 @@ type findVolume struct {
 	Volume string `json:"volume"`
 }
 
-// Lost requests the current plans for a machine that has started with an empty disk. The machine cannot know whether it
-// had another disk before, so the controllers determine whether it has lost volumes.
+// Lost is a request for the current placement plans. A machine sends it after starting with an empty disk. The machine
+// cannot know whether it had another disk before, so the controllers determine whether it has lost volumes.
 type Lost struct {
 	ID      string   `json:"id"`
 	Machine nodes.ID `json:"machine"`
@@ -263,7 +263,8 @@ type (
 		Volumes int        `json:"volumes"`          // the number of volume copies on the machine
 		Serial  uint64     `json:"serial,omitempty"` // orders the machine's reports
 	}
-	// Load is the work that clients have requested from a service through one machine, wherever it was served.
+	// Load is the amount of work that clients have requested from a service through one machine. It includes calls that
+	// the machine forwarded to other machines.
 	Load struct {
 		Service string `json:"service"`
 		Units   int    `json:"units"`

@@ -7,9 +7,10 @@ import (
 	"faultlab/nodes"
 )
 
-// replan places all services, and makes a new plan for each service whose placement or settings have changed. It places
-// gold services before bronze ones and larger replicas first, each on the first machines that have room (first-fit
-// decreasing). So gold services displace bronze ones, and a machine stays idle as long as others have room.
+// replan assigns the replicas of all services to machines. It makes a new plan for each service whose placement or
+// settings have changed. High-priority (gold) services are placed first, so they can displace low-priority (bronze)
+// services. Within a priority class, replan uses first-fit decreasing bin packing. So an idle machine stays idle as
+// long as other machines have free capacity.
 func (s *state) replan(env nodes.Env, cause, remedy string) {
 	room := map[nodes.ID]int{}
 	for _, m := range s.Machines {
@@ -92,8 +93,8 @@ func (s *state) room(id nodes.ID) int {
 	return left
 }
 
-// first returns the first machine for which will returns true, or "" if there is none. It prefers a rack that contains
-// none of the machines in others.
+// first returns the first machine that the predicate accepts, or "" if the predicate accepts none. It prefers a machine
+// that shares no rack with the machines in the second argument.
 func (s *state) first(will func(nodes.ID) bool, others []nodes.ID) (found nodes.ID) {
 	for _, m := range s.Machines {
 		if !will(m.ID) {
@@ -172,8 +173,9 @@ func (s *state) settle(env nodes.Env, b Settle) {
 	})
 }
 
-// admit records the empty disk of a machine, and returns the current plans. If the machine was admitted with another
-// disk before, or the request names no disk, admit first treats the machine's volume copies as lost.
+// admit records the ID of a machine's empty disk, and returns the current plans. It first marks the machine's volume
+// copies as lost if the disk was replaced. A disk counts as replaced if the machine had another disk ID before, or if
+// the request has no disk ID.
 func (s *state) admit(env nodes.Env, b Lost) any {
 	m := s.machine(b.Machine)
 	if m == nil {
@@ -192,7 +194,8 @@ func (s *state) admit(env nodes.Env, b Lost) any {
 	return all
 }
 
-// lost makes a machine that has lost its disk copy all of its volumes again.
+// lost handles the loss of a machine's disk. It updates the plans so that the machine fetches each of its volumes again
+// from another machine.
 func (s *state) lost(env nodes.Env, id nodes.ID) {
 	for _, x := range s.Services {
 		s.change(env, x.Want.Service, string(id), func(v *Volume) bool {
@@ -213,8 +216,8 @@ func (s *state) lost(env nodes.Env, id nodes.ID) {
 	}
 }
 
-// change calls the function change on each volume of a service. If any call returns true, it makes a new plan with the
-// modified volumes.
+// change passes each volume of a service to a callback, which may modify the volume. If the callback returns true for
+// any volume, the service gets a new plan with the modified volumes.
 func (s *state) change(env nodes.Env, service, cause string, change func(*Volume) bool) {
 	x := s.service(service)
 	if s.bug == cleanerByAge && len(x.Plans) == 0 {

@@ -21,8 +21,8 @@ const (
 // remedies lists the possible remedies for each symptom. A worn or drained machine can only be emptied.
 var remedies = map[string][]string{silent: {restart, move}, stuck: {restart, move}, worn: {move}, asked: {move}}
 
-// remedy returns the remedy with the best success rate for a symptom, among those for which left returns true. It returns
-// "" if there is none.
+// remedy returns the remedy with the best success rate for a symptom. It considers only the remedies that the callback
+// accepts. It returns "" if the callback accepts none.
 func (s *state) remedy(symptom string, left func(remedy string) bool) (best string) {
 	most := -1
 	for _, remedy := range remedies[symptom] {
@@ -42,9 +42,9 @@ func (s *state) record(symptom, remedy string) Record {
 	return s.Records[i]
 }
 
-// begin starts a repair, unless automation is frozen, another repair is in progress, the machine no longer needs one, or
-// its circuit breaker is open. The breaker stops only automatic repairs, so an administrator can still drain a machine
-// whose repairs have failed.
+// begin starts the repair of a machine. It refuses the request if automation is frozen, if another repair is in
+// progress, or if the machine no longer needs a repair. It also refuses an automatic repair while the machine's circuit
+// breaker is open. The breaker does not block an administrator's drain.
 func (s *state) begin(env nodes.Env, b Begin) any {
 	s.Clock = max(s.Clock, b.Clock)
 	m := s.machine(b.Machine)
@@ -186,8 +186,8 @@ func (s *state) drain(env nodes.Env, b Drain) any {
 	return replicated.Done{}
 }
 
-// drill records that a replica of a service is to be stopped and restarted. The service has one extra replica until the
-// stop is granted.
+// drill applies a request for a drill, which is a test restart of one replica of a service. The service gets one extra
+// replica until the controllers permit the restart.
 func (s *state) drill(env nodes.Env, b Drill) any {
 	x := s.service(b.Service)
 	switch {
@@ -203,8 +203,8 @@ func (s *state) drill(env nodes.Env, b Drill) any {
 	return replicated.NotYet{Why: "a replica is stopped once the others can do without it"}
 }
 
-// grant permits a machine to stop its replica, if enough other replicas are ready. The request must name the service's
-// latest grant in After, which shows that the leader has waited for that grant to expire.
+// grant permits a machine to stop its replica, if enough other replicas are ready. The field b.After must equal the
+// number of the service's latest grant. A match shows that the leader has waited for that grant to expire.
 func (s *state) grant(env nodes.Env, b Grant) any {
 	x := s.service(b.Service)
 	switch {

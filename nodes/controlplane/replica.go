@@ -139,8 +139,9 @@ func (m *machine) tickReplicas(env nodes.Env) {
 	}
 }
 
-// let stops a replica for which permission has arrived, unless the permission has expired. It measures Grace both by the
-// clock and in ticks, because the clock may jump and ticks may fire late.
+// let handles the leader's permission to stop a replica. It stops the replica unless the permission has expired. A
+// permission is valid for the duration [Grace]. The elapsed time is measured both with the clock and in ticks, because
+// the clock may jump and ticks may fire late.
 func (m *machine) let(env nodes.Env, b Left) {
 	r := m.replicas[b.Service]
 	if r == nil || !r.leaves || r.number != b.Number {

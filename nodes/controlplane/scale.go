@@ -56,15 +56,16 @@ func (c *controller) read(s *state) {
 	}
 }
 
-// missing reports whether telemetry is missing: a machine is silent, and no incident names that machine as its cause.
+// missing reports whether telemetry is missing. Telemetry is missing if some machine has sent no recent report and is
+// not the cause of an open incident.
 func (c *controller) missing(s *state) bool {
 	return slices.ContainsFunc(c.machines, func(id nodes.ID) bool {
 		return !c.hears(id) && !s.blamed(id)
 	})
 }
 
-// scale proposes the replica count that each service's forecast load needs. While telemetry is missing, it scales no
-// service down, and provides for the peak load of the last day.
+// scale proposes a replica count for each service, based on the service's forecast load. While telemetry is missing,
+// scale never lowers a replica count, and it sizes each service for the peak load of the last simulated day.
 func (c *controller) scale(env nodes.Env, s *state) {
 	blind := c.missing(s) && c.bug != noMetricNoLoad
 	scarce := func(readings []int) bool { return blind || len(readings) < enough }
@@ -150,9 +151,10 @@ func (c *controller) seen() (all Seen) {
 	return all
 }
 
-// help finds an overflow region for a low-priority service that has lacked room for 1 s, and ends the overflow once the
-// service fits again. Among the regions with room, it chooses by load and round-trip time. The Lend to that region is
-// renewed every 0.5 s, and expires once the renewals stop.
+// help finds an overflow region, which runs the replicas of a service that do not fit into this region. It acts only
+// for a low-priority service that has lacked capacity for 1 s. Among the regions with free capacity, it chooses by load
+// and round-trip time. It sends the chosen region a Lend request every 0.5 s, and the request expires when these
+// renewals stop. help ends the overflow once the service fits into this region again.
 func (c *controller) help(env nodes.Env, x *Service) {
 	name, lacks := x.Want.Service, x.Target-len(x.plan().Replicas)
 	if x.Want.Class == "gold" {

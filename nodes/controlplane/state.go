@@ -248,7 +248,8 @@ const (
 	volumesMost  = 8
 )
 
-// owner returns the service whose plan contains a volume, or "" if there is none.
+// owner returns the name of the service that owns a volume according to the current plans, or "" if no plan lists the
+// volume.
 func (s *state) owner(volume string) string {
 	for i := range s.Services {
 		if slices.ContainsFunc(s.Services[i].plan().Volumes, func(v Volume) bool { return v.Name == volume }) {
@@ -258,7 +259,7 @@ func (s *state) owner(volume string) string {
 	return ""
 }
 
-// lend starts or renews the placement of replicas for another region's service.
+// lend applies a Lend request: this region starts or continues to run replicas of another region's service.
 func (s *state) lend(env nodes.Env, b Lend) {
 	x := s.entry(b.Want)
 	x.Target = b.Want.Max

@@ -17,9 +17,9 @@ type fetch struct {
 	ticks int
 }
 
-// A held is this machine's copy of a volume. The first machine of the pair orders all writes. It replies to a client only
-// after the second machine has the same items on disk, in the same epoch. So every value that a client has seen is on
-// both machines, and in every copy that is made from either.
+// A held is this machine's copy of a volume. Each volume is stored on a pair of machines, and the first machine orders
+// all writes. The first machine replies to a client only after the second machine has the same items on disk, in the
+// same epoch. So both machines store every value that a client has seen, and so does any later copy.
 type held struct {
 	Copy
 	at     map[string]int // by ID: the item's position, counted from 1
@@ -62,8 +62,9 @@ func (m *machine) volume(name string) (v Volume, service string) {
 	return Volume{}, ""
 }
 
-// serves returns this machine's copy of a volume if the machine is at index place of the pair, the copy is of the current
-// epoch, and the volume is not moving. Otherwise it returns nil.
+// serves returns this machine's copy of volume v if the machine may serve the volume, and nil otherwise. Three
+// conditions must hold. The machine must be v.Pair[place]. Its copy must have the current epoch. The volume must not be
+// moving to another pair of machines.
 func (m *machine) serves(v Volume, place int, me nodes.ID) *held {
 	h := m.held[v.Name]
 	if h == nil || v.From != "" || v.Epoch != h.Epoch || v.Pair[place] != me {
@@ -72,9 +73,9 @@ func (m *machine) serves(v Volume, place int, me nodes.ID) *held {
 	return h
 }
 
-// hold applies a new plan to this machine's volumes. It creates a new volume, and starts to fetch a volume that moves
-// here. If this machine is the source of a move, it advances its copy to the new epoch, so that the volume's old pair of
-// machines can serve no more requests.
+// hold applies a new plan to this machine's volumes. It creates each new volume that is assigned to this machine, and
+// starts to fetch each volume that is moving here. If this machine is the source of a move, hold advances the local
+// copy to the new epoch. That prevents the volume's old pair of machines from serving further requests.
 func (m *machine) hold(env nodes.Env, p *Plan) {
 	me := env.ID()
 	for _, v := range p.Volumes {

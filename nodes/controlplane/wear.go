@@ -21,8 +21,8 @@ type wear struct {
 	dead  bool
 }
 
-// begin makes this machine wear out if the request lists it. If the request comes from an administrator, begin also
-// forwards it to the other listed machines and replies.
+// begin handles a Wear request. It starts a simulated memory failure if the request lists this machine. If the sender
+// is an administrator, begin also forwards the request to the other listed machines, and replies.
 func (m *machine) begin(env nodes.Env, from nodes.ID, b Wear) {
 	if m.worn == 0 && slices.Contains(b.Machines, env.ID()) {
 		m.worn = 1
@@ -41,8 +41,8 @@ func (m *machine) begin(env nodes.Env, from nodes.ID, b Wear) {
 	env.Send(from, replicated.Done{})
 }
 
-// errors returns the number of memory errors since the last report. If the machine has been wearing out for wearsFor
-// reports, errors instead makes the machine die, and returns 0.
+// errors returns the number of memory errors since the last report. Once a simulated memory failure has lasted for
+// wearsFor reports, this method takes the machine down and returns 0.
 func (m *machine) errors(env nodes.Env) int {
 	if m.worn > wearsFor {
 		had := m.runs()
@@ -71,8 +71,9 @@ const (
 	wornMore   = 5
 )
 
-// made generates the memory errors for one report. A healthy machine has few errors, except in short bursts, and a worn
-// machine has more with each report. below(n) must return a random number from 0 to n-1.
+// made generates the number of memory errors for one report. A healthy machine has few errors, except in short bursts.
+// On a machine with failing memory, the number grows from report to report. The argument is the source of randomness:
+// given n, it must return a number from 0 to n-1.
 func (w *wear) made(below func(int) int) int {
 	errors := below(usually)
 	switch {
