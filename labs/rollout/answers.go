@@ -19,16 +19,17 @@ const (
 	comparedWithin = r.JudgedWithin + 250*time.Millisecond // time allowed for a difference to reach the controllers
 )
 
-// wrongly returns a failed result for an answer. Its reason names the user and the version, and ends with the
-// formatted text.
+// wrongly returns a failed check result for the answer a. The result's reason names the user and the version, and ends
+// with the formatted text.
 func (f *facts) wrongly(a *ask, format string, args ...any) history.Result {
 	op := &f.h.Ops[a.op]
 	return history.Refuted([]int{a.op}, "at %s, server %s answered user %d (client %s) with version %d%s",
 		seconds(op.Call), op.Node, a.in.User, op.Client, a.out.Version, fmt.Sprintf(format, args...))
 }
 
-// oneVersion checks V1: each answer must equal the output of the version and variant that it names. It skips the
-// versions whose programs are unknown: those that an administrator released to third-party nodes.
+// oneVersion checks V1. Each answer names a version and an A/B variant, and must equal the output of that version and
+// variant. Answers from a version with an unknown program are skipped. A program is unknown if an admin operation
+// released it to third-party nodes.
 func oneVersion(f *facts) history.Result {
 	versions, answers := map[int]bool{}, 0
 	for i := range f.asks {
@@ -128,7 +129,8 @@ func ringBound(f *facts) history.Result {
 		judging.Count(len(f.asks), "answer"), judging.Count(far, "version"))
 }
 
-// hasTrialFlags reports whether the stable version answered with the flags of the version that was being rolled out.
+// hasTrialFlags reports whether the stable version computed answer a with the wrong feature flags. The wrong flags are
+// those of the new version that was being rolled out at the time.
 func (f *facts) hasTrialFlags(a *ask) bool {
 	if f.run(a.out.Version, a.variant, a.in.Input, false).output == a.out.Output {
 		return false
@@ -215,8 +217,9 @@ func differencesAreReal(f *facts) history.Result {
 	return judging.Enough(res, listed, 5, "differences were listed in shadow test reports")
 }
 
-// differs reports whether d is a real difference between the stable version, whose number is proven, and a version that
-// runs without its flags. d has an input, the stable version's output and the other version's output.
+// differs reports whether a difference from a shadow test is real. d holds an input, the stable version's output and
+// the new version's output. The first two arguments are the numbers of the stable version and the new version. The new
+// version is run without its feature flags.
 func (f *facts) differs(proven, version int, d [3]string) bool {
 	gives := func(version int, output string, off bool) bool {
 		return slices.ContainsFunc([]string{"a", "b"}, func(variant string) bool {
@@ -227,9 +230,10 @@ func (f *facts) differs(proven, version int, d [3]string) bool {
 	return d[1] != d[2] && gives(proven, d[1], false) && gives(version, d[2], true)
 }
 
-// missing returns a difference that a user's request must have revealed in the shadow test of t, but that the reply to
-// the Compare request op does not list. It finds none if op was sent less than comparedWithin after the shadow step
-// ended, or if a fault was active.
+// missing looks for an output difference that a shadow test failed to report. t is the rollout, op is the Compare
+// request, and the last argument holds the differences in the reply to op. Only differences that a user's request must
+// have revealed count. The search is skipped if a fault was active, or if op was sent less than comparedWithin after
+// the shadow test ended.
 func (f *facts) missing(t *trial, op *history.Op, listed [][3]string) (d [3]string, found bool) {
 	if len(t.steps) < 2 || op.Call < t.steps[1].at+comparedWithin || !f.faultFree(t.steps[0].at, op.Return) {
 		return d, false

@@ -50,7 +50,8 @@ func availability(t nodes.Topology) (all []labs.Guarantee) {
 	return append(all, standard.Recovery{KindsSince: 1, Requests: asks}.Guarantee())
 }
 
-// stopsControllers reports whether f stops or pauses all controllers, by their role or by their names.
+// stopsControllers reports whether the fault f crashes or pauses all controllers. The fault may target the controller
+// role, or may list all three controllers by name.
 func stopsControllers(f nemesis.Fault) bool {
 	named := len(f.Nodes) == 3 && !slices.ContainsFunc(f.Nodes, func(id nodes.ID) bool { return !crew.Has(id) })
 	return (judging.Crashes | judging.Pauses).Has(f.Kind) && (f.Role == crew.Role || named)

@@ -98,8 +98,8 @@ func repliesInOrder(h *history.History) history.Result {
 	return judging.Enough(res, replies, 50, "requests of operators were answered")
 }
 
-// changedOnce checks that each log entry with the ID of a client's request was really requested, and that no such
-// request made two entries.
+// changedOnce checks the log entries that carry a client's request ID. A client must have sent a request with that ID,
+// and no request may have created two entries.
 func changedOnce(f *facts) history.Result {
 	by, made := map[string]*history.Op{}, map[string]uint64{}
 	for i := range f.h.Ops {
@@ -159,8 +159,9 @@ type (
 	look   struct{}
 )
 
-// linearizable checks that the log's entries and the operators' reads are linearizable. An entry that no client
-// requested becomes an operation that lasts from the start of the run until a controller first reported the entry.
+// linearizable checks that the log's entries and the operators' reads are linearizable. Some entries have no matching
+// client request. Each such entry is modeled as an operation that starts with the run, and ends when a controller first
+// reports the entry.
 func linearizable(f *facts) history.Result {
 	model := linear.Model[uint64]{
 		Name: "a log of changes", Init: 1,

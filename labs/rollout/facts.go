@@ -164,7 +164,8 @@ func bucket(purpose string, version int, user uint64) uint64 {
 	return hash % 10_000
 }
 
-// run returns the correct result of a version for an input. If off is true, the version runs without its flags.
+// run returns the correct result of a version for an input. If the last argument is true, the version runs without its
+// feature flags.
 func (f *facts) run(version int, variant, input string, off bool) result {
 	key := run{version, variant, input, off}
 	if known, ok := f.runs[key]; ok {
@@ -228,6 +229,6 @@ func (f *facts) faultFree(from, to time.Duration) bool {
 	return judging.FaultFree{Of: judging.Any &^ judging.Administers, Grace: f.failover}.Between(f.h, from, to)
 }
 
-// asked reports whether a change with this ID comes from a client in the history, not from the leader or an admin
-// operation.
+// asked reports whether a change ID belongs to a client's request in the history. It returns false for changes by the
+// leader and for admin operations.
 func asked(id string) bool { return id != "" && !strings.HasPrefix(id, admin) }

@@ -19,8 +19,9 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	return standard.Tiered(slices.Concat(safety(known), availability(t)), checks(t, known))
 }
 
-// safety returns the guarantees other than availability and recovery. Those marked Inside need the controllers' log,
-// because replies show neither a version's rollout step at an entry nor the request that caused an entry.
+// safety returns all guarantees except those for availability and recovery. A guarantee whose Inside field is true
+// needs the controllers' log. Replies to clients are not enough, because they do not show the rollout step at each log
+// entry, or the request that caused the entry.
 func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 	return []labs.Guarantee{
 		{

@@ -104,8 +104,9 @@ func isCompare(in any) bool {
 	return compares
 }
 
-// isControl reports whether an operation is for the controllers. Even the reads among these operations count as writes
-// for the faults that a write triggers, because real changes happen only every few seconds.
+// isControl reports whether an operation is addressed to the controllers. Write-triggered faults treat every such
+// operation as a write, even if it is a read. Real writes alone would trigger too rarely, because they happen only
+// every few seconds.
 func isControl(op *history.Op) bool {
 	_, byUser := op.In.(r.Ask)
 	return !byUser

@@ -61,9 +61,9 @@ func numbered(what string) func(nodes.Topology) []nemesis.Aim {
 	}
 }
 
-// release returns a function that builds the Publish request of an admin operation. The number in the operation's
-// target, as in "bad 7", seeds the program and selects one of the defects in faults. The request has no ID, so that it
-// can succeed when it is retried after a freeze.
+// release returns a function that builds the Publish request for an admin operation. The operation's target contains a
+// number, as in "bad 7". That number seeds the generation of the program, and selects one of the given defects. The
+// request has no ID, so that a retry can succeed after a freeze has ended.
 func release(faults []fault) func(nemesis.Aim) any {
 	return func(a nemesis.Aim) any {
 		_, number, _ := strings.Cut(a.Group, " ")

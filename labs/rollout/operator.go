@@ -91,7 +91,8 @@ func (o *releaser) done(op *history.Op) {
 	}
 }
 
-// freezes is an operator that occasionally freezes deployments for a short time. It returns nil if no request is due.
+// freezes returns the next request of the operator that freezes deployments, or nil if no request is due. The operator
+// works in cycles of 400 requests. Request 200 starts a freeze. Requests 215 and 225 each end the freeze.
 func freezes(c *labs.Client) any {
 	switch c.Number % 400 {
 	case 200:

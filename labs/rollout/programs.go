@@ -35,7 +35,8 @@ const (
 // test and then fail on users' requests.
 var bad = []fault{divides, flagged, loops, spins, slow, flagged, wrong, fields, spins}
 
-// version generates a version with the defect f, and with random flags and output changes.
+// version generates a program and a configuration for a new version with the defect f. The feature flags are random,
+// and so is the program's output for some inputs.
 func version(rand *rand.Rand, f fault) (program string, config r.Config) {
 	config = r.Config{B: 10 * (1 + rand.IntN(9)), Flags: map[string]int{}}
 	for _, name := range []string{"mode", "fast", "beta"} {
@@ -85,8 +86,9 @@ func version(rand *rand.Rand, f fault) (program string, config r.Config) {
 	return strings.Join(append(lines, "    return sum", ""), "\n"), config
 }
 
-// meant reports whether a program is intended to differ from the stable version on an input. It returns false only if
-// the program has the defect that returns wrong output, and the input is one of the two that this defect affects.
+// meant reports whether a difference between a program's output and the stable version's output is intended for the
+// given input. It returns false only if the program has the wrong-output defect and the input is k17 or k67. That
+// defect affects no other input.
 func meant(program, input string) bool {
 	return !strings.Contains(program, "n % 50 == 17") || !slices.Contains([]string{"k17", "k67"}, input)
 }

@@ -44,7 +44,8 @@ func evidenceFirst(f *facts) history.Result {
 	return judging.Enough(res, passed, 3, "rollout steps were completed")
 }
 
-// unfounded returns a clause that says why the score in entry e does not justify the end of a step, or "" if it does.
+// unfounded checks that the score in entry e justifies the end of a rollout step. It returns a clause that explains why
+// the score is insufficient, or "" if the score is sufficient.
 func (f *facts) unfounded(step, e *entry, reported map[string][]r.Tried) string {
 	for k, server := range e.Score.Servers {
 		claim := e.Score.Tried[k]
@@ -80,7 +81,7 @@ func (f *facts) unfounded(step, e *entry, reported map[string][]r.Tried) string 
 	return ""
 }
 
-// durations returns the time of each answer in a tally, in Starlark steps.
+// durations returns the running time of each answer in a tally, in Starlark execution steps.
 func durations(t r.Tally) (all []int) {
 	for _, c := range t.Steps {
 		all = append(all, slices.Repeat([]int{c[0]}, c[1])...)
@@ -95,8 +96,9 @@ func sameTried(a, b r.Tried) bool {
 	return a.Since == b.Since && same(a.New, b.New) && same(a.Proven, b.Proven)
 }
 
-// given returns an upper bound on the user requests that the new version ran in the rollout step that ended with the
-// entry end. The entry step is the one before end. Requests without an answer are included.
+// given returns an upper bound on the number of user requests that the new version ran during one rollout step. The
+// second argument is the log entry that ended the step, and the first argument is the entry just before it. Unanswered
+// requests are included.
 func (f *facts) given(step, end *entry) (n int) {
 	started := f.entry(step.Since).at
 	for i := range f.h.Ops {
@@ -114,7 +116,8 @@ func (f *facts) given(step, end *entry) (n int) {
 	return n
 }
 
-// badTries returns, by version, the answered requests on which a version that fails often was tried.
+// badTries returns the answered user requests that were routed to a bad version during its rollout, grouped by version.
+// A version is bad if it fails on at least 25% of the inputs.
 func (f *facts) badTries() map[int][]*history.Op {
 	tries := map[int][]*history.Op{}
 	for i := range f.asks {
@@ -125,7 +128,7 @@ func (f *facts) badTries() map[int][]*history.Op {
 	return tries
 }
 
-// failsOften reports whether a version fails on at least failsOften percent of the inputs.
+// failsOften reports whether a version fails on at least 25% of the inputs.
 func (f *facts) failsOften(version int) bool {
 	if often, known := f.often[version]; known {
 		return often
@@ -220,7 +223,8 @@ func waitsForRegions(f *facts) history.Result {
 	return judging.EnoughInFault(res, judged, 1, "faults cut off a region or stopped all controllers")
 }
 
-// behind describes each server that, at the end of the run, still lacks a log entry that is older than followsWithin.
+// behind returns a message for each server that lags at the end of the run. A server lags if it lacks a log entry that
+// was made more than followsWithin before the end.
 func (f *facts) behind() (all []string) {
 	last, due := map[string]uint64{}, uint64(0)
 	for i := range f.entries {

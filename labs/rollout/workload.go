@@ -20,7 +20,8 @@ const (
 	comparedLast = 5 // latest versions whose shadow results are read in the final phase
 )
 
-// A workload makes clients send requests on behalf of users. The first clients are also operators: see operator.go.
+// A workload makes clients send requests on behalf of users. The lowest-numbered clients also act as operators, which
+// release versions, roll them back and freeze deployments.
 type workload struct {
 	layout    *r.Layout
 	users     map[nodes.ID][]*user
@@ -44,8 +45,9 @@ func newWorkload(t nodes.Topology, rand *rand.Rand) labs.Workload {
 // Roles returns the minimum number of clients, which is one per operator.
 func (w *workload) Roles() int { return len(w.operators) }
 
-// Next returns a client's next request, as an operator or for one of its users. In the final phase, each client reads
-// the state, and the releaser also reads the latest shadow test results.
+// Next returns a client's next request, which is either an operator's request or a user's request. In the final phase,
+// each client reads the rollout state. The client that releases versions then also reads the results of the latest
+// shadow tests.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final {
 		if n := w.final[c.ID]; n > 0 && c.Place() == 0 {
@@ -70,8 +72,9 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	}, true
 }
 
-// user picks one of a client's users, and occasionally replaces the oldest with a new one. A user's number maps to the
-// client's region.
+// user returns the user for a client's next request. It creates a new user while the client has fewer than 60 users.
+// After that, it replaces the oldest user with a new user with probability 1/30, and otherwise picks an existing user
+// at random. Each user's number is chosen so that the user belongs to the client's region.
 func (w *workload) user(c *labs.Client) *user {
 	all := w.users[c.ID]
 	if len(all) < usersMost || c.Rand.IntN(userStays) == 0 {

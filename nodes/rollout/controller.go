@@ -117,9 +117,9 @@ func (c *controller) decide(s *state) any {
 	return nil
 }
 
-// silent reports whether no server of a region has reported in the last liveTicks ticks. It returns false for the
-// controller's first 2*liveTicks ticks. A new version with users in a silent region is rolled back, because it may have
-// caused the outage.
+// silent reports whether all servers of a region have failed to report in the last liveTicks ticks. It returns false
+// during the controller's first 2*liveTicks ticks. If a region stops reporting while a new version serves its users,
+// the version is rolled back, because it may have caused the outage.
 func (c *controller) silent(region string) bool {
 	return c.ticks > 2*liveTicks && len(c.live(region, 0))+len(c.live(region, 1)) == 0
 }
@@ -132,8 +132,9 @@ func (c *controller) used(s *state) []int {
 	return []int{s.Proven.Number}
 }
 
-// follows reports whether a rollout may enter a step: the pool that will serve the step's users must have loaded the
-// new version. To pass the last step and become stable, the version instead needs recent reports from every region.
+// follows reports whether a rollout may enter the given step. Each step sends more users to one pool of servers, and
+// that pool must have loaded the new version. After the last step, the version becomes stable. That transition requires
+// only that no region has stopped reporting.
 func (c *controller) follows(s *state, step int) bool {
 	if step == whole+len(s.regions) {
 		return !slices.ContainsFunc(s.regions, c.silent)
@@ -142,9 +143,9 @@ func (c *controller) follows(s *state, step int) bool {
 	return c.ready(s, region, 1-s.Pools[region], s.Trial.Number)
 }
 
-// returned reports whether a rollback of the stable version can finish: in every region, the pool without regular
-// traffic must have loaded the previous version. It does not wait for a pool that has stopped reporting, but at least
-// one pool must be ready.
+// returned reports whether a rollback of the stable version can finish. Each region has a standby pool, which gets no
+// regular traffic. Every standby pool must have loaded the previous version. A pool that has stopped reporting is
+// ignored, but at least one pool must be ready.
 func (c *controller) returned(s *state) bool {
 	ready := 0
 	for _, region := range s.regions {
@@ -182,7 +183,8 @@ func (c *controller) ready(s *state, region string, pool int, versions ...int) b
 	})
 }
 
-// score collects the servers' results for the rollout step that started at the entry since.
+// score collects the servers' results for one rollout step. The argument is the number of the log entry that started
+// the step.
 func (c *controller) score(since uint64) (s Score) {
 	for _, region := range c.layout.Regions {
 		for _, id := range c.layout.Servers(region) {

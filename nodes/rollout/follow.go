@@ -124,8 +124,9 @@ func (s *server) renew(env nodes.Env) {
 	})
 }
 
-// grant starts a lease on the version being rolled out. The lease counts from asked, when the request was sent. A
-// quorum confirmed the leader after that time, so the reply reflects every rollback that was committed before asked.
+// grant starts a lease on the version that is being rolled out. The last argument is the time at which the server sent
+// its lease request, and the lease is measured from that time. A quorum confirmed the leader after the request was
+// sent. So the leader's reply reflects every rollback that was committed before then.
 func (s *server) grant(env nodes.Env, asked time.Time) {
 	until := asked.Add(Lease)
 	left := until.Sub(env.Now())

@@ -47,9 +47,10 @@ func (s *server) needs() (all []*Version) {
 	return append(all, &s.p.Proven)
 }
 
-// remember starts loading the versions that a new rollout state needs. If the stable version is loaded, it also unloads
-// the versions that are no longer needed. A server that missed the rollout of the new stable version ignores forwarded
-// requests until it has loaded the needed versions. before is the previous state.
+// remember updates the loaded versions after the rollout state has changed. Its last argument is the previous state. It
+// starts to load the versions that the new state needs. If the stable version is loaded, it also unloads the versions
+// that are no longer needed. A server may have missed the whole rollout of the new stable version. Such a server
+// ignores forwarded requests until it has loaded the needed versions.
 func (s *server) remember(env nodes.Env, before Picture) {
 	if s.loaded == nil {
 		s.loaded = map[int]*loaded{}
@@ -119,7 +120,8 @@ func (s *server) load(env nodes.Env) {
 	s.report(env)
 }
 
-// flagsOf returns the flags that a version runs with. They are the version's own, unless a known bug is enabled.
+// flagsOf returns the feature flags with which version v runs. These are the flags in v's configuration, unless an
+// injected bug adds the flags of other versions.
 func (s *server) flagsOf(v *Version) Flags {
 	flags := v.Config.Flags
 	switch t := s.p.Trial; {

@@ -4,8 +4,8 @@ import "faultlab/nodes/replicated"
 
 // Users' requests to servers, and their replies. A server may also reply with replicated.NotNow.
 type (
-	// Ask runs the version that is rolled out to the user on an input. Seen is the highest entry in any earlier reply
-	// to that user.
+	// Ask is a user's request. The server runs the user's current program version on the input. The field Seen is the
+	// highest log entry number in any earlier reply to that user.
 	Ask struct {
 		User  uint64 `json:"user" doc:"The user."`
 		Input string `json:"input" doc:"The input."`
@@ -46,8 +46,9 @@ type (
 	Started struct {
 		Entry uint64 `json:"entry" doc:"The position of the change in the controllers' log."`
 	}
-	// Rollback cancels the rollout in progress. If there is none, it replaces the stable version with the previous one.
-	// A Version other than 0 must name the version that would be rolled back.
+	// Rollback cancels the rollout in progress. If no rollout is in progress, it replaces the stable version with the
+	// previous stable version. If the field Version is not 0, the request is refused unless it names the version that
+	// would be rolled back.
 	Rollback struct {
 		ID      string `json:"id,omitempty" doc:"Identifies the request. A retry has the same id, and is applied at most once."`
 		Version int    `json:"version,omitempty" doc:"The version to roll back. 0 means the version being rolled out, or else the stable version."`
@@ -74,8 +75,8 @@ type (
 	}
 	// State requests the current state of the rollout.
 	State struct{}
-	// At is the reply to State. Score is the percentage of successful requests in the last rollout step that was
-	// judged, whether the version passed that step or was stopped.
+	// At is the reply to State. Its Score field is the new version's percentage of successful requests in the most
+	// recently evaluated rollout step. Score is set whether the version passed that step or was rolled back.
 	At struct {
 		Entry  uint64 `json:"entry" doc:"The last entry of the controllers' log."`
 		Step   string `json:"step,omitempty" doc:"The current step of the rollout."`
@@ -142,13 +143,14 @@ type Trial struct {
 
 // Servers' requests to the controllers' group, and their replies.
 type (
-	// Follow requests the Picture, if it is newer than the entry After. If Wait is set, the reply is delayed until
-	// there is a newer one.
+	// Follow requests the rollout state ([Picture]) if its entry number is greater than Follow.After. If Follow.Wait is
+	// true, the reply is delayed until such a state exists.
 	Follow struct {
 		After uint64 `json:"after"`
 		Wait  bool   `json:"wait,omitempty"`
 	}
-	// Current is the reply to a Follow without Wait if there is no newer rollout state.
+	// Current is a reply to Follow. It means that there is no newer rollout state. It is sent only if Follow.Wait is
+	// false.
 	Current struct {
 		Entry uint64 `json:"entry"`
 	}
@@ -156,8 +158,8 @@ type (
 
 // Changes that the controllers' leader proposes on its own, and their reply.
 type (
-	// Advance ends the rollout step that started at the entry Since. The version moves to the next step or, if Stop is
-	// set, is rolled back. Score is the evidence for the decision.
+	// Advance ends a rollout step. The field Since identifies the step by the log entry that started it. If Stop is
+	// true, the version is rolled back; otherwise it moves to the next step. Score is the evidence for the decision.
 	Advance struct {
 		Since uint64 `json:"since"`
 		Stop  bool   `json:"stop,omitempty"`
@@ -193,8 +195,8 @@ type (
 		Final  bool   `json:"final,omitempty"` // the program failed, so a retry would fail too
 		Answer
 	}
-	// Copy is a shadow request: a request that the stable version has answered, with its output and running time. The
-	// receiver runs the version being rolled out on it.
+	// Copy is a shadow request. It holds a user's request, together with the stable version's output and running time.
+	// The receiver runs the same request on the version that is being rolled out.
 	Copy struct {
 		User    uint64 `json:"user"`
 		Input   string `json:"input"`
@@ -203,8 +205,8 @@ type (
 		Output  string `json:"output"`
 		Steps   int    `json:"steps"`
 	}
-	// Catch requests the [Picture] of another server of the region. That server replies only if its entry is at least
-	// After.
+	// Catch requests the rollout state ([Picture]) from another server of the region. That server replies only if its
+	// latest entry number is at least Catch.After.
 	Catch struct {
 		After uint64 `json:"after"`
 	}
@@ -222,8 +224,9 @@ type Report struct {
 	Copies int         `json:"copies,omitempty"` // shadow requests run since the last report
 }
 
-// Tried holds one server's results in the rollout step that started at the entry Since. New and Proven count the same
-// requests, because both versions run each of them. Servers also emit Tried as an event.
+// Tried holds one server's results for one rollout step. The field Since is the log entry that started the step. The
+// fields New and Proven hold the results of the new version and the stable version. They count the same requests,
+// because both versions run each request. Servers also emit Tried as an event.
 type Tried struct {
 	Since  uint64 `json:"since"`
 	New    Tally  `json:"new"`

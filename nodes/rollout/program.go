@@ -45,14 +45,13 @@ type answer struct {
 	err    error
 }
 
-// Load compiles a Starlark program and runs its top level. The program must define the function
-//
-//	def answer(input, variant, flags):
-//
-// which takes the input, the variant "a" or "b", and a dict of feature flags, and returns a string or an integer.
+// Load compiles a Starlark program and runs its top-level statements. The program must define a function answer(input,
+// variant, flags). The variant is "a" or "b", and flags is a dict of feature flags. The function must return a string
+// or an integer.
 func Load(text string) (*Program, error) { return load(text, execMetered) }
 
-// execMetered runs the top level of a program, whose built-ins and operators may do only a limited amount of work.
+// execMetered runs the top-level statements of a Starlark program. It limits the amount of work that the program's
+// built-in functions and operators may do.
 func execMetered(thread *starlark.Thread, text string) (starlark.StringDict, error) {
 	file, err := new(syntax.FileOptions).Parse("program", text, 0)
 	if err != nil {
@@ -71,9 +70,9 @@ func execMetered(thread *starlark.Thread, text string) (starlark.StringDict, err
 	return globals, starmeter.Freeze(globals)
 }
 
-// execLogged runs the top level of a program when a Publish is applied from the Raft log. Unlike execMetered, it does
-// not limit the work of built-ins and operators. That limit is checked before the request is proposed, so that changing
-// it does not change how a log replays.
+// execLogged runs the top-level statements of a program when a Publish request is applied from the Raft log. Unlike
+// execMetered, it does not limit the work of built-in functions and operators. That limit is checked only before the
+// request is proposed, so a change to the limit cannot change the result of replaying a log.
 func execLogged(thread *starlark.Thread, text string) (starlark.StringDict, error) {
 	return starlark.ExecFileOptions(&syntax.FileOptions{}, thread, "program", text, nil)
 }

@@ -19,8 +19,8 @@ const (
 	avoidFor    = 2                     // report intervals for which a server that timed out is avoided
 )
 
-// A server answers each user with the version that is rolled out to that user, or forwards the request to the pool that
-// serves that version.
+// A server handles users' requests. The rollout state determines which program version each user gets. The server
+// either runs that version itself, or forwards the request to the pool that serves the version.
 type server struct {
 	bug    string
 	n      *replicated.Node
@@ -122,9 +122,9 @@ func (s *server) rest(env nodes.Env) {
 	}
 }
 
-// see starts to handle a request. The request waits if the server lags behind the log entry that the user has seen, or
-// if the rollout includes the user and the server still awaits its first lease. If the server still lags after the
-// wait, it rejects the request.
+// see starts to handle a user's request. The request waits if the user has seen a newer log entry than this server has.
+// It also waits if the rollout includes the user and this server is still waiting for its first lease. If the server
+// still lacks the user's log entry after the wait, the request is rejected.
 func (s *server) see(env nodes.Env, j *job) {
 	behind := j.Seen > s.p.Entry && s.bug != forgetsSeen || s.p.Entry == 0
 	switch {
@@ -149,8 +149,9 @@ func (s *server) reached(user uint64) bool {
 		s.bug == shadowAnswers && t.Step == shadow && reached(t.Number, few, user, len(s.layout.Regions)))
 }
 
-// serve forwards a request to the pool that serves the user's version. It runs the request locally if this server
-// belongs to that pool and is up, or if no server of the pool is left to try.
+// serve forwards a request to the pool that serves the user's version. It runs the request locally instead if this
+// server belongs to that pool and has finished loading. It also runs the request locally if no server of the pool is
+// left to try.
 func (s *server) serve(env nodes.Env, j *job) {
 	trial := s.reached(j.User) && s.leased(env)
 	pool := s.p.Pools[s.region]
@@ -177,9 +178,10 @@ func (s *server) serve(env nodes.Env, j *job) {
 	s.answer(env, j, Passed{Answer: *a})
 }
 
-// pass forwards a request to an untried server of the given pool. It returns false if there is none, or if the request
-// has been forwarded hopsMost times. It raises Seen to this server's entry, so that a lagging receiver catches up
-// instead of forwarding the request back. Servers that recently timed out are skipped, unless all is true.
+// pass forwards a request to a server of the given pool that has not been tried yet. It returns false if no such server
+// is left, or if the request has already been forwarded hopsMost times. It raises the request's Seen field to this
+// server's entry number. A lagging receiver then catches up instead of forwarding the request back. Servers that
+// recently timed out are skipped, unless the last argument is true.
 func (s *server) pass(env nodes.Env, j *job, pool int, all bool) (ok bool) {
 	mates := s.layout.Pools[s.region][pool]
 	ask := j.Ask
@@ -225,8 +227,8 @@ func (s *server) answer(env nodes.Env, j *job, result Passed) {
 	}
 }
 
-// tick handles timeouts. It resumes the requests that have waited too long for a newer rollout state or a lease, and
-// serves a forwarded request again if the other server has not replied.
+// tick handles timeouts. It resumes each request that has waited too long for a newer rollout state or for a lease. If
+// another server has not replied to a forwarded request in time, tick routes that request again.
 func (s *server) tick(env nodes.Env) {
 	for _, j := range slices.Clone(s.jobs) {
 		if j.own == 0 {

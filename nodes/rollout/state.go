@@ -15,8 +15,8 @@ const (
 	pastMost   = 4 // maximum number of earlier stable versions that are kept for rollbacks
 )
 
-// A state is the replicated state of the controllers' group. Its [Picture] is shared with the servers that receive it,
-// so the data that the picture refers to is immutable: a change replaces it with a copy.
+// A state is the replicated state of the controllers' Raft group. Its [Picture] shares memory with the copies that
+// servers receive. Data that a Picture refers to must therefore never be modified in place.
 type state struct {
 	bug     string
 	regions []string
@@ -172,8 +172,9 @@ func (s *state) do(request any, c *Changed) any {
 	return Entered{s.Entry}
 }
 
-// thaws reports whether a request other than Rollback is allowed during a freeze: the end of the freeze, the leader's
-// decision to stop a version, or the completion of a rollback.
+// thaws reports whether a request is allowed during a deployment freeze. It allows three requests: the end of the
+// freeze, the leader's decision to stop a rollout, and the completion of a rollback. Rollback requests are allowed too,
+// but the caller checks for them.
 func (s *state) thaws(request any) bool {
 	f, freezes := request.(Freeze)
 	a, advances := request.(Advance)
@@ -185,8 +186,8 @@ func (s *state) begin(v Version) {
 	s.Trial = &Trial{Version: v, Step: shadow, Since: s.Entry}
 }
 
-// end cancels the rollout in progress, if any. The regions that it had fully reached switch back to their previous
-// pools.
+// end cancels the rollout in progress, if there is one. Each region that had moved all of its traffic to the new
+// version switches back to its previous pool.
 func (s *state) end() {
 	if s.Trial == nil {
 		return
@@ -256,8 +257,9 @@ func (s *state) flip(b Flip, refused func(string, ...any) any) any {
 	return replicated.NotYet{Why: "it turns once the pool is ready"}
 }
 
-// Read answers State with a summary of the rollout. It answers Follow with the [Picture] if that is newer than the
-// request's entry. Otherwise it returns Current, or no answer yet if the request waits.
+// Read answers read-only requests. For a State request, it returns a summary of the rollout. For a Follow request, it
+// returns the [Picture] if the state is newer than Follow.After. If the state is not newer, it returns Current, or a
+// nil answer if Follow.Wait is true.
 func (s *state) Read(request any) (answer any, reads bool) {
 	switch b := request.(type) {
 	case State:

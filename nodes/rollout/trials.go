@@ -32,9 +32,10 @@ func (s *server) begin() {
 	s.tried = Tried{Since: t.Since}
 }
 
-// run executes a request on this server. It always runs the stable version. If trial is set, it also runs the new
-// version, whose answer it returns unless that version fails or is not loaded. It returns an error if neither version
-// answers. During a shadow test, it also sends a shadow request if the user is in the first region.
+// run executes a request on this server. It always runs the stable version. If the trial argument is true, it also runs
+// the new version. The new version's answer is returned unless that version fails or is not loaded. run returns an
+// error if neither version answers. During a shadow test, run also sends a shadow request if the user is in the first
+// region.
 func (s *server) run(env nodes.Env, j *job, trial bool) (*Answer, error) {
 	v := &s.p.Proven
 	output, steps, err := s.ask(v, j.Ask)
@@ -56,7 +57,7 @@ func (s *server) run(env nodes.Env, j *job, trial bool) (*Answer, error) {
 	return &Answer{Output: output, Version: v.Number, Variant: v.variant(j.User, s.bug), Entry: s.p.Entry}, nil
 }
 
-// ask runs a request on v, the stable version. It fails if v is not loaded.
+// ask runs a user's request on the stable version v. It returns an error if v is not loaded.
 func (s *server) ask(v *Version, a Ask) (output string, steps int, err error) {
 	l := s.loaded[v.Number]
 	if old := slices.Sorted(maps.Keys(s.loaded)); l == nil && len(old) > 0 && s.bug == eighthServer {
