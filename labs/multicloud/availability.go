@@ -32,8 +32,9 @@ var (
 
 func takesCloud(f nemesis.Fault) bool { return f.Is("partition:region") || f.Is("kill:region") }
 
-// alone returns the Guarantee.Exercised function for a guarantee that needs a fault to be the only active one for the
-// duration d. The predicate is selects that fault, and what names it in the reason.
+// alone returns a Guarantee.Exercised function that requires a fault to be the only active fault for the duration d.
+// The predicate argument selects the fault. The string argument names the fault in the message for a run without such a
+// fault.
 func alone(what string, d time.Duration, is func(nemesis.Fault) bool) func(nemesis.Schedule) string {
 	why := fmt.Sprintf("this run has no %s that lasts %s without another fault", what, judging.Limit(d))
 	return func(s nemesis.Schedule) string {
@@ -44,8 +45,8 @@ func alone(what string, d time.Duration, is func(nemesis.Fault) bool) func(nemes
 	}
 }
 
-// availability returns the guarantees of availability and recovery. A4 and A6 need the nodes' events (Inside), because
-// clients read too few resources to see when each machine has moved.
+// availability returns the guarantees of availability and recovery. A4 and A6 have Inside set, so their checkers use
+// the nodes' events. The clients' reads are too sparse to show when each machine moved to another cloud.
 func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	requests := standard.Requests{Name: "requests", Writes: writeKinds, Deadline: deadline, AtLeast: 15}
 	gets := requests
@@ -93,8 +94,8 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	}
 }
 
-// withoutMajority returns A3: while two control nodes are down, the third answers its clients' reads. A3 covers only
-// resources that were created at least inFlight before the fault.
+// withoutMajority returns guarantee A3: while two control nodes are down, the third answers its clients' reads. A3
+// covers a resource only if its Create was acknowledged before the fault, by a margin of at least inFlight.
 func withoutMajority(gets standard.Requests, least time.Duration) labs.Guarantee {
 	created := &labs.Facts[map[string]time.Duration]{Of: func(h *history.History) map[string]time.Duration {
 		at := map[string]time.Duration{}
@@ -125,7 +126,9 @@ func withoutMajority(gets standard.Requests, least time.Duration) labs.Guarantee
 
 func isOutage(w history.Window) bool { return w.Form == "outage" }
 
-// lostCloud returns the cloud that is cut off, or down with its control node, if that is the only harmful fault.
+// lostCloud returns the cloud that is unavailable during the given fault windows. ok is true only if the windows
+// contain exactly one harmful fault. That fault must isolate the cloud, or take down both its provider and its control
+// node.
 func lostCloud(members []history.Member, windows []history.Window) (cloud string, ok bool) {
 	faults := labs.Harmful(windows)
 	if len(faults) != 1 {
@@ -143,7 +146,8 @@ func lostCloud(members []history.Member, windows []history.Window) (cloud string
 	return "", false
 }
 
-// lastControl returns the cloud of the remaining control node, if w takes down exactly the other two.
+// lastControl returns the cloud of the control node that stays up during the fault w. ok is false unless w takes down
+// the other two control nodes and no other node.
 func lastControl(members []history.Member, w history.Window) (cloud string, ok bool) {
 	left := slices.DeleteFunc(slices.Clone(members), func(m history.Member) bool {
 		return p.IsCloud(nodes.ID(m.ID)) || slices.Contains(w.Down, m.ID)
@@ -154,9 +158,9 @@ func lastControl(members []history.Member, w history.Window) (cloud string, ok b
 	return left[0].Region, true
 }
 
-// leave checks that each unpinned machine is replaced within the given time after its cloud fails or is evacuated,
-// unless the spending limit or a quota prevents that. cloudOf returns the cloud that a fault affects. leave judges only
-// faults that no other fault overlaps.
+// leave checks that machines are replaced in another cloud after their cloud fails or is evacuated. The duration
+// argument is the time limit, and cloudOf returns the cloud that a fault affects. A machine is exempt if it is pinned
+// to its cloud, or if the spending limit or a quota prevents the move. leave ignores faults that overlap another fault.
 func (f *facts) leave(within time.Duration, cloudOf func(history.Window) (string, bool)) history.Result {
 	moved := 0
 	for _, w := range f.h.Windows {
@@ -229,7 +233,7 @@ func avoidsSilentAPI(f *facts) history.Result {
 	return judging.EnoughInFault(r, judged, 1, "API outages occurred while no other fault was active")
 }
 
-// A staleRead is a get that was answered while two control nodes were down.
+// A staleRead is a Get that was answered while two control nodes were down.
 type staleRead struct {
 	*history.Op
 	age  time.Duration
@@ -295,9 +299,10 @@ func haltsWithoutMajority(f *facts) history.Result {
 	return judging.EnoughInFault(r, len(losses), 1, "faults took down two control nodes")
 }
 
-// stuck describes the resources that clients saw in the state "making", with the same generation and cloud, for longer
-// than judging.Recovery after recovery. A resource that waits for quota does not count: it has no cloud, or gets a new
-// generation at each attempt.
+// stuck returns a description of each resource that clients saw in the state "making" for longer than judging.Recovery,
+// with an unchanged generation and cloud. It considers only reads that start at least judging.Recovery after the last
+// heal. A resource that waits for quota is not reported, because it has no cloud or gets a new generation at each
+// attempt.
 func stuck(h *history.History) (all []string) {
 	type making struct {
 		resource string
@@ -321,9 +326,9 @@ func stuck(h *history.History) (all []string) {
 	return all
 }
 
-// writeKinds returns the kind of a write that must be acknowledged, and not merely answered, or nil for other
-// operations. A rejected create is left out: with enough clients or a lost cloud, the spending limit and the quotas rule
-// out every create.
+// writeKinds classifies the writes that must succeed for the system to count as available. It returns the name of op's
+// class, or nil if op is not such a write. It returns nil for a rejected Create, because the spending limit and the
+// quotas can rule out every Create when there are many clients or a cloud has failed.
 func writeKinds(op *history.Op) []string {
 	switch in := op.In.(type) {
 	case p.Create:

@@ -132,7 +132,8 @@ func (f *facts) faultFree(from, to time.Duration) bool {
 	return judging.FaultFree{Of: judging.Any}.Between(f.h, from, to)
 }
 
-// has reports whether an entry that satisfies the predicate was emitted no later than until.
+// has reports whether a log entry satisfies the predicate. It considers only entries that were emitted at or before the
+// given time.
 func (f *facts) has(until time.Duration, is func(*entry) bool) bool {
 	return slices.ContainsFunc(f.log, func(e entry) bool { return e.at <= until && is(&e) })
 }

@@ -23,8 +23,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	return standard.Tiered(slices.Concat(safety(known), availability(t, known)), checks(t, known))
 }
 
-// safety returns the guarantees other than availability and recovery. Those about the providers' instances and their
-// work are marked Inside, because clients never contact a provider.
+// safety returns all guarantees except those of availability and recovery. The guarantees about instances and their
+// work have Inside set: their checkers need the nodes' events, because clients never contact a provider.
 func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 	return []labs.Guarantee{
 		{

@@ -114,13 +114,15 @@ func single(f *facts) history.Result {
 	return judging.Enough(r, len(fenced), 3, "replacement instances got work while the old instance was alive")
 }
 
-// gaveWork reports whether machines of a cloud were given work within the duration working before at.
+// gaveWork reports whether the control plane gave work to a cloud's machines in the interval that ends at the given
+// time. The length of that interval is the constant named working.
 func (f *facts) gaveWork(cloud string, at time.Duration) bool {
 	return f.has(at, func(e *entry) bool { return e.What == p.LogGiven && e.Cloud == cloud && e.at > at-working })
 }
 
-// workedBefore reports whether the cloud of the generation that placed replaces was given work within the duration
-// working before placed. Entries of one batch have the same time, so their order in the log decides.
+// workedBefore reports whether the cloud of a replaced instance was still getting work at the time of the replacement.
+// The argument is the log entry of the replacement. The constant named working is the maximum age of that work. Entries
+// of one batch have the same time, so workedBefore also compares their positions in the log.
 func (f *facts) workedBefore(placed *entry) bool {
 	return f.has(placed.at, func(e *entry) bool {
 		return e.What == p.LogGiven && e.Cloud == placed.fromCloud && e.at > placed.at-working && e.Number < placed.Number
@@ -137,8 +139,8 @@ func (f *facts) closed(cloud string, number uint64) (closed bool) {
 	return closed
 }
 
-// healthy reports whether the generation that e replaces was ready and alive, in a cloud that was not being evacuated
-// and whose machines were still getting work.
+// healthy reports whether the log entry e replaces a healthy instance. An instance is healthy if it is ready and alive,
+// its cloud is not being evacuated, and machines in its cloud still get work.
 func (f *facts) healthy(e *entry) bool {
 	ready := f.has(e.at, func(o *entry) bool { return o.What == p.LogReady && o.Key == e.from })
 	alive := slices.ContainsFunc(f.lives, func(l life) bool { return l.key == e.from && l.alive(e.at) })
@@ -292,8 +294,9 @@ func logIsSound(f *facts) history.Result {
 	return judging.Enough(r, len(ready), 30, "instances became ready")
 }
 
-// freedEarly checks the LogGone entry e. If the generation's instance is or may become alive, it returns the end of a
-// sentence that describes the violation. Otherwise it returns "".
+// freedEarly checks that an instance did not stop counting against the spending limit too early. e is the instance's
+// LogGone entry. If the instance was still alive or could still be created, freedEarly describes the violation, in a
+// sentence that lacks its subject. Otherwise it returns "".
 func (f *facts) freedEarly(e entry) string {
 	for _, l := range f.lives {
 		switch {
@@ -310,8 +313,9 @@ func (f *facts) freedEarly(e entry) string {
 	return ""
 }
 
-// halfMade describes the resources that are not ready at the end of the run, and the singletons and clouds that get no
-// work then. It returns nil if the run ended less than the duration settled after the last heal.
+// halfMade returns a description of each problem that remains at the end of the run: a resource that is not ready, or a
+// singleton or a cloud that gets no work. It returns nil if the time from the last heal to the end of the run is less
+// than the constant named settled.
 func (f *facts) halfMade() (all []string) {
 	if f.h.End < f.h.Healed+settled {
 		return nil
@@ -334,7 +338,8 @@ func (f *facts) halfMade() (all []string) {
 	return all
 }
 
-// crowded reports whether the instances that were alive at some time between from and to fill a cloud's quota.
+// crowded reports whether a cloud's quota may have been full during the interval [from, to]. It counts every instance
+// that was alive at any time in that interval.
 func (f *facts) crowded(cloud string, from, to time.Duration) bool {
 	n := 0
 	for i := range f.lives {
@@ -345,8 +350,8 @@ func (f *facts) crowded(cloud string, from, to time.Duration) bool {
 	return n >= p.Quotas[cloud]
 }
 
-// runs reports whether a cloud had a machine that was ready and alive for the whole time between from and to, and whose
-// resource was not deleted or given a newer generation.
+// runs reports whether a cloud had a machine that was ready and alive throughout the interval [from, to]. A machine
+// does not count if its resource was deleted, or got a newer generation, by the end of the interval.
 func (f *facts) runs(cloud string, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.lives, func(l life) bool {
 		ready := func(e *entry) bool { return e.What == p.LogReady && e.Key == l.key }

@@ -53,8 +53,8 @@ func Lab() labs.Lab {
 	})
 }
 
-// turns returns n specs of a fault, so that it is picked n times as often. Identical specs count as one, so each spec
-// lasts 100 ms longer than the previous one.
+// turns returns n specs of the same fault, so that the nemesis picks that fault n times as often. The nemesis would
+// merge identical specs, so each spec lasts 100 ms longer than the previous one.
 func turns(n int, fault string, lasts time.Duration) (specs []string) {
 	for i := range n {
 		specs = append(specs, fmt.Sprintf("%s:for=%v", fault, lasts+time.Duration(i)*100*time.Millisecond))
@@ -84,8 +84,9 @@ func topology(n int) (t nodes.Topology, err error) {
 // change.
 var most = labs.Crew{Role: "most control nodes", Has: func(id nodes.ID) bool { return id == "ka" || id == "kz" }}
 
-// ground returns the fault targets. Each provider is a group of its own, so that no fault destroys its data: a real
-// provider does not lose its disks. Most faults that target a role get the role "most control nodes".
+// ground returns the fault targets. Each provider forms a group with a single member, so that no fault destroys its
+// data. This models a real provider, which does not lose its disks. A fault that targets a role usually picks the role
+// named "most control nodes", which consists of two of the three control nodes.
 func ground(t nodes.Topology) nemesis.Ground {
 	g := most.Ground(t, p.Groups(t), 4)
 	for _, cloud := range p.Clouds {

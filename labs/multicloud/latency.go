@@ -21,9 +21,8 @@ const (
 	firstCalls = 833
 )
 
-// prompt judges A5: how long instances take to be created and deleted, and how often create calls are repeated. It
-// measures a creation or deletion only if no fault was active from the duration rested before its start until allWithin
-// after its start.
+// prompt judges A5, which bounds the time to create or delete an instance, and the number of repeated create calls. It
+// measures a creation or deletion that starts at time t only if no fault was active in [t-rested, t+allWithin].
 func prompt(f *facts) history.Result {
 	var made, gone []time.Duration
 	repeats := 0
@@ -91,8 +90,9 @@ func prompt(f *facts) history.Result {
 
 func median(all []time.Duration) time.Duration { return slices.Sorted(slices.Values(all))[len(all)/2] }
 
-// readyAt returns when the generation that log entry i placed became ready, or 0 if it was not ready by due. wanted is
-// false if it was replaced or deleted first.
+// readyAt returns the time at which a generation became ready. f.log[i] is the entry that started the generation. The
+// time is 0 if the generation was not ready by the given deadline. The second result is false if the generation was
+// replaced or deleted before it became ready.
 func (f *facts) readyAt(i int, due time.Duration) (at time.Duration, wanted bool) {
 	key := f.log[i].Key
 	for _, e := range f.log[i+1:] {

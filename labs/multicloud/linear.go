@@ -17,16 +17,16 @@ type resource struct {
 	deleted    bool
 }
 
-// An on is the model's input: a request and the name of its resource. If the request is a [p.Key], it stands for a
-// generation that the control plane started without a client's request.
+// The type on is the input of the linearizability model: a request and the name of its resource. A request of type
+// [p.Key] represents a generation that the control plane started without a client's request.
 type on struct {
 	resource string
 	request  any
 }
 
-// model returns the linearizability model of a resource. If exact is true, the history must include the generations that
-// the control plane started by itself. Otherwise a new generation may start at any time, and the state holds the lowest
-// generation that is possible.
+// model returns the linearizability model of a resource. The control plane can start a generation without a client's
+// request. If exact is true, the history must contain an operation for each such generation. If exact is false, the
+// model allows a new generation at any time, and its state holds a lower bound on the current generation.
 func model(exact bool) linear.Model[resource] {
 	return linear.Model[resource]{
 		Name: "a versioned resource",
@@ -57,7 +57,8 @@ func model(exact bool) linear.Model[resource] {
 	}
 }
 
-// impliedGeneration returns the generation that a resource must have reached for a reply to be right, or 0.
+// impliedGeneration returns the generation that the resource must have had before the request, for the given reply to
+// be valid. It returns 0 if the operation implies no generation.
 func impliedGeneration(s resource, request, out any) uint64 {
 	update, _ := request.(p.Update)
 	switch out := out.(type) {
@@ -74,7 +75,8 @@ func impliedGeneration(s resource, request, out any) uint64 {
 	return update.If // an update with an unknown outcome
 }
 
-// step returns the state after a request, and whether the reply out is possible. out is nil if the reply is unknown.
+// step applies a request to the model state s, and returns the next state. ok reports whether the given reply is valid
+// in state s. The reply is nil if it is unknown.
 func step(s resource, request, out any) (next resource, ok bool) {
 	switch b := request.(type) {
 	case p.Create:
@@ -104,7 +106,7 @@ func step(s resource, request, out any) (next resource, ok bool) {
 	return s, false
 }
 
-// describe formats the reply to a get for the reason of a verdict.
+// describe formats the reply to a Get, for use in a verdict's message.
 func describe(is p.Is) string {
 	if is.State == "deleted" {
 		return `"deleted"`
@@ -137,8 +139,8 @@ func say(in, out any) string {
 	return "delete"
 }
 
-// view returns the function that translates a history's operations for the model. made maps the id of a create to its
-// resource, for creates whose replies were lost.
+// view returns a function that converts an operation of the history to operations of the linearizability model. The map
+// argument gives the resource name for the ID of each Create. It is needed when the reply to a Create was lost.
 func view(made map[string]string) func(*history.Op) []linear.Op {
 	return func(op *history.Op) []linear.Op {
 		id := ""

@@ -68,7 +68,7 @@ func provider(_ nodes.Topology, a nemesis.Aim) []nodes.ID {
 	return []nodes.ID{nodes.ID(cloud)}
 }
 
-// trouble returns an operation that starts a fault at a provider, and ends it when the operation is undone.
+// trouble returns an admin operation that injects a fault at a provider. Undoing the operation ends the fault.
 func trouble(what, about string, takes time.Duration) labs.Operation {
 	return labs.Operation{
 		Kind: "ops", Name: what, About: about, Takes: takes, Aims: clouds, Ask: provider,

@@ -12,7 +12,8 @@ import (
 // nobodys are the names of resources that never exist.
 var nobodys = []string{"r999999", "r0", "7", "moon"}
 
-// valid reports whether a request could succeed in some state.
+// valid reports whether a request is well-formed, that is, whether it could succeed in at least one state of the
+// system.
 func valid(in any) bool {
 	size := func(n int) bool { return 1 <= n && n <= 4 }
 	switch b := in.(type) {

@@ -15,7 +15,7 @@ import (
 
 // This file compares the replies that clients got with the log.
 
-// wrongReply is like [judging.WrongReply], but also names the resource of a get.
+// wrongReply is like [judging.WrongReply]. If op is a Get, the message also names the requested resource.
 func wrongReply(op *history.Op, format string, args ...any) history.Result {
 	if get, is := op.In.(p.Get); is {
 		format = "for resource " + get.Resource + " " + format
@@ -53,9 +53,9 @@ func repliesMatchLog(f *facts) history.Result {
 	return f.exactlyLinearizable()
 }
 
-// exactlyLinearizable checks that the clients' operations are linearizable together with the generations that the
-// control plane started by itself. Each such generation took effect at some time before a control node first reported
-// it.
+// exactlyLinearizable checks linearizability of the history, after adding one operation for each generation that the
+// control plane started without a client's request. An added operation may take effect at any time before a control
+// node first reported its generation.
 func (f *facts) exactlyLinearizable() history.Result {
 	later := *f.h
 	later.Ops = slices.Clone(f.h.Ops)
@@ -74,8 +74,9 @@ func (f *facts) exactlyLinearizable() history.Result {
 	return r
 }
 
-// stateAgrees reports whether the state in the reply to a get agrees with the log. "ready" requires that the resource
-// became ready in the named cloud. "making" is wrong if the generation was ready and alive throughout the get.
+// stateAgrees reports whether the State field in the reply to a Get agrees with the log. The state "ready" is valid
+// only if the resource became ready in the cloud that the reply names. The state "making" is invalid if the
+// generation's instance was ready and alive throughout the Get.
 func (f *facts) stateAgrees(op *history.Op, is p.Is) bool {
 	key := p.Key{Resource: p.KeyOf(op.In.(p.Get).Resource).Resource, Generation: is.Generation}
 	ready := f.ready[key.Resource]
@@ -86,8 +87,9 @@ func (f *facts) stateAgrees(op *history.Op, is p.Is) bool {
 		!slices.ContainsFunc(f.lives, func(l life) bool { return l.key == key && l.to > op.Return })
 }
 
-// wasTrue reports whether the reply to a stale read matched the log at some time within its reported age, with a margin
-// for slow clocks. It accepts any reply if a fault may have delayed the node's log.
+// wasTrue reports whether the reply to a stale read is consistent with its reported age. The reply must match a state
+// that the log had within that age, plus a margin for slow clocks. wasTrue accepts any reply if a fault may have
+// delayed replication to the node.
 func (f *facts) wasTrue(op *history.Op, is p.Is) bool {
 	since := op.Return - time.Duration(is.AgeMs)*12/10*time.Millisecond - time.Second // the node's clock may be slow
 	delays := judging.FaultFree{
@@ -115,9 +117,11 @@ func (f *facts) wasTrue(op *history.Op, is p.Is) bool {
 	return was
 }
 
-// lackedRoom reports whether a quota or the spending limit can justify rejecting op with the reason why. It returns true
-// for other reasons. While no fault is active, an unpinned create may be rejected for quota only if aws and gcp are
-// full: lost replies can then make the API of azure seem down.
+// lackedRoom reports whether the rejection of op for the given reason was justified. It checks only WhyQuota and
+// WhyLimit, and returns true for any other reason.
+//
+// While no fault is active, WhyQuota is justified for a Create that permits any cloud only if aws and gcp are full.
+// azure need not be full, because lost replies can make its API appear to be down.
 func (f *facts) lackedRoom(op *history.Op, why string) bool {
 	create, creates := op.In.(p.Create)
 	switch why {
@@ -138,7 +142,8 @@ func (f *facts) lackedRoom(op *history.Op, why string) bool {
 	return true
 }
 
-// owed returns the price of all instances that may be alive in each cloud: at first, and after each log entry.
+// owed returns the history of the cost per cloud. Element 0 is the cost before the first log entry, and element i+1 is
+// the cost after log[i]. The cost includes every instance that may be alive.
 func owed(log []entry) [][3]int {
 	total := [3]int{}
 	all := [][3]int{total}
@@ -159,7 +164,7 @@ func owed(log []entry) [][3]int {
 	return all
 }
 
-// owedIn returns the successive costs per cloud that the log recorded during an operation.
+// owedIn returns every value that the cost per cloud had while op was in progress, according to the log.
 func (f *facts) owedIn(op *history.Op) [][3]int {
 	const reported = 50 * time.Millisecond // the lab learns of an entry within this time
 	by := func(at time.Duration) int {

@@ -21,8 +21,8 @@ const (
 	deadline = 1200 * time.Millisecond // the deadline of each request
 )
 
-// A workload makes each client keep a few resources and change them occasionally. Clients read their own resources,
-// those of other clients, and the bill.
+// A workload generates the clients' requests. Each client owns a few resources and changes them occasionally. Clients
+// also read their own resources, the resources of other clients, and the bill.
 type workload struct {
 	t     nodes.Topology
 	mine  map[nodes.ID][]p.Is // each client's resources; the field Cloud holds the resource's name

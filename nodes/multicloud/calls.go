@@ -78,7 +78,8 @@ func (c *control) adapter(cloud string) adapter {
 	return gcp{c.bug}
 }
 
-// call sends a request to a provider. It calls then once, with the complete reply or with errSilent.
+// call sends a request to a provider. The callback runs exactly once. It receives the complete reply, or errSilent
+// after a timeout.
 func (c *control) call(env nodes.Env, cloud string, a ask, then func(nodes.Env, said)) *call {
 	x := &call{cloud: cloud, then: then}
 	c.open = append(c.open, x)
@@ -125,9 +126,9 @@ func (c *control) end(env nodes.Env, x *call, s said) {
 	x.then(env, s)
 }
 
-// wait advances the open calls by one tick. It sends the polls that are due, and fails the calls that have timed out.
-// Before the timeout, it resends an unanswered request once, so that one lost page does not restart a whole listing. It
-// never resends a request to create an instance.
+// wait advances the timers of all pending provider calls by one tick. It sends the polls that are due, and fails the
+// calls that have timed out. It resends an unanswered request once before the timeout, so that one lost page does not
+// restart a whole listing. It never resends a request to create an instance.
 func (c *control) wait(env nodes.Env) {
 	for _, x := range slices.Clone(c.open) {
 		switch x.ticks++; {

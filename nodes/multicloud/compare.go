@@ -79,9 +79,9 @@ func (c *control) compare(env nodes.Env, s *state, cloud string, items []Instanc
 	}
 }
 
-// miss counts the consecutive listings that lack the instance of generation k. It adds k to learn.Gone if the instance
-// is marked for deletion and no create call can still arrive. It adds k to learn.Dead if the instance is needed, but has
-// been missing for sureAfter.
+// miss counts the consecutive provider listings that lack the instance of generation k. If the instance is marked for
+// deletion and no create call can still arrive, miss adds k to learn.Gone. If the instance is still needed but has been
+// missing for at least sureAfter ticks, miss adds k to learn.Dead.
 func (c *control) miss(k Key, x *Made, there map[Key]bool, v *sight, learn *Learn) {
 	l := c.look(k, x, c.ticks)
 	switch {
@@ -124,7 +124,8 @@ func (c *control) remove(env nodes.Env, cloud string, k Key, name string) {
 	c.call(env, cloud, c.adapter(cloud).remove(name), func(nodes.Env, said) {})
 }
 
-// returned is the state of the bug return-deletes-all: after a pause, a node repeats its unconfirmed deletions by tag.
+// returned holds the state that only the injected bug "return-deletes-all" uses. With that bug, a node that resumes
+// after a pause repeats its unconfirmed deletions, and selects the instances by tag instead of by name.
 type returned struct {
 	unsure unsure // resources with a deletion that is not confirmed yet
 	woke   int64  // the time of the last tick, in Unix milliseconds

@@ -32,7 +32,7 @@ type record struct {
 	Token    *token    `json:"token,omitempty"`
 }
 
-// recover replays the provider's log. Each recovered token is remembered for the full tokenFor again.
+// recover replays the provider's log. The lifetime of each recovered idempotency token (tokenFor) starts again.
 func (c *cloud) recover(env nodes.Env) {
 	c.log = env.Disk().Log("cloud")
 	_, _, records, err := c.log.Read()

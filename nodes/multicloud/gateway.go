@@ -104,8 +104,8 @@ func (c *control) Wake(env nodes.Env, timer string) {
 	}
 }
 
-// enter proposes an internal request, and calls then with the outcome. done is false if the request was rejected or
-// timed out. After a timeout, the request may still be applied.
+// enter proposes an internal request to the Raft log, and passes the outcome to the callback. The callback's argument
+// done is false if the request was rejected or timed out. After a timeout, the request may still be applied.
 func (c *control) enter(env nodes.Env, request any, then func(env nodes.Env, done bool)) {
 	c.n.Ask(env, group, request, func(env nodes.Env, answer any) {
 		_, done := answer.(Entered)

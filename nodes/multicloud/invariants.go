@@ -8,7 +8,7 @@ import (
 // This file holds the invariants of the nodes. A violation is a bug in this package, so it panics. The control nodes
 // skip these checks when a known bug is enabled, because the lab must find that bug.
 
-// Holds panics if no sequence of log entries can lead to the state.
+// Holds checks the invariants of the state, and panics if one is violated.
 func (s *state) Holds() {
 	for i, c := range s.Clouds {
 		if c.Lost && !c.Bad {
@@ -81,7 +81,8 @@ func (c *control) checkCreate(k Key, x Made) {
 	}
 }
 
-// checkDisk panics if a provider that restarted after this record would have other instances or tokens.
+// checkDisk replays a newly written record on a copy of the provider's durable state. It panics if that copy differs
+// from the provider's instances in memory, or lacks one of the provider's idempotency tokens.
 func (c *cloud) checkDisk(record []byte) {
 	if c.found == nil {
 		c.found = newCloud(c.name, c.n)

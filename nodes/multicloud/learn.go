@@ -6,8 +6,9 @@ import (
 	"faultlab/nodes"
 )
 
-// work applies a cloud's poll for work, which shows that the cloud is not lost. Each machine gets work, unless its
-// resource is deleted, or is a singleton whose newer generation has fenced the machine.
+// work applies a Work request, which also serves as a heartbeat: the cloud no longer counts as failed. Each listed
+// machine gets work, with two exceptions. A machine gets no work if its resource is deleted. A machine of a singleton
+// resource gets no work once a newer generation has fenced that machine.
 func (s *state) work(env nodes.Env, b Work) {
 	c := s.cloud(b.Cloud)
 	c.Heard++
@@ -62,8 +63,8 @@ func (s *state) learn(env nodes.Env, b Learn) {
 	}
 }
 
-// ready marks generation k as ready, and the older generations of its resource for deletion. It does nothing if k is
-// itself marked for deletion, or if the name of its instance is not known yet.
+// ready marks generation k as ready, and marks the older generations of the same resource for deletion. It does nothing
+// if k is itself marked for deletion, or if the name of k's instance is not known yet.
 func (s *state) ready(env nodes.Env, k Key) {
 	r, x := s.resource(k.Resource), s.made(k)
 	if x == nil || x.Ready || x.Leaving || x.Name == "" {

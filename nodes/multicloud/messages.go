@@ -64,10 +64,10 @@ type (
 	}
 )
 
-// Name returns the key by which retries of the request are deduplicated.
+// Name returns the key that is used to deduplicate retries of the request.
 func (b Create) Name() replicated.Once { return replicated.Once{Session: b.ID} }
 
-// Name returns the key by which retries of the request are deduplicated.
+// Name returns the key that is used to deduplicate retries of the request.
 func (b Update) Name() replicated.Once { return replicated.Once{Session: b.ID} }
 
 // Admin requests. Each is safe to repeat, and its reply is replicated.Done.
@@ -117,8 +117,8 @@ func resourceNumber(id string) uint64 {
 
 // Internal requests that the leader and the machines send to the Raft group, and their replies.
 type (
-	// Work is a poll for work on behalf of all running machines of a cloud. The provider sends it every 0.5 s, so it
-	// also serves as the cloud's heartbeat.
+	// Work requests work for all running machines of a cloud. The provider sends this message every 0.5 s, so the
+	// message also serves as the cloud's heartbeat.
 	Work struct {
 		Cloud    string `json:"cloud"`
 		Machines []Key  `json:"machines"`
@@ -129,7 +129,7 @@ type (
 		Tries int   `json:"tries"`           // the number of earlier calls
 		Clock int64 `json:"clock,omitempty"` // the leader's clock, in Unix seconds
 	}
-	// Second records that another second has passed on a leader's timer.
+	// Second is a log entry that advances the replicated clock by 1 s. The leader proposes one per second.
 	Second struct {
 		After int `json:"after"` // the number of seconds counted before this one
 	}
@@ -169,7 +169,8 @@ type (
 	Unwanted struct{}
 )
 
-// Logged is an event that each control node emits when it applies a change that the lab checks. What names the change.
+// Logged is an event for the lab's checkers. Each control node emits it when it applies a change to the replicated
+// state. The field What names the change.
 type Logged struct {
 	Number     uint64 `json:"number"` // a sequence number, the same on all control nodes
 	What       string `json:"what"`
@@ -213,7 +214,8 @@ type (
 		Name  string `json:"name"`
 		Why   string `json:"why"`
 	}
-	// Has reports a provider's instances when it boots, and all instances that Stray requests have deleted there.
+	// Has is the event that a provider emits when it starts. It lists the provider's instances, and the instances that
+	// Stray requests have deleted.
 	Has struct {
 		Cloud     string     `json:"cloud"`
 		Instances []Instance `json:"instances"`

@@ -73,8 +73,9 @@ const (
 	silence, whole       = 300 * time.Millisecond, 900 * time.Millisecond
 )
 
-// patience returns a gateway's timeouts for a request. Those of a Get are short, so that a control node can still serve
-// a stale read in time if no leader replies.
+// patience returns two timeouts for forwarding a request: the time until another node is tried, and the time until the
+// request fails. The timeouts of a Get are short, so that a control node can still serve a stale read in time if no
+// leader replies.
 func patience(request any) (time.Duration, time.Duration) {
 	if _, get := request.(Get); get {
 		return getSilence, getWhole
@@ -99,8 +100,8 @@ func (r *role) Start(env nodes.Env) {
 	r.Node.Start(env)
 }
 
-// Receive passes a message to the control node or provider. From a sender outside the topology, it accepts only Get,
-// Trouble and Stray, so clients cannot call a provider's API.
+// Receive passes a message to the control node or provider that r wraps. It drops a client's message unless that
+// message is a Get, Trouble or Stray request. Clients therefore cannot call a provider's API.
 func (r *role) Receive(env nodes.Env, m nodes.Message) {
 	if _, member := env.Topology().Member(m.From); !member {
 		switch m.Body.(type) {

@@ -39,8 +39,8 @@ func (s *state) spent(cloud string) (sum int) {
 	return sum
 }
 
-// arrange starts a new generation of each resource that needs one. It marks the resource as Short if the spending limit
-// or the quotas prevent that.
+// arrange starts a new generation of each resource that needs one. If the spending limit or the quotas leave no room
+// for the new generation, arrange sets the resource's Short field.
 func (s *state) arrange(env nodes.Env) {
 	for i := range s.Resources {
 		r := &s.Resources[i]
@@ -55,7 +55,8 @@ func (s *state) arrange(env nodes.Env) {
 }
 
 // needs returns the reason why a resource needs a new generation, or "" if it needs none. A ready bucket or address
-// never leaves a failed or evacuated cloud, because its contents or its number cannot be recreated elsewhere.
+// stays in its cloud even if that cloud fails or is evacuated. Another cloud cannot recreate the bucket's contents or
+// provide the same address.
 func (s *state) needs(r *Resource) string {
 	if r.Deleted {
 		return ""
@@ -79,8 +80,9 @@ func (s *state) needs(r *Resource) string {
 	return ""
 }
 
-// place starts a new generation of a resource in the cheapest cloud that is permitted and has quota left. The total cost
-// must stay within limit. It returns "" on success, and WhyQuota or WhyLimit otherwise.
+// place starts a new generation of a resource in the cheapest cloud that is permitted and has quota left. The total
+// cost of all instances must not exceed the given limit. place returns "" on success, and WhyQuota or WhyLimit
+// otherwise.
 func (s *state) place(env nodes.Env, r *Resource, cause string, limit int) (why string) {
 	spent, best, least := s.spent(""), "", 0
 	why = WhyQuota

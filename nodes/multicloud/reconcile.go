@@ -32,8 +32,8 @@ const (
 	FullFor = fullFor * time.Second
 )
 
-// A tender is the leader's unreplicated knowledge of the providers. A new leader starts with a new tender, so a leader
-// change can lengthen a wait but never shortens it.
+// A tender holds the leader's unreplicated observations of the providers. A new leader starts with no observations, and
+// so restarts all timeouts. A leader change can therefore delay a timeout, but cannot make it expire early.
 type tender struct {
 	sights  map[string]*sight
 	looks   map[Key]*look
@@ -117,15 +117,15 @@ func (c *control) tend(env nodes.Env, s *state) {
 	}
 }
 
-// hasToken reports whether the first create call is so recent that the provider would still deduplicate a retry. The
-// call must be recent both by seconds, which is state.Seconds, and by the node's clock, because the log counts no
-// seconds while there is no leader.
+// hasToken reports whether the provider would still deduplicate a retry of the first create call. It checks the age of
+// that call on two clocks: the replicated clock (the first argument) and the node's clock (the second argument). The
+// replicated clock alone is not enough, because it stops while there is no leader.
 func (x *Made) hasToken(seconds int, now time.Time) bool {
 	return seconds-x.Asked < blindFor && now.Sub(time.Unix(x.AskedAt, 0)).Abs() < tokenFor-GoneAfter
 }
 
-// watch requests a listing from a provider if one is due. It proposes a Report if the provider's API has gone down or come
-// back, or if the cloud is newly lost.
+// watch requests a listing of a provider's instances if a listing is due. It proposes a Report entry when the
+// provider's API goes down or recovers, and when it detects that the whole cloud has failed.
 func (c *control) watch(env nodes.Env, name string, known *Cloud, seconds int) {
 	v, now := c.sights[name], c.ticks
 	if known.Heard != v.heard {
@@ -142,8 +142,8 @@ func (c *control) watch(env nodes.Env, name string, known *Cloud, seconds int) {
 	}
 }
 
-// create calls a provider to create the instance of generation x. It first records the call in the log, so that every
-// later leader knows that the instance may be alive.
+// create calls a provider to create the instance of generation x. It first records the call in the Raft log. Every
+// later leader then knows that the instance may be alive.
 func (c *control) create(env nodes.Env, r *Resource, x Made, l *look) {
 	k, at := Key{r.Number, x.Generation}, env.Now()
 	o := order{tag: k.String(), token: k.String(), kind: r.Kind, size: x.Size, again: x.Tries > 0}
