@@ -78,7 +78,7 @@ func recommends(op *history.Op) bool {
 	return is && labs.RegionOf(op.Node) == op.Region && !isInvalid(op.In)
 }
 
-// reports reports whether op records a valid exposure or click.
+// reports returns true if op is a valid request to record an exposure or a click.
 func reports(op *history.Op) bool {
 	switch op.In.(type) {
 	case r.Seen, r.Click:
@@ -87,13 +87,15 @@ func reports(op *history.Op) bool {
 	return false
 }
 
-// served reports whether a request succeeded, or was a click that got a reply. A click may rightly be rejected.
+// served reports whether op counts as served for the availability checks. A click counts if it got a reply, because
+// rejecting a click can be correct. Any other request must have succeeded.
 func served(op *history.Op) bool {
 	_, clicks := op.In.(r.Click)
 	return op.Outcome == history.OK || clicks && labs.Answered(op)
 }
 
-// unreported names the acknowledged experiments whose report was requested in the final phase, but never returned.
+// unreported lists the experiments for which no report request succeeded in the final phase. It considers an experiment
+// only if its start was acknowledged and a client requested its report in that phase.
 func (f *facts) unreported() (all []string) {
 	reported := map[string]bool{}
 	for i := range f.h.Ops {

@@ -15,12 +15,13 @@ import (
 
 const popular = "popular" // the model name that stands for the most popular items
 
-// requestedExperiments returns the possible definitions of each experiment. If a request was acknowledged, its
-// definition is the only one. Otherwise each request with an unknown outcome contributes one. An experiment definitely
-// runs between its from and to.
+// requestedExperiments returns the possible definitions of each experiment, by name. If a request to start the
+// experiment was acknowledged, that request gives the only definition. Otherwise each request with an unknown outcome
+// gives one possible definition. The experiment definitely ran during a definition's interval [from, to].
 //
-// An experiment gets the lowest free buckets. The workload requests each experiment after the previous one was
-// acknowledged, and ends only the last, so their bucket ranges are consecutive.
+// The bucket ranges of the experiments are consecutive, for three reasons. The registry assigns the lowest free
+// buckets. The workload starts an experiment only after the previous one was acknowledged. The workload ends only the
+// last experiment.
 func requestedExperiments(h *history.History) map[string][]started {
 	all, free := map[string][]started{}, 0
 	for i := range h.Ops {
@@ -53,7 +54,8 @@ func requestedExperiments(h *history.History) map[string][]started {
 
 func bucket(user string) int { return int(pack.Hash(user) % 1000) }
 
-// variantOf returns the variant of a user's bucket; in is false if the bucket is not part of the experiment.
+// variantOf returns the variant that the experiment assigns to a user, based on the user's hash bucket. It returns
+// false if that bucket is not part of the experiment.
 func (x started) variantOf(user string) (v r.Variant, in bool) {
 	b := bucket(user) - x.From
 	for _, v := range x.Variants {
@@ -107,9 +109,9 @@ func oneVariant(f *facts) history.Result {
 	return judging.Enough(res, len(twice), 200, "users got an experiment variant more than once")
 }
 
-// variantsUseTheirModels judges S15: a recommendation that names a variant comes from that variant's model. Reports
-// count an exposure for the named variant, so fallback items under its name would pull its result towards that of the
-// popular items.
+// variantsUseTheirModels judges S15: if a recommendation names an experiment variant, it was computed by that variant's
+// model. Experiment reports attribute each recommendation to the variant that it names. Falling back to the popular
+// items under a variant's name would therefore bias that variant's result.
 func variantsUseTheirModels(f *facts) history.Result {
 	named, fallbacks := 0, 0
 	for i := range f.h.Ops {

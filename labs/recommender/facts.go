@@ -183,8 +183,8 @@ func (f *facts) faultFree(from, to time.Duration) bool {
 	return judging.FaultFree{Of: judging.Harmful, Grace: f.settle}.Between(f.h, from, to)
 }
 
-// describe names an operation for the reason of a verdict, such as "the click of user A/u7 that client c3 sent to node
-// a1 at 5.000 s".
+// describe names an operation for use in a verdict's message, such as "the click of user A/u7 that client c3 sent to
+// node a1 at 5.000 s".
 func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {

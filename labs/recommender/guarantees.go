@@ -132,7 +132,7 @@ func noFuture(f *facts) history.Result {
 		"training jobs ended"), late, 20, "clicks came late")
 }
 
-// nameOf returns the session and number of an event.
+// nameOf returns the session and sequence number that identify an event. ok is false if the request is not an event.
 func nameOf(in any) (o replicated.Once, ok bool) {
 	switch b := in.(type) {
 	case r.Seen:
@@ -271,8 +271,8 @@ func (f *facts) refusals() history.Result {
 	return history.Passed("every rejected click was on an item that was not shown")
 }
 
-// pages checks that each reply to Log has consecutive events from the requested position on. A reply must be empty
-// exactly if no event follows that position.
+// pages checks the replies to Log requests. The events of a reply must have consecutive positions, starting right after
+// the requested position. A reply must be empty if and only if no event follows that position.
 func (f *facts) pages() history.Result {
 	for i := range f.h.Ops {
 		in, _ := f.h.Ops[i].In.(r.Log)
@@ -305,7 +305,8 @@ func (f *facts) untrue() string {
 	return ""
 }
 
-// report computes the expected report of an experiment from the logs, up to the positions asOf.
+// report computes the expected report of an experiment from the regions' event logs. It reads the log of region i up to
+// position asOf[i].
 func (f *facts) report(x started, asOf []int) r.Reported {
 	out := r.Reported{AsOf: asOf, Users: make([]int, 2), Exposures: make([]int, 2), Clicks: make([]int, 2)}
 	known, sides := map[string]*viewer{}, [2][]*viewer{}

@@ -23,8 +23,8 @@ const (
 	soon      = 1500 * time.Millisecond
 )
 
-// jobsInTime judges S10: without faults, jobs start on schedule and are not reassigned. The next job is due r.JobEvery
-// after the last job ended, or after the registry's leader changed.
+// jobsInTime judges S10: without faults, jobs start on schedule and are not reassigned. The interval between jobs is
+// r.JobEvery. It starts when a job ends, and restarts when the registry's leader changes.
 func jobsInTime(f *facts) history.Result {
 	if res := f.handed(); res.Verdict == history.Fail {
 		return res
@@ -75,9 +75,9 @@ func jobsInTime(f *facts) history.Result {
 		judged, 1, "training jobs started on schedule")
 }
 
-// due reports whether a job should have started before to, if the registry's leader started its r.JobEvery timer at
-// from. It returns false if the leader is unknown, if the logs may have had too few events, or if a fault may have
-// delayed the job.
+// due reports whether a training job was overdue at the end of the interval [from, to]. The registry's leader started
+// its r.JobEvery timer at the start of that interval. due returns false if the leader is unknown, if the logs may have
+// had too few events for a job, or if a fault may have delayed the job.
 func (f *facts) due(from, to time.Duration, leader string) bool {
 	at := from + r.JobEvery
 	if len(f.h.Ops) < learnable || f.h.Ops[learnable-1].Return > at {
@@ -87,15 +87,16 @@ func (f *facts) due(from, to time.Duration, leader string) bool {
 	return to > at+soon && leader != "" && faultFree && !f.lame(from, at+soon, leader)
 }
 
-// lame reports whether a fault between from and to may have disturbed the leader's timer: a clock fault, or any fault on
-// the leader.
+// lame reports whether a fault in the interval [from, to] may have disturbed the leader's timer. Any clock fault
+// counts, and so does any fault that targets the leader.
 func (f *facts) lame(from, to time.Duration, leader string) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
 		return w.Start < to && w.End > from && (judging.SkewsClocks.Has(w.Kind) || slices.Contains(w.Nodes, leader) || slices.Contains(w.Down, leader))
 	})
 }
 
-// handed checks that each reassignment of a job names a different trainer, and follows a fault that explains it.
+// handed checks the reassignments of training jobs. Each reassignment must name a different trainer, and must follow a
+// fault that could have made the previous trainer time out.
 func (f *facts) handed() history.Result {
 	var last nodes.ID
 	for _, x := range f.records {
@@ -113,8 +114,8 @@ func (f *facts) handed() history.Result {
 	return history.Passed("training jobs were reassigned only during faults")
 }
 
-// silenced reports whether a fault that can keep the trainer's heartbeats from the registry was active at the given
-// time, or within f.settle before it.
+// silenced reports whether a fault may have kept the trainer's heartbeats from reaching the registry. It considers the
+// faults that were active in the interval [at-f.settle, at].
 func (f *facts) silenced(trainer nodes.ID, at time.Duration) bool {
 	concerns := func(id string) bool { return nodes.ID(id) == trainer || core.Has(nodes.ID(id)) }
 	hits := func(w history.Window) bool {

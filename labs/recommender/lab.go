@@ -65,8 +65,8 @@ func ground(t nodes.Topology) nemesis.Ground {
 	return g
 }
 
-// resolve returns the nodes that have a role at the end of the history so far. No node is the trainer between jobs, or
-// while an uploaded model is being validated.
+// resolve returns the nodes that currently have the given role, according to the history. No node has the trainer role
+// between jobs, or while an uploaded model is being validated.
 func resolve(h *history.History, role string) []nodes.ID {
 	if role != trainer {
 		return core.Resolve(h, role)

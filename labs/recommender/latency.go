@@ -17,7 +17,8 @@ const (
 	perOperation = 4 // the budget of messages between nodes for each client request
 )
 
-// perSecond returns how many messages per second the nodes may exchange, in addition to perOperation for each request.
+// perSecond returns the budget for background traffic between nodes, in messages per second. Each client request adds
+// the constant perOperation to the total budget.
 func perSecond(t nodes.Topology) int {
 	const (
 		other  = 236 // messages per second for jobs, and for log entries beyond perOperation

@@ -20,8 +20,9 @@ var operations = append(labs.Administered(r.Groups),
 		func(o replicated.Once) any { return r.Rollback{Once: o} }),
 )
 
-// once returns an admin operation on the registry, whose request do builds. The operation has one target for each
-// request that the nemesis can send. Each target has its own session, so its request is applied at most once.
+// once returns an admin operation on the registry. The function argument builds the operation's request. The operation
+// has a fixed number of targets, one for each request that the nemesis can send. Each target has its own session, so
+// its request is applied at most once.
 func once(name, about string, do func(replicated.Once) any) labs.Operation {
 	return labs.Operation{
 		Kind: "ops", Name: name, About: about, Takes: 3 * time.Second,

@@ -98,8 +98,8 @@ func likely(score float64) float64 {
 	return 1 / (1 + power)
 }
 
-// A lesson is the oracle's training row: the user's earlier clicks that the log had at serving time, the items that were
-// shown, their popularity levels, and which of them were clicked.
+// A lesson is a training row, as the oracle computes it. It holds the items that were shown, their popularity levels,
+// and which of them were clicked. It also holds the user's recent clicks at the time of the recommendation.
 type lesson struct {
 	before []int
 	items  []int
@@ -184,7 +184,7 @@ func (d *diary) known(user string, position int) (items []int) {
 	return items
 }
 
-// lessons returns the training rows of the log up to the position last.
+// lessons returns the training rows for the events at log positions <= last.
 func (d *diary) lessons(last int, tables [][r.Items]int) (all []lesson) {
 	at := make([]int, last+1) // by log position, the index of the exposure's row plus 1, or 0
 	for _, e := range d.entries[:last] {

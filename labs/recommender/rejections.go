@@ -107,8 +107,7 @@ func rejections(f *facts) history.Result {
 		refused), refused, 20, "invalid requests were rejected")
 }
 
-// wronglyRefused reports whether a reason for rejection can never apply to the given valid request, in any state of the
-// system.
+// wronglyRefused reports whether rejecting a valid request for the given reason is wrong in every state of the system.
 func wronglyRefused(in any, why string) bool {
 	switch in := in.(type) {
 	case r.Seen:

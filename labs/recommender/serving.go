@@ -70,8 +70,8 @@ func (d *draws) add(is bool, chance float64) {
 	d.variance += float64(chance * (1 - chance))
 }
 
-// seldom reports whether the count is so far from its expected value that the probability is below 1e-8, by Bernstein's
-// inequality.
+// seldom reports whether the observed count is implausibly far from its expected value. It uses Bernstein's inequality,
+// with a probability threshold of 1e-8.
 func (d *draws) seldom() bool {
 	off := math.Abs(d.seen - d.mean)
 	return 2*math.Exp(-off*off/2/(d.variance+off/3)) < 1e-8

@@ -58,7 +58,7 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{t: t, tastes: newTastes(), users: map[nodes.ID]*device{}, began: map[string]bool{}, final: map[nodes.ID]int{}}
 }
 
-// Roles returns the number of clients over which the users are spread.
+// Roles returns the minimum number of clients for a run. The users are divided among that many clients.
 func (w *workload) Roles() int { return speakers }
 
 // Next returns a client's next request. Pending events come first. Otherwise the request is usually for a
@@ -96,7 +96,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	return q, true
 }
 
-// someone returns a random one of the client's users. Two of them are picked much more often than the others.
+// someone picks one of the client's users at random. With probability 0.2, it picks only among the client's first two
+// users, so that those two are much more active than the others.
 func (w *workload) someone(c *labs.Client) int {
 	mine := people / speakers
 	if c.Rand.IntN(100) < eager {
@@ -105,7 +106,8 @@ func (w *workload) someone(c *labs.Client) int {
 	return c.Rand.IntN(mine)*speakers + c.Place()%speakers
 }
 
-// named gives an event the session and number o, unless it has them from an earlier attempt.
+// named returns the event with its session and sequence number set from o. An event that already has a session, from an
+// earlier attempt, is returned unchanged.
 func named(body any, o replicated.Once) any {
 	switch b := body.(type) {
 	case r.Seen:
@@ -122,8 +124,8 @@ func named(body any, o replicated.Once) any {
 	return body
 }
 
-// analyst returns an analyst's next request, or nil if none is due. The first client uploads models and runs the
-// experiments. The other two analysts occasionally promote an earlier model.
+// analyst returns the next request of a client that acts as an analyst, or nil if no request is due. Three clients are
+// analysts. The first uploads models and runs the experiments. The other two occasionally promote an earlier model.
 func (w *workload) analyst(c *labs.Client, d *device, phase history.Phase) any {
 	once := replicated.Once{Session: c.Identity, Number: c.Number}
 	if c.Place() > 0 {
@@ -229,9 +231,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
-// reported handles the outcome of the client's first pending event. It keeps the event for a retry if the outcome is
-// unknown, and occasionally for a resend after an acknowledgement. It returns false if op will be retried, or if op was
-// such a resend.
+// reported handles the outcome of op, which sent the client's first pending event. If the outcome is unknown, the event
+// stays queued for a retry, up to 5 attempts in total. With probability 0.06, an acknowledged event also stays queued,
+// and is sent again as a duplicate. reported returns false if op will be retried, or if op was such a duplicate.
 func (d *device) reported(c *labs.Client, op *history.Op) (first bool) {
 	e := d.now[0]
 	if op.Outcome == history.Unknown && e.tries < tries {

@@ -12,7 +12,7 @@ import (
 
 func breach(format string, args ...any) { panic("recommender: " + fmt.Sprintf(format, args...)) }
 
-// Holds panics if no sequence of log entries can lead to the registry's state.
+// Holds checks the invariants of the registry's state, and panics if one is violated.
 func (s *registry) Holds() {
 	for _, hash := range s.Gone {
 		if s.Models[hash] != nil || slices.Contains(s.Line, hash) {
@@ -42,8 +42,8 @@ func (s *registry) Holds() {
 	s.checkJob()
 }
 
-// checkJob panics if the current job is out of sequence or lacks its models, or if a click count in the newest
-// popularity table is lower than in the previous one.
+// checkJob panics if the current job has the wrong number, or if the registry lacks a model that the job needs. It also
+// panics if an item's click count decreased between the last two popularity tables.
 func (s *registry) checkJob() {
 	last := len(s.Tables) - 1
 	for item := range s.Tables[max(0, last-1)] {

@@ -38,8 +38,8 @@ func (s *registry) Lead(_ nodes.Env, l *replicated.Lead) replicated.Leader {
 // Asked proposes a request to the registry's log.
 func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) { d.l.Propose(env, a, request) }
 
-// Told handles a trainer's heartbeat, and restarts the trainer's timeout. The count restarts at 1, so that the next tick
-// does not resend the assignment, which the trainer evidently has.
+// Told handles a trainer's heartbeat, and restarts the trainer's timeout. It resets the tick counter d.silent to 1
+// rather than 0, because 0 would make the next tick resend the assignment.
 func (d *leader) Told(_ nodes.Env, message any) {
 	if d.s.Job != nil && message == d.s.Job.busy() {
 		d.silent = 1
@@ -69,7 +69,7 @@ func (d *leader) Tick(env nodes.Env) {
 	}
 }
 
-// trainer returns the node that runs a job in the given epoch. The nodes take turns.
+// trainer returns the node that runs a job in the given epoch. Nodes are chosen round-robin, by job number and epoch.
 func trainer(env nodes.Env, number, epoch int) nodes.ID {
 	all := env.Topology().IDs()
 	return all[(number+epoch)%len(all)]
@@ -91,8 +91,8 @@ func (d *leader) ask(env nodes.Env) {
 	}
 }
 
-// begin proposes a job that reads each region's log up to its position in lasts. It does nothing if a job is running, or
-// if the logs together have fewer events than the constant fewest.
+// begin proposes a training job. lasts gives, for each region, the last log position that the job reads. begin does
+// nothing if a job is running, or if the total number of events is below the minimum (the constant named fewest).
 func (d *leader) begin(env nodes.Env, lasts map[string]int) {
 	job, all := Job{Number: len(d.s.Tables), Epoch: 1, Seed: env.Rand().Uint64() >> 11}, 0
 	job.Trainer = trainer(env, job.Number, job.Epoch)

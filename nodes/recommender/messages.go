@@ -22,8 +22,8 @@ type (
 		Variant string `json:"variant,omitempty" doc:"The user's variant, as EXPERIMENT/NAME."`
 		Table   int    `json:"table" doc:"The version of the popularity table."`
 	}
-	// Seen reports an exposure: a user was shown some items. Like a Click, it is applied at most once per session and
-	// number.
+	// Seen reports an exposure: a user was shown some items. Like a Click, it is deduplicated by its session and
+	// sequence number.
 	Seen struct {
 		replicated.Once
 		User string `json:"user" doc:"The user, as REGION/NAME."`

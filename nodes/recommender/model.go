@@ -69,7 +69,8 @@ func (m Model) user(recent []int) (u [Width]float64) {
 	return u
 }
 
-// score returns the predicted log-odds that the user u clicks an item with the popularity level step.
+// score returns the predicted log-odds that a user clicks an item. The arguments are the user's vector, the item, and
+// the item's popularity level.
 func (m Model) score(u *[Width]float64, item, step int) float64 {
 	s := m[biases+item] + m[steps+step]
 	for k, f := range m.item(item) {
@@ -87,7 +88,8 @@ func chance(score float64) float64 {
 	return 1 / (1 + x)
 }
 
-// A row is one training example: an exposure, its clicks, and the user's features at the time when it was served.
+// A row is one training example. It holds the items that were shown to a user, which of them were clicked, and the
+// user's features at the time of the recommendation.
 type row struct {
 	recent  []int
 	items   []int

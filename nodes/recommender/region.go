@@ -56,8 +56,8 @@ func (s *region) Do(env nodes.Env, request any) any {
 	return Taken{e.Position}
 }
 
-// possible reports whether b has the form of a real recommendation: Best+1 distinct items that exist, and no negative
-// position or table version.
+// possible reports whether b is a well-formed recommendation. It must have Best+1 distinct, valid items. Its log
+// position and table version must not be negative.
 func (b Shown) possible() bool {
 	for i, item := range b.Items {
 		if item < 0 || item >= Items || slices.Contains(b.Items[:i], item) {

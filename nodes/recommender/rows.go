@@ -10,8 +10,9 @@ import (
 // A Sum is a checksum of training rows, in hexadecimal.
 type Sum string
 
-// offline returns a user's features for training: the most recently clicked items, as of the log position from which the
-// exposure was served. The result equals that of online at that position.
+// offline returns a user's features for training, which are the user's most recently clicked items. It uses only the
+// clicks that were in the log when the recommendation e was computed. The result therefore equals the features that
+// region.online returned at that time.
 func (s *region) offline(e *Seen) (items []int) {
 	p := s.users[e.User]
 	if p == nil {
@@ -30,7 +31,8 @@ func (s *region) offline(e *Seen) (items []int) {
 	return items
 }
 
-// clicked returns the set of clicks up to the log position last. A key is the position of an exposure and an item.
+// clicked returns the set of clicks at log positions <= last. Each key is a pair: the log position of the exposure, and
+// the clicked item.
 func (s *region) clicked(last int) map[[2]int]bool {
 	all := map[[2]int]bool{}
 	for i := range s.Entries[:last] {
@@ -41,8 +43,8 @@ func (s *region) clicked(last int) map[[2]int]bool {
 	return all
 }
 
-// rows returns one training row for each exposure up to the log position last. It skips an exposure that names a
-// popularity table that is not in tables.
+// rows returns one training row for each exposure (a recommendation that was shown to a user) at a log
+// position <= last. It skips an exposure if the given tables do not include the exposure's popularity table.
 func (s *region) rows(last int, tables []Table) (all []row) {
 	s.fold()
 	clicked := s.clicked(last)
@@ -81,7 +83,7 @@ func sumOf(rows []row) Sum {
 	return Sum(strconv.FormatUint(sum, 16))
 }
 
-// table returns the number of clicks on each item, up to the log position last.
+// table returns the number of clicks on each item. It counts the clicks at log positions <= last.
 func (s *region) table(last int) Table {
 	t := make(Table, Items)
 	for i := range s.Entries[:last] {

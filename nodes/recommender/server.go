@@ -96,8 +96,9 @@ func (s *server) follow(env nodes.Env) {
 	})
 }
 
-// recommend returns the items for a user without waiting for another node. If this node lacks the user's log or model, it
-// falls back to the popular items and names no variant, because that exposure says nothing about the variant's model.
+// recommend returns the recommended items for a user, using only this node's state. If this node lacks the user's event
+// log or model, recommend falls back to the most popular items. A fallback names no experiment variant, because it must
+// not count towards the variant's result.
 func (s *server) recommend(env nodes.Env, user string) any {
 	if home(user) == "" {
 		return replicated.Refused{Why: "a user is named as A/u7"}
@@ -133,9 +134,9 @@ func (s *server) recommend(env nodes.Env, user string) any {
 	return Recommended{shown}
 }
 
-// variant returns a user's variant as "EXPERIMENT/NAME", or "" if the user is in no experiment. hash names the model
-// that the user gets. It is "popular" for the most popular items, and "" if the user gets the current model but none
-// exists.
+// variant returns a user's experiment variant and model. The variant has the form "EXPERIMENT/NAME", or is "" if the
+// user is in no experiment. The second result is the model's hash. The hash "popular" means that the user gets the most
+// popular items. The hash "" means that the user should get the current model, but no model is current.
 func (s *server) variant(env nodes.Env, user string) (variant, hash string) {
 	bucket := int(pack.Hash(user) % buckets)
 	if s.bug == drawnEach {

@@ -29,8 +29,8 @@ type training struct {
 
 func (t *training) turn() Turn { return Turn{t.Number, t.Epoch, t.round} }
 
-// assign makes this node the trainer of a job, and starts the job. It ignores an assignment whose job number and epoch
-// are not newer than those of the job in progress, because a message may arrive late.
+// assign makes this node the trainer of a job, and starts the job. Messages may arrive late, so assign ignores an
+// assignment unless its (job number, epoch) pair is higher than that of the job in progress.
 func (s *server) assign(env nodes.Env, b Assign) {
 	if t := s.training; t != nil && cmp.Or(cmp.Compare(b.Number, t.Number), cmp.Compare(b.Epoch, t.Epoch)) <= 0 {
 		return

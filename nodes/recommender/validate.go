@@ -48,8 +48,8 @@ func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 	return nil
 }
 
-// validate refuses a variant that has more buckets than exist, or whose name is too long or would be ambiguous in events
-// or reports.
+// validate returns a rejection if the variant is invalid, and nil otherwise. A variant must not have more buckets than
+// exist. Its name must not be too long, contain a slash, or equal one of the verdicts "draw" and "unsound".
 func (v Variant) validate() (refusal any) {
 	switch {
 	case v.Buckets > buckets:
