@@ -74,8 +74,9 @@ func isQuestion(op *history.Op) bool {
 	return isNext(op)
 }
 
-// storesServe reports whether all harmful faults are partitions, kills, power losses or pauses, and together affect at
-// most one store. Any number of partitions counts as affecting one store.
+// storesServe reports whether the stores must stay available during the given faults. Every harmful fault must be a
+// partition, kill, power loss or pause. Together, the faults must affect at most one store. All partitions together
+// count as one affected store.
 func storesServe(windows []history.Window) bool {
 	lost := map[string]bool{}
 	for _, w := range labs.Harmful(windows) {
@@ -94,14 +95,15 @@ func storesServe(windows []history.Window) bool {
 	return len(lost) <= 1
 }
 
-// killsAll reports whether f kills all nodes of a role for at least 2*pace. role is the first letter of their names.
+// killsAll reports whether the fault f kills all nodes of a role for at least 2*pace. A role is identified by the first
+// letter of its nodes' names.
 func killsAll(f nemesis.Fault, role byte) bool {
 	other := func(id nodes.ID) bool { return id[0] != role }
 	return f.Is("kill:zone") && f.For >= 2*pace && !slices.ContainsFunc(f.Nodes, other)
 }
 
-// without returns the intervals in which all nodes of a role were down for at least 2*pace, and no other harmful fault
-// was active. role is the first letter of their names.
+// without returns the intervals in which all nodes of a role were down, and no other harmful fault was active. It omits
+// outages that are shorter than 2*pace. A role is identified by the first letter of its nodes' names.
 func (f *facts) without(role byte) (all []span) {
 	for i, w := range f.h.Windows {
 		differs := func(m history.Member) bool { return (m.ID[0] == role) != slices.Contains(w.Down, m.ID) }
@@ -154,9 +156,11 @@ func stepsWithoutStores(f *facts) history.Result {
 	return judging.EnoughInFault(r, steps, 10, "training steps were observed while all storage nodes were down")
 }
 
-// progress returns how many steps clients saw running jobs complete in an interval. It also describes each stall, in
-// which an unfinished job stayed at one step for longer than pace. Until the last heal, a job may stay at the step of
-// its checkpoint, because a new generation cannot load that checkpoint while the stores are down.
+// progress returns the number of training steps that clients observed in the given interval. It also describes each
+// stall. A job stalls if it is unfinished and stays at one step for longer than the constant named pace.
+//
+// Before the last heal, a job that stays at the step of its checkpoint does not count as stalled. The workers cannot
+// load that checkpoint while the stores are down.
 func progress(h *history.History, in span) (steps int, stalls []string) {
 	type sighting struct {
 		step    int

@@ -29,8 +29,9 @@ type facts struct {
 	failover, resumes, preempts time.Duration // time bounds that depend on the election timeout
 }
 
-// A turn records a step that one job (before) completed while a job of higher priority (job) had waited for longer than
-// facts.preempts. at is the time of the step, and since the time at which the waiting job was accepted.
+// A turn records a priority inversion. One job completed a step, although a job of higher priority had been waiting for
+// longer than facts.preempts. turn.before names the job that ran, and turn.at is the time of its step. turn.job names
+// the waiting job, and turn.since is the time at which that job was accepted.
 type turn struct {
 	job, before string
 	at, since   time.Duration
@@ -151,7 +152,7 @@ func (f *facts) readEvents() {
 	}
 }
 
-// has records that the store that emitted e has a chunk on disk.
+// has records that a store has a chunk on disk. The event e gives the store and the time.
 func (f *facts) has(chunk training.Stored, e *history.Event) {
 	if f.stored[chunk] == nil {
 		f.stored[chunk] = map[string]time.Duration{}
@@ -159,9 +160,10 @@ func (f *facts) has(chunk training.Stored, e *history.Event) {
 	f.stored[chunk][e.Node] = e.At
 }
 
-// found sets f.forgot if a restarted store lacks a chunk of a job's last checkpoint that it had acknowledged, unless a
-// fault destroyed its data. It then records all chunks that the store found, because the store may have crashed before
-// it acknowledged some.
+// found handles the list of chunks that a store found on its disk after a restart. The store must still have every
+// chunk that it acknowledged for a job's last checkpoint, unless a fault destroyed its data. If a chunk is missing,
+// found sets f.forgot. found also records every listed chunk, because the store may have written a chunk and crashed
+// before acknowledging it.
 func (f *facts) found(b training.Found, e *history.Event) {
 	last := map[string]checkpoint{}
 	for _, c := range f.kept {
@@ -186,8 +188,8 @@ func (f *facts) found(b training.Found, e *history.Event) {
 	}
 }
 
-// begin records the new generation g. It marks as discarded the steps that earlier generations of the job completed
-// after the checkpoint from which g starts.
+// begin records the new generation g. Because g restarts its job from a checkpoint, begin marks the job's steps after
+// that checkpoint as discarded.
 func (f *facts) begin(g *generation) {
 	earlier := f.generations
 	f.generations = append(f.generations, g)

@@ -25,13 +25,15 @@ func isServer(id string) bool { return !isWorker(id) }
 // degrades reports whether w delays or loses messages, or restarts nodes at unknown times. No deadline holds under it.
 func degrades(w history.Window) bool { return judging.Degrades.Has(w.Kind) || w.Kind == "upgrade" }
 
-// hits reports whether w affects a node that satisfies the predicate, or a link of such a node.
+// hits reports whether the fault w affects a selected node, or a link of a selected node. The predicate selects the
+// nodes.
 func hits(w history.Window, is func(id string) bool) bool {
 	link := func(l history.Link) bool { return is(l.From) || is(l.To) }
 	return slices.ContainsFunc(slices.Concat(w.Nodes, w.Down), is) || slices.ContainsFunc(slices.Concat(w.Cuts, w.Hurts), link)
 }
 
-// until returns the end of a fault's window, plus replacedIn if a node must rejoin after the fault.
+// until returns the time at which a fault stops having an effect. This is the end of the fault's window. If a node must
+// rejoin after the fault, the duration replacedIn is added.
 func until(w history.Window) time.Duration {
 	if judging.Unseats.Has(w.Kind) {
 		return w.End + replacedIn
@@ -39,9 +41,9 @@ func until(w history.Window) time.Duration {
 	return w.End
 }
 
-// faultFree reports whether no fault between from and to degraded or reordered messages, hit the clients, or hit a node
-// that satisfies the predicate. A fault counts until f.failover after its end, and for replacedIn more if a node must
-// rejoin.
+// faultFree reports whether the interval [from, to] is free of relevant faults. A fault is relevant if it delays, loses
+// or reorders messages, affects the clients, or affects a node that the predicate selects. A fault counts as active for
+// f.failover after it ends. If a node must rejoin after the fault, that time is extended by the duration replacedIn.
 func (f *facts) faultFree(from, to time.Duration, is func(id string) bool) bool {
 	return judging.FaultFree{
 		Of: judging.Any, Grace: f.failover, Rejoin: replacedIn + f.failover,
@@ -58,8 +60,8 @@ func (f *facts) faultFreeButOneStore(from, to time.Duration) bool {
 	})
 }
 
-// connected returns the intervals in which four workers, two stores and two coordinators could reach each other. Each
-// interval starts f.resumes late, which leaves time for training to resume.
+// connected returns the intervals in which four workers, two stores and two coordinators could reach each other. The
+// start of each interval is delayed by f.resumes, to allow time for training to resume.
 func (f *facts) connected() (all []span) {
 	marks := []time.Duration{0, f.h.End}
 	for _, w := range f.h.Windows {
@@ -140,8 +142,9 @@ func (f *facts) connectedAt(at time.Duration) bool {
 	return workers >= training.Fewest && others[coordinator] >= 2 && others[store] >= 2
 }
 
-// leaderless reports whether a coordinator failed, or was cut off from another, within f.resumes before the given time.
-// If that coordinator was the leader, no checkpoint completed for a while, so a worker's failure loses more steps.
+// leaderless reports whether the coordinators may have lost their leader in the interval (at-f.resumes, at]. It returns
+// true if a coordinator went down, or was cut off from another coordinator, in that interval. No checkpoint completes
+// without a leader, so a worker failure at that time loses more steps.
 func (f *facts) leaderless(at time.Duration) bool {
 	leads := func(id string) bool { return id[0] == coordinator }
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
@@ -150,8 +153,9 @@ func (f *facts) leaderless(at time.Duration) bool {
 	})
 }
 
-// waits returns the intervals in which a job was unfinished and no step completed. An interval starts at a step or a new
-// job. It ends at the next of those, when the last job finishes, or at the end of the run.
+// waits returns the intervals in which a job was unfinished and no step completed. An interval starts when a step
+// completes or a job is accepted. It ends at the next such event, or when the last job finishes, or at the end of the
+// run.
 func (f *facts) waits() (all []span) {
 	marks := append(slices.Clone(f.done), f.queued...)
 	slices.Sort(marks)

@@ -160,8 +160,9 @@ func endsForAReason(f *facts) history.Result {
 	return judging.EnoughFaultFree(f.h, r, len(f.generations), 3, "worker generations started")
 }
 
-// idle describes a period after recovery, longer than pace, in which an unfinished job completed no step or ran without
-// some of the workers. It returns nil if there is none.
+// idle checks the part of the run that starts judging.Recovery after the last heal. It describes one period in which an
+// unfinished job completed no step, or ran on fewer than the maximum number of workers. Only periods longer than the
+// constant named pace count. idle returns nil if there is no such period.
 func (f *facts) idle() []string {
 	late := span{f.h.Healed + judging.Recovery, f.h.End}
 	for _, s := range f.waits() {
@@ -183,8 +184,9 @@ func (f *facts) idle() []string {
 	return nil
 }
 
-// missingChunks names the stores that lack a chunk of a job's last checkpoint at the end of the run. It ignores
-// checkpoints from the last 4 s, and returns nil unless the network, stores and coordinators were fault-free then.
+// missingChunks lists the stores that lack a chunk of a job's last checkpoint at the end of the run. It ignores
+// checkpoints that completed in the last 4 s of the run. It returns nil if a fault affected the network, a store or a
+// coordinator in those 4 s.
 func (f *facts) missingChunks() (all []string) {
 	due := f.h.End - 4*time.Second
 	if !f.faultFree(due, f.h.End, isServer) {

@@ -20,7 +20,7 @@ func guarantees(t nodes.Topology, o *oracle) []labs.Guarantee {
 	return standard.Tiered(slices.Concat(safety(t, known, o), availability(known)), checks(t, known, o))
 }
 
-// hasOneOf returns the Guarantee.Exercised function for a guarantee that needs at least one of the given faults.
+// hasOneOf returns a Guarantee.Exercised function that requires at least one of the given faults in the run.
 func hasOneOf(specs ...string) func(nemesis.Schedule) string {
 	return labs.Lacks("this run has none of these faults: "+strings.Join(specs, ", "), func(f nemesis.Fault) bool {
 		return slices.ContainsFunc(specs, f.Is)

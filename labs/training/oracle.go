@@ -15,7 +15,7 @@ type oracle struct {
 	jobs map[task]*process
 }
 
-// A task holds the parameters of a job on which its weights depend.
+// A task holds the job parameters that determine the trained weights.
 type task struct {
 	seed     uint64
 	compress bool

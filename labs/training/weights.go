@@ -24,7 +24,8 @@ func submitted(h *history.History) map[string]training.Submit {
 	return jobs
 }
 
-// checkpointRead returns the job of a request to a store, and the step of the checkpoint that answered it, or -1.
+// checkpointRead returns the job that a Next or Weights request names, and the step of the checkpoint that the reply is
+// based on. The step is -1 if op has no such reply.
 func checkpointRead(op *history.Op) (job string, step int) {
 	switch in := op.In.(type) {
 	case training.Next:
@@ -236,11 +237,13 @@ const bytesMost = (8*(training.Slots-1)*model.Total/1000 + 1) * 1000
 // meanOver is the least number of steps over which the traffic of a compressed ring is averaged.
 const meanOver = 20
 
-// light judges G16: the gradients sent per step stay within bytesMost, or within 20% of it with compression.
+// light judges G16, which limits the gradient traffic. The limit per step is bytesMost, or 20% of bytesMost with
+// compression.
 //
-// Compression keeps 10% of a gradient. With parameter servers, a kept entry is sent at most once, so every step is
-// within 20% of bytesMost. In a ring an entry makes 0 to Slots-1 hops, depending on the slot that owns it. A ring meets
-// the 20% only on average, and a generation of a few steps is held to the worst case.
+// Compression keeps 10% of a gradient's entries. With parameter servers, each kept entry is sent at most once, so every
+// step meets the limit. In a ring, an entry travels between 0 and Slots-1 hops, depending on the replica that owns it.
+// A ring therefore meets the limit only on average. For a ring, a generation with fewer than meanOver steps gets the
+// worst-case limit, which is Slots-1 times as high.
 func light(f *facts) history.Result {
 	type traffic struct{ sent, steps int }
 	steps, jobs := 0, map[string]traffic{} // by job: the steps that have not been part of a mean yet

@@ -48,8 +48,8 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{t: t, open: map[string]training.Submit{}, final: map[nodes.ID]int{}}
 }
 
-// Next returns a client's next request. In the final phase, each client reads a job's weights, and then sends one of
-// edges.
+// Next returns a client's next request. In the final phase, each client reads a job's weights, and then sends one
+// boundary-case request from the list named edges.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final {
 		if w.final[c.ID]++; w.final[c.ID] == 1 {
@@ -108,7 +108,8 @@ func (w *workload) job(c *labs.Client) string {
 	return w.named[c.Rand.IntN(len(w.named))]
 }
 
-// near returns a request to the coordinators (place 0) or the stores (place 1). It tries the client's own rack first.
+// near returns a request that goes to the coordinators if place is 0, and to the stores if place is 1. The request
+// tries the node in the client's own rack first.
 func (w *workload) near(c *labs.Client, place int, body any) labs.Request {
 	all, first := training.PerRack(w.t, place), slices.Index(w.t.Regions(), c.Region)
 	return labs.Request{Body: body, To: slices.Concat(all[first:], all[:first]), Wait: 300 * time.Millisecond, Deadline: time.Second}

@@ -29,12 +29,14 @@ type exchange struct {
 	sent     int // bytes of gradients that this rank has sent to other slots in this step
 }
 
-// shard returns the range of the weights that a slot (a data-parallel replica) updates, among those that p owns.
+// shard divides the weights that p owns among the slots (data-parallel replicas). It returns the index range that the
+// given slot updates.
 func shard(p model.Part, slot int) (from, to int) {
 	return slot * p.Keeps() / Slots, (slot + 1) * p.Keeps() / Slots
 }
 
-// tell starts the exchange. It sends the other stage the gradients of the embeddings that the other stage owns.
+// tell starts the gradient exchange of a step. The two pipeline stages share the embeddings, and each stage updates
+// some of them. tell sends the other stage the gradients for the embeddings that the other stage updates.
 func (r *rank) tell(env nodes.Env) {
 	from, to, _ := r.part.Rest()
 	r.ready = true
@@ -70,8 +72,9 @@ func (r *rank) add(env nodes.Env, p Piece) {
 	}
 }
 
-// tie adds up both stages' gradients of the tied embeddings, once both are known. This must happen before the gradient
-// is sharded. tie then compresses the gradient if the job requires it, and starts to send the other slots their shards.
+// tie adds the two pipeline stages' gradients for the shared embeddings, once both gradients are known. This must
+// happen before the gradient is sharded. tie then compresses the gradient if the job requires that, and starts to send
+// the shards to the other data-parallel replicas.
 func (r *rank) tie(env nodes.Env) {
 	if !r.ready || r.tied == nil {
 		return
@@ -107,8 +110,8 @@ func (r *rank) tie(env nodes.Env) {
 	}
 }
 
-// give sends the gradients of one shard to another slot. The parameter of is the slot that owns the shard. With
-// compression, zeros are omitted.
+// give sends the gradients of one shard to another data-parallel replica. The two integer arguments are the receiving
+// replica and the replica that owns the shard. With compression, zeros are omitted.
 func (r *rank) give(env nodes.Env, to, of int, sums []int64) {
 	p := Piece{Kind: adds, Of: of, Sums: slices.Clone(sums)}
 	if r.w.Task.Compress {
@@ -123,9 +126,9 @@ func (r *rank) give(env nodes.Env, to, of int, sums []int64) {
 	r.send(env, peer(to, r.part), p)
 }
 
-// sum handles gradients from another slot. If they are for this slot's shard, it adds them up, and updates the weights
-// once the sum is complete. Otherwise they are passing through the ring: it adds this slot's gradients for that shard,
-// and forwards the result.
+// sum handles gradients from another data-parallel replica. If they belong to this replica's shard, sum adds them to
+// the total, and updates the weights once the total is complete. Otherwise they are passing through the ring. sum then
+// adds this replica's gradients for that shard, and forwards the result.
 func (r *rank) sum(env nodes.Env, p Piece) {
 	if p.Of != r.slot {
 		from, to := shard(r.part, p.Of)
@@ -149,8 +152,8 @@ func merge(sums []int64, p Piece) {
 	}
 }
 
-// update applies the optimizer to this slot's shard, using the moments on disk. It sends the new weights to the other
-// slots, directly or around the ring.
+// update applies the optimizer to this replica's shard of the weights, using the moments on disk. It sends the new
+// weights to the other data-parallel replicas, directly or around the ring.
 func (r *rank) update(env nodes.Env) {
 	m := r.load(env)
 	kept, _ := r.part.Kept()
@@ -166,8 +169,8 @@ func (r *rank) update(env nodes.Env) {
 	r.move(env, r.slot)
 }
 
-// move records that a slot's shard has been updated. After the last shard, it sends the embeddings that this part owns
-// to the other stage.
+// move records that the shard of the given slot (data-parallel replica) has been updated. Once all shards are updated,
+// move sends the other pipeline stage the new values of the shared embeddings that this rank's part owns.
 func (r *rank) move(env nodes.Env, slot int) {
 	r.moved[slot] = true
 	if r.moved != [Slots]bool{true, true, true} {

@@ -11,9 +11,9 @@ const (
 	stages    = 128
 )
 
-// layout returns the Layout with the fewest accelerators, using only powers of two, or a refusal. In a tie it picks the
-// layout with the fewest stages, because stages wait for each other. It therefore increases tensor parallelism before it
-// adds stages.
+// layout returns the Layout that needs the fewest accelerators, or a rejection if no layout fits. Each degree of
+// parallelism is a power of two. A tie goes to the layout with the fewest pipeline stages, because stages wait for each
+// other. layout therefore increases tensor parallelism before it adds stages.
 func (b Fit) layout() any {
 	if b.Parameters < 1 || b.MemoryGB < 1 || b.MemoryGB > 1e6 {
 		return replicated.Refused{Why: "a model has parameters, and an accelerator has a gigabyte of memory or more"}

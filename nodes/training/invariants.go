@@ -12,7 +12,7 @@ import (
 // A violation is a bug in this package, so it panics. The invariants of coordinators and workers are not checked when a
 // known bug is enabled, because the lab must find that bug.
 
-// Holds panics if no sequence of log entries can lead to the state.
+// Holds checks the invariants of the state, and panics if one is violated.
 func (s *state) Holds() {
 	if s.Job > 0 {
 		checkHosts(s.Hosts)
@@ -60,8 +60,8 @@ func (s *store) lookAtDisk() {
 	}
 }
 
-// checkDisk panics if a restart would recover another state than the store has in memory, or if the store still has a
-// chunk of an outdated checkpoint.
+// checkDisk panics if the store's state on disk differs from its state in memory. It also panics if the store still has
+// a chunk of an outdated checkpoint.
 func (s *store) checkDisk() {
 	s.checked = s.last
 	has := &store{log: s.log}
@@ -82,7 +82,7 @@ func (s *store) checkDisk() {
 	}
 }
 
-// A took records the pieces that a rank has received in the current step.
+// A took records the messages that a rank has received in the current step.
 type took struct {
 	oldest int                // the oldest generation of any of them
 	pieces [len(kinds)]uint64 // by kind, one bit for each combination of Piece.From and Piece.Of
@@ -90,10 +90,11 @@ type took struct {
 
 var kinds = [...]string{reads, learns, scores, ties, adds, moves, spells}
 
-// fresh clears the record of received pieces for a new step.
+// fresh resets the rank's record of received messages at the start of a step.
 func (r *rank) fresh() { r.took = took{oldest: r.w.Generation} }
 
-// check records a received piece. It panics if the piece is for an earlier step, or is a duplicate.
+// check records a message that the rank has received. It panics if the message is for an earlier step, or is a
+// duplicate.
 func (r *rank) check(p Piece) {
 	r.oldest = min(r.oldest, p.Generation)
 	if r.w.bug != "" {
@@ -107,7 +108,7 @@ func (r *rank) check(p Piece) {
 	*all |= bit
 }
 
-// seen holds a worker's counts since its last Stepped event.
+// seen holds the counters that a worker has accumulated since its last Stepped event.
 type seen struct {
 	late int // dropped pieces of older generations
 }

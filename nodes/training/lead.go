@@ -15,8 +15,8 @@ const (
 	ahead     = 4  // steps from a Save to its checkpoint, so that all workers learn of it in time
 )
 
-// A leader is the logic of the coordinators' leader. It tracks which workers are alive and can reach each other. A new
-// leader collects heartbeats for one timeout before it starts any generation.
+// A leader holds the logic that runs only on the coordinators' Raft leader. It tracks which workers are alive and can
+// reach each other. A new leader collects heartbeats for one timeout period before it assigns any work.
 type leader struct {
 	s       *state
 	l       *replicated.Lead
@@ -166,10 +166,12 @@ func (d *leader) Tick(env nodes.Env) {
 	}
 }
 
-// look proposes a new generation if the current job has finished, or one of its workers has failed, restarted or become
-// unreachable. That needs an unfinished job and at least Fewest connected workers. A planned change, to another job or
-// another number of workers, happens only if saved is true: a checkpoint has just completed, so the change repeats few
-// steps.
+// look proposes a new generation (an assignment of ranks to workers) if one is needed. A generation is needed if the
+// current job has finished, or if one of its workers has failed, restarted or become unreachable. look does nothing if
+// all jobs are finished, or if too few workers are connected (see Fewest).
+//
+// look switches to another job, or changes the number of workers, only right after a checkpoint, so that few steps must
+// be repeated. The boolean argument is true if a checkpoint has just completed.
 func (d *leader) look(env nodes.Env, saved bool) {
 	turn := d.s.turn()
 	if d.forming || turn == 0 || d.ticks < silent {

@@ -6,8 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// A link is the state of the reliable channel to another worker, in one generation. Pieces may be lost, duplicated or
-// reordered. Each piece is retransmitted until a cumulative acknowledgement covers it.
+// A link is the state of the reliable channel to another worker, in one generation. The network may lose, duplicate or
+// reorder messages. The link retransmits each message until a cumulative acknowledgement covers it.
 type link struct {
 	heard int // the value of worker.beats when the last message from the other worker arrived
 
@@ -29,8 +29,9 @@ func (l *link) send(env nodes.Env, to nodes.ID, p Piece, beat int) {
 	env.Send(to, p)
 }
 
-// acked handles the acknowledgement of all pieces up to the number got. It retransmits each remaining piece that was
-// last sent more than one heartbeat interval ago. beat is the current value of worker.beats.
+// acked handles a cumulative acknowledgement of the messages with sequence numbers <= got. It retransmits each
+// unacknowledged message that was last sent more than one heartbeat interval ago. The last argument is the current
+// time, in heartbeat intervals (worker.beats).
 func (l *link) acked(env nodes.Env, to nodes.ID, got uint64, beat int) {
 	has := 0
 	for has < len(l.open) && l.open[has].Number <= got {
@@ -46,7 +47,8 @@ func (l *link) acked(env nodes.Env, to nodes.ID, got uint64, beat int) {
 	}
 }
 
-// take records the arrival of a piece, and reports whether the piece is new rather than a duplicate.
+// take records the arrival of the message with the given sequence number. It returns false if the message is a
+// duplicate.
 func (l *link) take(number uint64) bool {
 	if number <= l.got || slices.Contains(l.ahead, number) {
 		return false

@@ -114,7 +114,7 @@ type (
 		Lives      []uint64   `json:"lives,omitempty"`
 		Extra      int        `json:"extra,omitempty"` // the step of an additional checkpoint that Save has requested
 	}
-	// Ping is a heartbeat between workers. It acknowledges all pieces up to the number Got.
+	// Ping is a heartbeat between workers. It also acknowledges every Piece message with a sequence number <= Got.
 	Ping struct {
 		Generation int    `json:"generation"`
 		Got        uint64 `json:"got"`

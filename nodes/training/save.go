@@ -118,7 +118,8 @@ func (r *rank) copy(env nodes.Env) {
 	}
 }
 
-// stream sends each buffered chunk to the stores that have not acknowledged it, at most once per two heartbeats.
+// stream sends each buffered checkpoint chunk to the stores that have not acknowledged it. It waits two heartbeat
+// intervals before it resends a chunk.
 func (w *worker) stream(env nodes.Env) {
 	for _, c := range w.copies {
 		if w.beats < c.next {
@@ -164,8 +165,8 @@ func (w *worker) fetch(env nodes.Env) {
 	w.stores = append(w.stores[1:], w.stores[0])
 }
 
-// lacks returns the ranks whose chunks this worker still needs. It needs the chunks of its own part, and those of the
-// tied part, which owns some of the embeddings.
+// lacks returns the ranks whose checkpoint chunks this worker has yet to load. The worker needs the chunks for its own
+// part of the model. It also needs the chunks for the part that shares its embeddings (see [model.Part.Tied]).
 func (w *worker) lacks() (ranks []int) {
 	own := w.ranks[0].part
 	for n := range Ranks {

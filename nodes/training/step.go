@@ -28,8 +28,9 @@ const (
 	scores = "scores" // a piece with the partial scores of one half of the last stage, for the other half
 )
 
-// A rank computes with one part of the model (half of a pipeline stage) in one slot (a data-parallel replica). Its
-// results, including the gradients that compression holds back, do not depend on the worker that hosts it.
+// A rank is the unit of work that is assigned to a worker. It computes one part of the model (half of a pipeline stage)
+// for one slot (a data-parallel replica). Its results do not depend on the worker that hosts it. The same is true of
+// its residual from gradient compression.
 type rank struct {
 	w        *worker
 	number   int
@@ -69,10 +70,11 @@ func newRank(w *worker, number int) *rank {
 	return r
 }
 
-// peer returns the number of the rank for the given slot and part.
+// peer returns the number of the rank that computes part p of the model for the given slot (data-parallel replica).
 func peer(slot int, p model.Part) int { return slot*model.Parts + int(p) }
 
-// start starts a step. It queues the first stage's forward passes, and handles the pieces that arrived early.
+// start starts a training step. It queues the first stage's forward passes, and handles the messages that arrived
+// before the step started.
 func (r *rank) start(env nodes.Env, step int) {
 	r.step, r.through, r.letters = step, 0, 0
 	r.exchange = exchange{}
@@ -104,8 +106,8 @@ func (r *rank) sample(k int) int {
 	return model.Sample(r.w.Task.Seed, step, k)
 }
 
-// take handles a piece for this rank. It keeps a piece of a later step until that step starts, and drops a piece of an
-// earlier step.
+// take handles a message for this rank. A message for a later step is buffered until that step starts. A message for an
+// earlier step is dropped.
 func (r *rank) take(env nodes.Env, p Piece) {
 	if p.Step > r.step {
 		r.next = append(r.next, p)
@@ -145,7 +147,8 @@ func (r *rank) compare(i int) {
 	}
 }
 
-// send sends a piece to another rank. If this worker hosts that rank, the piece goes to the local queue.
+// send sends a message to the rank with the given number. If this worker hosts that rank, the message goes to the
+// worker's local queue.
 func (r *rank) send(env nodes.Env, to int, p Piece) {
 	w := r.w
 	p.Generation, p.Step, p.From, p.To = w.Generation, r.step, r.number, to

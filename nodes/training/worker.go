@@ -15,7 +15,7 @@ const (
 	deafAfter = 4 // heartbeat intervals without a message after which a node counts as unreachable
 )
 
-// A worker is a node that runs training steps, for the ranks that the latest generation it knows of assigns to it.
+// A worker is a node that runs training steps. It hosts the ranks that the leader assigned to it most recently.
 type worker struct {
 	bug     string
 	n       *replicated.Node
@@ -44,8 +44,8 @@ type round struct {
 	copies   []*copied
 }
 
-// Start starts the worker as a new incarnation, without ranks. The weights were only in memory, and the moments on disk
-// are useless without them.
+// Start starts the worker as a new incarnation that hosts no ranks. It recovers no state, because the weights were only
+// in memory. The optimizer's moments are on disk, but are useless without the weights.
 func (w *worker) Start(env nodes.Env) {
 	w.links, w.life, w.stores = map[nodes.ID]*link{}, env.Rand().Uint64()>>16, PerRack(env.Topology(), 1)
 	for _, id := range Workers(env.Topology()) {
@@ -99,8 +99,8 @@ func (w *worker) Wake(env nodes.Env, timer string) {
 	w.settle(env)
 }
 
-// settle delivers all queued pieces to this worker's ranks. It then sends the checkpoint chunks that are due, and starts
-// the next computation.
+// settle delivers all queued messages to this worker's ranks. It then sends the checkpoint chunks that are due, and
+// starts the next computation.
 func (w *worker) settle(env nodes.Env) {
 	for i := 0; i < len(w.queue); i++ { // a delivery may append to the queue
 		if r := w.rank(w.queue[i].To); r != nil {

@@ -25,7 +25,7 @@ type Part int
 // Parts is the number of parts. Parts 0 and 1 are the halves of the first stage, and 2 and 3 those of the last stage.
 const Parts = 4
 
-// Of returns the part of a rank.
+// Of returns the part of the model that the given rank computes.
 func Of(rank int) Part { return Part(rank % Parts) }
 
 // Last reports whether p belongs to the last stage rather than the first.
@@ -45,8 +45,8 @@ func (p Part) Size() int {
 	return enter + embed
 }
 
-// Kept returns the range of the weights that p owns, and thus updates. The other weights are embeddings that the tied
-// part owns.
+// Kept returns the index range of the weights that p owns. Only the owner updates a weight. The remaining weights of p
+// are shared embeddings, which p.Tied() owns.
 func (p Part) Kept() (from, to int) {
 	if p.Last() {
 		return first14, embed + leave
@@ -60,8 +60,8 @@ func (p Part) Keeps() int {
 	return to - from
 }
 
-// Rest returns the range of p's weights that the tied part owns. there is their offset among the tied part's own
-// weights.
+// Rest returns the index range [from, to) of the shared embeddings that p uses but p.Tied() owns. The third result is
+// the offset of those embeddings within the weights that p.Tied() owns.
 func (p Part) Rest() (from, to, there int) {
 	if p.Last() {
 		return 0, first14, enter
@@ -85,7 +85,8 @@ func Initial(seed uint64) (kept [Parts][]float64) {
 	return kept
 }
 
-// Whole returns the full weight vector of p, assembled from the weights that p and its tied part own.
+// Whole returns the full weight vector of p. It combines the weights that p owns with the shared embeddings that
+// p.Tied() owns. The argument holds the weights that each part owns.
 func (p Part) Whole(kept [Parts][]float64) []float64 {
 	w := make([]float64, p.Size())
 	from, _ := p.Kept()
@@ -95,8 +96,8 @@ func (p Part) Whole(kept [Parts][]float64) []float64 {
 	return w
 }
 
-// Read is the forward pass of one half of the first stage. The results of both halves add up to the hidden values before
-// the ReLU.
+// Read computes the forward pass of one half of the first pipeline stage. The sum of the results of both halves is the
+// hidden layer before the ReLU.
 func Read(w []float64, t *Text) []float64 {
 	matrix, letters := w[:enter], w[enter:]
 	sums := make([]float64, len(t.Next)*Hidden)
@@ -120,7 +121,8 @@ type Guess struct {
 	Scores []float64 // this half's share of the score of each letter, at each position
 }
 
-// Write is the forward pass of one half of the last stage. a and b are the results of Read in both halves.
+// Write computes the forward pass of one half of the last pipeline stage. The slices a and b are the results of [Read]
+// for the two halves of the first stage.
 func Write(w, a, b []float64) *Guess {
 	letters, matrix := w[:embed], w[embed:]
 	n := len(a) / Hidden
@@ -143,9 +145,10 @@ func Write(w, a, b []float64) *Guess {
 	return g
 }
 
-// Learn is the backward pass of one half of the last stage. It adds to gradient, and returns this half's gradient of the
-// hidden values and the text's total loss. others holds the other half's scores, and next the correct letters. The
-// gradients are divided by letters, the number of letters in the whole step.
+// Learn computes the backward pass of one half of the last pipeline stage, and adds the result to the gradient slice.
+// It returns this half's gradient for the hidden layer, and the text's total loss. The last three arguments are the
+// scores of the other half, the correct letters, and the number of letters in the whole training step. The gradients
+// are divided by that number.
 func (g *Guess) Learn(w, gradient, others []float64, next []uint8, letters int) (back []float64, loss float64) {
 	embedded, matrix := w[:embed], w[embed:]
 	back = make([]float64, len(g.hidden))
@@ -179,8 +182,8 @@ func (g *Guess) Learn(w, gradient, others []float64, next []uint8, letters int) 
 	return back, loss
 }
 
-// Return is the backward pass of one half of the first stage. It adds to gradient. a and b are the results of Learn in
-// both halves.
+// Return computes the backward pass of one half of the first pipeline stage, and adds the result to the gradient slice.
+// The slices a and b are the results of [Guess.Learn] for the two halves of the last stage.
 func Return(w, gradient []float64, t *Text, a, b []float64) {
 	matrix, letters := w[:enter], w[enter:]
 	var back [Hidden]float64

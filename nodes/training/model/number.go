@@ -50,8 +50,8 @@ func ln(x float64) float64 {
 	return float64(2*y*sum) + float64(float64(e)*math.Ln2)
 }
 
-// chances sets p to the softmax of the sum of both halves' scores, a and b. It returns the cross-entropy loss for the
-// correct letter, came.
+// chances sets p to softmax(a+b), where a and b are the scores from the two halves of the last stage. It returns the
+// cross-entropy loss. The last argument is the correct letter.
 func chances(p *[Letters]float64, a, b []float64, came uint8) (loss float64) {
 	top := math.Inf(-1)
 	for c := range p {

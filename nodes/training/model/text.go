@@ -21,7 +21,8 @@ const (
 	PerEpoch = Samples / PerStep // the number of steps in an epoch
 )
 
-// A Text is a sequence of letters to predict (Next), each with the letters that precede it (Seen).
+// A Text is a sequence of training examples. Next[i] is a letter to predict, and Seen[i] holds the letters that precede
+// it.
 type Text struct {
 	Seen [][Seen]uint8
 	Next []uint8
