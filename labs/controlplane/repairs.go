@@ -131,9 +131,9 @@ func (f *facts) hears(machine string, at time.Duration) bool {
 	})
 }
 
-// mayHearOld reports whether the controllers may have received a stale report from a machine that was down. The first
-// argument is the time at which the machine went down. The stale report must have arrived in the interval
-// at-noticed..at. A stale report has two possible sources. A clogged link may deliver a report late. A restarted
+// mayHearOld reports whether the controllers may have recently received a stale report from a machine that is down. The
+// parameter then is the time at which the machine went down. A report is recent if it arrived in the interval
+// [at - noticed, at]. A stale report has two possible sources. A clogged link may deliver a report late. A restarted
 // controller may accept a late duplicate, because it has forgotten the machine's serial numbers.
 func (f *facts) mayHearOld(then, at time.Duration) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {

@@ -10,8 +10,11 @@ import (
 	"faultlab/nodes/training"
 )
 
-// ownJob judges G9. It checks that request ids and job names correspond one to one, that each status is consistent with
-// its job, and that a job's last checkpoint never goes back.
+// ownJob judges guarantee G9. It checks that:
+//   - request ids and job names correspond one to one;
+//   - a status request is not rejected if it was sent after its job was accepted;
+//   - each status is consistent with itself and with its job's number of steps;
+//   - the step of a job's latest checkpoint never decreases.
 func ownJob(h *history.History) history.Result {
 	jobs, names, accepted := map[string]training.Submit{}, map[string]string{}, map[string]time.Duration{}
 	for i := range h.Ops {

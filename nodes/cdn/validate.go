@@ -8,8 +8,9 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// validate implements [replicated.Design.Validate]. Only a publish has a limit on the object's name, so every stored
-// object can be read and purged.
+// validate implements [replicated.Design.Validate]. It returns a rejection if a field of a Publish, Purge or Get exceeds
+// its length limit, and nil otherwise. The length of the object's name is checked only in a Publish, so that a stored
+// object can be read and purged even if its name exceeds the limit.
 func validate(_ *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Publish:

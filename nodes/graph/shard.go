@@ -50,8 +50,9 @@ type Vertex struct {
 	Back    []Edge `json:"back"`
 }
 
-// An Edge is an edge with its lifetime. Born is the timestamp of its creation, and Died is the timestamp of its
-// removal. For an incoming edge, max(Born, Died) is the timestamp of the last applied update.
+// An Edge is an edge with its lifetime. For an outgoing edge, Born is the timestamp of its creation, and Died is the
+// timestamp of its removal. An incoming edge records only the last applied update: a link sets Born to the update's
+// timestamp and clears Died, and a removal sets both fields to the update's timestamp.
 type Edge struct {
 	_      struct{} `cbor:",toarray"`
 	Vertex int      `json:"vertex"`

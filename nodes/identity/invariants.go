@@ -137,8 +137,8 @@ func (s *state) checkPublished() {
 	}
 }
 
-// checkHeard panics if the server is about to judge a token, but has never fetched the ended sessions of the user's
-// organisation.
+// checkHeard panics if the server is about to validate a token, but has never fetched the list of ended sessions from
+// the user's organisation. The check is skipped if a known bug is enabled.
 func (s *server) checkHeard(c Claims) {
 	if s.bug == "" && s.trusts[c.home()].version == 0 {
 		panic("identity: a server judged a token before it had fetched the ended sessions of " + c.home())

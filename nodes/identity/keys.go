@@ -36,8 +36,8 @@ type JWK struct {
 	X5c []string `json:"x5c,omitempty" doc:"The certificate of a SAML key."`
 }
 
-// newKey returns a group's signing key with the given number. dice is the Ed25519 seed, 32 secret random bytes. SAMLOrg
-// ignores it, and uses a pregenerated RSA key.
+// newKey returns the signing key with the given number for the group org. dice is the Ed25519 seed, 32 secret random
+// bytes. If org is SAMLOrg, newKey ignores dice and returns a pregenerated RSA key.
 func newKey(org string, number int, dice []byte) key {
 	if org == SAMLOrg {
 		k := rsaKeys()[number%len(rsaKeys())]

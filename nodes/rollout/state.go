@@ -61,7 +61,8 @@ func newState(bug string, regions []string) *state {
 	return s
 }
 
-// Do applies a request, and emits a Changed event if it created a new entry.
+// Do applies a request and returns the reply. It emits a Changed event if the request incremented [Picture.Entry], the
+// number of changes to the rollout state.
 func (s *state) Do(env nodes.Env, request any) any {
 	before := s.Entry
 	c := Changed{What: strings.TrimPrefix(fmt.Sprintf("%T", request), "rollout.")}
