@@ -13,7 +13,7 @@ func TestActionFailsOnViolationAfterUnsupportedCall(t *testing.T) {
 	job = withInputs(job, "lab", "unique-ids", "bin", "./node.pl", "for", "", "flags", flags+setSignal)
 	f.run(job...).expect(red, "seeds 1 to 2: fail", "caveat: the simulator does not support", "--on process\n")
 
-	job = withInputs(job, "flags", flags+setLease)
+	job = withInputs(job, "flags", flags+setLease, "fail-on-unknown", "false") // so that only the doubt fails the job
 	f.run(job...).expect(red, "seeds 1 to 2: unknown", "2 with a doubted failure", "have a doubted failure")
 	followUp := step{Run: `expect() { status=0; lab "${@:2}" || status=$?; [ $status = $1 ]; }
 		expect 2 run unique-ids --bin ./node.pl ` + flags + setLease + `
