@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/excerpt"
 	"faultlab/internal/stops"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -55,7 +56,7 @@ func (run *Run) withDoubt(g Guarantee, r history.Result) history.Result {
 		return r
 	}
 	safety, evident := g.Safety(), run.evidentAt(Judged{g, r})
-	r.Reason += run.killedStopBefore(evident)
+	r.Reason = excerpt.AddClause(r.Reason, run.killedStopBefore(evident))
 	doubt := run.doubt(func(c nodes.UnsupportedCall) bool {
 		if safety {
 			return c.Critical && c.At <= evident

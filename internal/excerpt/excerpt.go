@@ -34,6 +34,18 @@ func Reword(reason string, change func(string) string) string {
 	return change(reason)
 }
 
+// AddClause adds a clause that starts with "; " to the end of a reason, but before the clause that quotes output.
+func AddClause(reason, clause string) string {
+	at := -1
+	if m := quotation.FindStringSubmatch(reason); m != nil {
+		at = strings.LastIndex(m[1], "; ")
+	}
+	if at < 0 {
+		return reason + clause
+	}
+	return reason[:at] + clause + reason[at:]
+}
+
 // Split separates a reason into its own words and the lines that [Output] or [Stderr] quoted. It restores the line ends
 // and the indentation of a Python traceback. If the reason quotes fewer than two lines, text is the whole reason.
 func Split(reason string) (text, output string) {

@@ -2,6 +2,18 @@ package excerpt
 
 import "testing"
 
+func TestAddedClauseStaysOutOfQuotedOutput(t *testing.T) {
+	output := Output([]string{"a; b", "c"})
+	for reason, want := range map[string]string{
+		"lost; late":        "lost; late; killed",
+		"exited; " + output: "exited; killed; " + output,
+	} {
+		if got := AddClause(reason, "; killed"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestSplitRestoresQuotedLines(t *testing.T) {
 	traceback := []string{"Traceback:", `File "a.py", line 2`, "m[7]", "~^^^", "KeyError: 7"}
 	for _, c := range []struct{ reason, text, output string }{
