@@ -73,11 +73,12 @@ func Find(files map[string]map[string]fs.FileMode) (commands []Command, notes []
 	for _, name := range slices.Sorted(maps.Keys(services)) {
 		commands = append(commands, Command{name, services[name]})
 	}
-	// A first command may start the load in a service's main process. If no template starts a load, the services must.
-	loaded := Templates(with(commands, First, Parallel, Serial, Singleton, Anytime))
+	// If no template has a driver, the load comes from a service's main process, which a first command may start.
+	// Otherwise only the templates with drivers take turns, so that a saved seed keeps its template.
+	loaded := Templates(with(commands, Parallel, Serial, Singleton, Anytime))
 	for _, template := range Templates(commands) {
 		if len(loaded) > 0 && !slices.Contains(loaded, template) {
-			notes = append(notes, "the template "+template+" is ignored, because it has only finally and eventually commands")
+			notes = append(notes, fmt.Sprintf("the template %s is ignored, because it has no driver and no anytime command", template))
 			commands = slices.DeleteFunc(commands, func(c Command) bool { return c.Template() == template })
 		}
 	}

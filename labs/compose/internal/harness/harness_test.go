@@ -55,9 +55,9 @@ func TestTheOnlyCommandOfAHarnessRunsWhateverItsPrefix(t *testing.T) {
 			t.Errorf("%s: the lineup is %+v, and the notes are %q", prefix, l, notes)
 		}
 	}
-	commands, _ := Find(map[string]map[string]fs.FileMode{"client": {"t/first_a": 0o755, "u/anytime_a": 0o755}})
-	if len(commands) != 2 {
-		t.Errorf("beside another template, the commands are %v", commands)
+	commands, notes := Find(map[string]map[string]fs.FileMode{"client": {"t/first_a": 0o755, "u/anytime_a": 0o755}})
+	if len(commands) != 1 || len(notes) != 1 {
+		t.Errorf("beside a template with a load, the commands are %v, and the notes are %q", commands, notes)
 	}
 }
 
