@@ -48,10 +48,14 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 	named := isHarness(workload)
 	switch {
 	case o.Manual || o.Interactive || len(o.Command) > 0:
+		// A Go test, a person or a command after -- drives the system.
 		return nil, "", nil
 	case !named && (workload != "" || len(settings.Client.Command) > 0):
+		// The user has chosen another workload, or has written a client.
 		return nil, "", nil
 	}
+	// A simulated Go service has no image, and so no test commands. If all services are such programs, no file can show
+	// that the project is a harness, so the user must say so.
 	onlyGo := false
 	if s.file.Simulated {
 		if err := s.planMachines(ctx); err != nil {
@@ -74,12 +78,16 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 		service := s.file.Project.Services[name]
 		return service.Build != nil || lacksImage(service)
 	}
+	// Listing the files would build the images, which printing a plan must not do.
 	if o.PlanOnly && !s.file.Simulated && slices.ContainsFunc(s.file.Project.ServiceNames(), builds) {
 		o.Note("no image is built, so the plan may target services with test commands; list those in x-lab.spare")
 		return h, "", nil
 	}
+	// Pull images only for a project that is known to be a harness. Otherwise a file that merely lacks its workload would
+	// wait for a download before it gets its error.
 	files, unseen, err := s.listHarnessFiles(ctx, named)
 	commands, notes := harness.Find(files)
+	// Test commands prove that the project is a harness. The images that were not pulled may have further commands.
 	if len(commands) > 0 && len(unseen) > 0 {
 		files, _, err = s.listHarnessFiles(ctx, true)
 		named = true
@@ -90,14 +98,18 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 	}
 	switch {
 	case err != nil && (named || isStartError(err) || ctx.Err() != nil):
+		// The error is fatal if the user wants a harness, if the project could not start anyway, or after an
+		// interruption.
 		return nil, "", invalidStart(err)
 	case err != nil:
+		// The search was only a guess, so the missing workload remains the main error.
 		return nil, "; lab could not look for the test commands of an Antithesis harness: " + err.Error(), nil
 	case len(commands) == 0 && !named && len(unseen) > 0:
 		return nil, "; for an Antithesis harness whose images are not pulled yet, give --workload " + harnessWorkload, nil
 	case len(commands) == 0 && !named:
 		return nil, "; no image has test commands in " + harness.Root + ", so an Antithesis harness needs --workload " + harnessWorkload, nil
 	}
+	// A named harness may have no commands here, because its services may create them at start-up.
 	s.spareClients(commands)
 	h.Commands = s.placeCommands(commands)
 	if len(commands) > 0 && len(h.Commands) == 0 {

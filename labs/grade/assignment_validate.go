@@ -47,12 +47,14 @@ func (a *Assignment) fill() error {
 	if !slices.Contains([]string{"", "ext4", "strict"}, a.DiskModel) {
 		return fmt.Errorf("disk-model: unknown model %q: use ext4 or strict", a.DiskModel)
 	}
+	// A task inherits the budget, the time and the seeds, unless it overrides them.
 	if a.Budget == 0 {
 		a.Budget = defaultBudget
 	}
 	if a.Time == 0 {
 		a.Time = defaultTime
 	}
+	// An assignment with only secret seeds gets no public ones.
 	if len(a.Seeds.Public) == 0 && a.Seeds.Secret == 0 {
 		a.Seeds.Public = []uint64{1, 2, 3}
 	}
@@ -75,6 +77,8 @@ func (a *Assignment) fill() error {
 	case (len(a.Tasks) > 0) == (a.Hunt != nil):
 		return errors.New("an assignment must have either tasks or a hunt, but not both")
 	}
+	// A hunt runs the design's own nodes under the student's plan. Refuse the fields about a submitted program, so that a
+	// teacher does not rely on a field without effect.
 	if a.Hunt != nil {
 		if len(a.Build) > 0 {
 			return errors.New("build: a hunt builds nothing, because students submit a fault plan; remove the field")
@@ -104,6 +108,7 @@ func (a *Assignment) fill() error {
 		if b.Time == 0 {
 			b.Time = buildTime
 		}
+		// Only the syntax matters here. A malformed pattern would otherwise match no submission, without an error.
 		if _, err := filepath.Match(b.When, ""); err != nil {
 			return fmt.Errorf("build %d: when: %s is not a valid file name pattern", i+1, b.When)
 		}
@@ -119,6 +124,7 @@ func (a *Assignment) fill() error {
 		}
 		sum += t.Points.Sum()
 	}
+	// A single task may have no points, as when only the search or clean uses its violations.
 	if sum == 0 {
 		return errors.New("no task has points")
 	}
@@ -127,6 +133,7 @@ func (a *Assignment) fill() error {
 			return fmt.Errorf("search: %w", err)
 		}
 	}
+	// Clean may be nil.
 	return a.Clean.check(a.Tasks)
 }
 
