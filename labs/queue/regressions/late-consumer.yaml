@@ -3,5 +3,6 @@
 format: 1
 lab: queue
 promise: Q19 bounded-retention
-run: {seed: 1, seeds: 2, actions: none, time: 5s, set: "clock-step=1s,shard-records=16"}
+run: {seed: 1, seeds: 3, actions: none, time: 5s, set: "clock-step=1s,shard-records=16"}
 faults: []
+measured: {hits: 20, runs: 20, plan: 0babc4d4}
