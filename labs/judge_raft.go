@@ -288,6 +288,15 @@ func Succeeded(h *history.History, within time.Duration) history.Result {
 	return soften.Check(h, func(h *history.History) history.Result { return succeeded(h, within) })
 }
 
+// crashesAtStart reports whether a fault crashed its nodes when it started. A full or failing disk stops a node only at its
+// next fsync, and the history does not record that time. An idle leader may even outlast the fault.
+func crashesAtStart(w history.Window) bool {
+	if form := nodes.DamageForm(w.Form); w.Kind == "disk" && (form == nodes.Full || form == nodes.FailedFsync) {
+		return false
+	}
+	return w.Took && slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind)
+}
+
 func succeeded(h *history.History, within time.Duration) (result history.Result) {
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
@@ -295,7 +304,7 @@ func succeeded(h *history.History, within time.Duration) (result history.Result)
 	judged := 0
 	for i, w := range h.Windows {
 		deadline := soften.Deadline(h, w.Surely().Start, within)
-		if !w.Took || !slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind) {
+		if !crashesAtStart(w) {
 			continue
 		}
 		alone := len(w.Down) == 1 && deadline < h.End

@@ -60,6 +60,11 @@ func TestCrashedLeaderMustBeReplaced(t *testing.T) {
 	kill := func(node string) history.Window {
 		return history.Window{Kind: "kill", Took: true, Down: []string{node}, Start: 10 * time.Second, End: 11 * time.Second}
 	}
+	disk := func(form string) []history.Window {
+		w := kill("a1")
+		w.Kind, w.Form = "disk", form
+		return []history.Window{w}
+	}
 	for _, c := range []struct {
 		name    string
 		windows []history.Window
@@ -68,6 +73,9 @@ func TestCrashedLeaderMustBeReplaced(t *testing.T) {
 	}{
 		{"in time", []history.Window{kill("a1")}, 11 * time.Second, history.Pass},
 		{"late", []history.Window{kill("a1")}, 15 * time.Second, history.Fail},
+		{"late after a corruption", disk("bit-flip"), 15 * time.Second, history.Fail},
+		{"the leader may have outlasted a failing disk", disk("failed-fsync"), 15 * time.Second, history.NotJudged},
+		{"the leader may have outlasted a full disk", disk("full"), 15 * time.Second, history.NotJudged},
 		{"a follower died", []history.Window{kill("a3")}, 15 * time.Second, history.NotJudged},
 		{"links were cut too", []history.Window{kill("a1"), {Kind: "partition", Took: true, Start: 12 * time.Second, End: 14 * time.Second}}, 15 * time.Second, history.NotJudged},
 		{"a disk was lost before", []history.Window{{Kind: "wipe", Took: true, Start: time.Second, End: 2 * time.Second}, kill("a1")}, 15 * time.Second, history.NotJudged},

@@ -162,6 +162,7 @@ func TestNamedFaultsFailNoCorrectDesign(t *testing.T) {
 			{"queue", "disk:slow:delay=20s", "sim", 1, 40, 15 * time.Second},
 			{"multi-master", "partition:region:every=10ms", "sim", 1, 100, 6 * time.Second},
 			{"multi-master", "disk:slow:hard=1000", "sim", 668834395, 40, 40 * time.Second},
+			{"multi-master", "disk:failed-fsync:for=10ms", "sim", 3869540935, 2, 15 * time.Second},
 			{"queue", "none", "sim", 1, 2, 10 * time.Second},
 			{"settlement", "kill", "sim", 4, 40, 6 * time.Second},
 		}
