@@ -49,7 +49,7 @@ func TestMisbehavingGuestIsReportedWithCause(t *testing.T) {
 		{"exits", "exited unexpectedly with status 3; a node is expected to run until it is killed; its last lines on standard error: I have had enough"},
 		{"panics", "exited unexpectedly with status 2; a node is expected to run until it is killed; its last lines on standard error: panic: assignment to entry in nil map"},
 		{"reads no more", "stopped reading: for 5s it has left lines unread on standard input; a node must read its input promptly"},
-		{"looks around", "its last lines on standard error: passwd: open /etc/passwd: No such file or directory environment: 0"},
+		{"looks around", "its last lines on standard error: passwd: open /etc/passwd: No such file or directory environment: [HOME=/]"},
 	} {
 		t.Run(tc.does, func(t *testing.T) {
 			t.Parallel()

@@ -69,7 +69,7 @@ func (n *node) process(yield func(struct{}) bool) {
 		return
 	}
 	ctx := n.w.memory.with(context.WithValue(context.Background(), nodeKey{}, n), &n.denied)
-	config := wazero.NewModuleConfig().WithName("").WithStartFunctions().WithArgs(n.w.args...).
+	config := wazero.NewModuleConfig().WithName("").WithStartFunctions().WithArgs(n.w.args...).WithEnv("HOME", "/").
 		WithStdin(input{n}).WithStdout(output{n.write}).WithStderr(output{n.logStderr}).
 		WithRandSource(randomSource{n}).
 		WithNanotime(func() int64 { return int64(n.elapsed()) }, 1).

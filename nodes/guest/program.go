@@ -1,7 +1,7 @@
 // Package guest runs external programs, compiled to WebAssembly (WASI preview 1), as nodes of the simulator. Like a node of
 // package process, a program exchanges JSON lines on its standard input and output. Its time, randomness and disk come from a
-// [nodes.Env], so all faults apply to it and runs are deterministic. It has no network, no environment variables and no access
-// to other files.
+// [nodes.Env], so all faults apply to it and runs are deterministic. It has no network and no access to other files. Its only
+// environment variable is HOME, the root of its disk.
 //
 // Computation takes no simulated time. A program that never waits is stopped, and memory beyond a limit is denied.
 package guest

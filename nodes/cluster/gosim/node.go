@@ -34,7 +34,7 @@ func StartNodes(spec nodes.Spec) (*NodeCluster, error) {
 
 // StartNodesWithin is like [StartNodes] followed by [Cluster.Within], but ctx also ends the start of the programs.
 func StartNodesWithin(ctx context.Context, spec nodes.Spec) (*NodeCluster, error) {
-	program := Program{Path: spec.Program[0], Args: append([]string{"node"}, spec.Program[1:]...)}
+	program := Program{Path: spec.Program[0], Args: append([]string{"node"}, spec.Program[1:]...), Env: []string{"HOME=" + nodeFolder}}
 	return startNodes(ctx, spec, program, nil)
 }
 

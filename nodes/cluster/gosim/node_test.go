@@ -154,3 +154,9 @@ func TestUnsupportedCallOfNodeIsLoggedWithoutEvent(t *testing.T) {
 		t.Errorf("events and replies: %s", got)
 	}
 }
+
+func TestTheHomeOfANodeIsItsWorkingDirectory(t *testing.T) {
+	c := startNode(t, "finds its home")
+	c.observed.must(c.request(1))
+	c.observed.expect("n1", nodeFolder+" <nil>")
+}

@@ -105,7 +105,7 @@ func main() {
 		time.Sleep(time.Hour)
 	case "looks around":
 		_, err := os.ReadFile("/etc/passwd")
-		env := len(os.Environ())
+		env := os.Environ()
 		fmt.Fprintln(os.Stderr, "passwd:", err, "environment:", env)
 		os.Exit(0)
 	}

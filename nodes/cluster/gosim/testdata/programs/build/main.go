@@ -87,6 +87,8 @@ func handle(scenario string, m message) {
 		time.Sleep(time.Hour)
 	case "calls ptrace":
 		log.Print(syscall.PtraceAttach(1))
+	case "finds its home":
+		log.Println(os.UserHomeDir())
 	case "saves":
 		f, err := os.OpenFile("state", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
 		if err == nil {
