@@ -1,4 +1,4 @@
-# Publishes the files of make package as a release when a tag such as v1.3.0 is pushed.
+# Publishes the files of make package as a release when a tag such as v1.4.0 is pushed.
 name: release
 
 on:

@@ -108,7 +108,7 @@ func (r *regressionRun) flags(name string, overrides map[string]string) (f runFl
 			return f, usage.Errorf("run: a file cannot grant host access; give --%s to lab regress", hostAccessFlag)
 		}
 		if flag == "bug" {
-			value = r.CurrentBug(value, versionAndCommit())
+			value = r.CurrentBug(value)
 		}
 		if _, overruled := overrides[flag]; !overruled || flag == "set" { // a value of --set replaces only its own name
 			err = cmp.Or(err, f.Parse(flag, value))
