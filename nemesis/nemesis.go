@@ -83,8 +83,9 @@ type Fault struct {
 	// change places in the fault. "actor=n1" stands for the node of the last cue, and "same" repeats the last exchange.
 	Assume string `json:"assume,omitempty"`
 
-	// UntilExit extends a graceful stop beyond For until the process has exited, or its grace period has ended. The later
-	// faults and the end of the fault phase wait meanwhile. A generated stop has it, unless its spec has a duration.
+	// UntilExit extends a graceful stop beyond For until the process has exited, or its grace period has ended. A rolling
+	// restart also waits until each target is ready, for at most 10 s after its boot. The later faults and the end of the
+	// fault phase wait meanwhile. A generated stop has it, unless its spec has a duration.
 	UntilExit bool `json:"until_exit,omitempty"`
 
 	// Thin reduces the load while the fault is active, except around the start and the end of any fault.
