@@ -154,7 +154,8 @@ func (f *runFlags) options(lab labs.Lab) (labs.Options, error) {
 		return o, usage.Errorf("--nodes %d: %w", f.Nodes, err)
 	}
 	if _, known := lab.System.Bug(f.Bug); !known && f.Bug != "" {
-		return o, usage.Errorf("lab %s: %s", lab.Name, usage.Unknown("bug", f.Bug, bugNames(lab)))
+		unknown := usage.UnknownListed("bug", f.Bug, bugNames(lab), "lab list bugs "+lab.Name)
+		return o, usage.Errorf("lab %s: %s", lab.Name, unknown)
 	}
 	if f.keep != "" && !slices.Contains(keepModes, f.keep) {
 		return o, usage.Errorf("%s", usage.Unknown("--keep", f.keep, keepModes))

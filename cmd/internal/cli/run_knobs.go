@@ -103,8 +103,8 @@ func unknownKnob(lab labs.Lab, typed, name string) string {
 	if near := usage.Nearest(name, names); near != "" {
 		similar = []string{near}
 	}
-	if len(similar) == 0 {
-		return usage.Unknown("knob", typed, names)
+	if len(similar) == 0 || len(similar) > usage.NearestNames {
+		return usage.UnknownListed("knob", typed, names, "lab list "+lab.Name+" --verbose")
 	}
 	return "unknown knob " + strconv.Quote(typed) + ": did you mean " + strings.Join(similar, "=VALUE or ") + "=VALUE?"
 }

@@ -2,6 +2,7 @@ package usage
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"faultlab/internal/spelling"
@@ -11,9 +12,29 @@ import (
 // correction.
 const namesBesideGuess = 12
 
+// NearestNames is the number of similar names that an error message picks from a long list.
+const NearestNames = 3
+
 // Unknown returns the message for a name that does not exist. It suggests a similar name, lists all names, or both.
 func Unknown(what, name string, names []string) string {
 	return unknown(what, name, suggest(what, name, names), names)
+}
+
+// UnknownListed is like [Unknown] for names that the command list prints. It replaces a long list of choices with the
+// nearest names and that command.
+func UnknownListed(what, name string, names []string, list string) string {
+	if len(names) <= namesBesideGuess || Suggests(what, name, names) {
+		return Unknown(what, name, names)
+	}
+	typed := strings.ToLower(name)
+	distance := func(other string) int {
+		if strings.Contains(other, typed) || strings.Contains(typed, other) {
+			return 0
+		}
+		return spelling.Distance(typed, other)
+	}
+	nearest := slices.SortedStableFunc(slices.Values(names), func(a, b string) int { return distance(a) - distance(b) })
+	return fmt.Sprintf("unknown %s %q (nearest: %s); see %s", what, name, strings.Join(nearest[:NearestNames], ", "), list)
 }
 
 // UnknownFaultKind is like [Unknown] for a command that accepts kinds of faults without their forms.

@@ -21,6 +21,19 @@ func TestAnUnknownNameGetsASuggestionOrTheChoices(t *testing.T) {
 	}
 }
 
+func TestALongListOfChoicesIsReplacedByTheNearestNamesAndACommand(t *testing.T) {
+	const many = "aaaaa bbbbb ccccc ddddd eeeee fffff ggggg hhhhh iiiii jjjjj black early-ack ack-before-sync"
+	for _, c := range []struct{ name, choices, want string }{
+		{"ACK-", many, `unknown bug "ACK-" (nearest: ack-before-sync, black, aaaaa); see lab list bugs`},
+		{"early-akc", many, `unknown bug "early-akc": did you mean early-ack?`},
+		{"ack", "stale lost", `unknown bug "ack" (choices: stale, lost)`},
+	} {
+		if got := UnknownListed("bug", c.name, strings.Fields(c.choices), "lab list bugs"); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
+
 func TestAnErrorKeepsItsCauseAndNamesThePathOnce(t *testing.T) {
 	err := Errorf("cannot read x: %w", Cause(&fs.PathError{Op: "open", Path: "x", Err: fs.ErrNotExist}))
 	if err.Error() != "cannot read x: file does not exist" || !errors.Is(err, fs.ErrNotExist) {
