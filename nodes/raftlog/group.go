@@ -57,7 +57,7 @@ type Group struct {
 
 	refused bool // an append was rejected since the timer last fired; see pretend
 
-	standby  *standby  `inspect:"-"` // not nil while the member waits; see Config.Waits
+	standby  *standby  `inspect:"-"` // not nil while the member waits; see Config.Founding
 	draft    *draft    `inspect:"-"`
 	download *download `inspect:"-"`
 

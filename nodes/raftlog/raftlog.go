@@ -34,6 +34,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/founding"
 )
 
 // ErrorPrefix starts the text of an error from a proposal or a membership change. A checker uses it to find such an
@@ -72,8 +73,9 @@ type Config struct {
 	// then apply entries up to a tick later, and an entry needs half as many messages.
 	LazyCommit bool
 
-	// Waits makes a member with an empty log wait for [Group.Found] or [Group.Rejoin], unless the boot is New or Replaced.
-	Waits bool
+	// Founding lets package replicated decide whether a member with an empty log is new or has lost its disk. Other
+	// callers leave it nil, and the member then follows [nodes.Env.Boot].
+	Founding *founding.Control
 
 	// NoJitter enables a bug: candidates wait exactly the election timeout instead of a random time, so they split the
 	// vote repeatedly. The masters of YugabyteDB 1.1.9 had this bug.
@@ -141,6 +143,9 @@ func (l *Logs) Add(cfg Config, m Machine) *Group {
 		panic("raftlog: group " + cfg.Name + " already exists, or its Config lacks Tick, Election or Voters")
 	}
 	g := &Group{cfg: cfg, machine: m, logs: l, timer: timerPrefix + cfg.Name}
+	if cfg.Founding != nil {
+		g.bind(cfg.Founding)
+	}
 	l.groups = append(l.groups, g)
 	l.named[cfg.Name] = g
 	return g

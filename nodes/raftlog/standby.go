@@ -1,6 +1,9 @@
 package raftlog
 
-import "faultlab/nodes"
+import (
+	"faultlab/nodes"
+	"faultlab/nodes/internal/founding"
+)
 
 // A standby is the state of a member with an empty log whose owner has not yet decided whether the member is new or has
 // lost its disk. Such a member writes nothing and sends nothing.
@@ -20,31 +23,28 @@ func (s *standby) keep(from nodes.ID, r Raft) {
 	}
 }
 
-// Waiting reports whether this member waits for [Group.Found] or [Group.Rejoin].
-func (g *Group) Waiting() bool { return g.standby != nil }
-
-// IgnoredLeader returns the last leader that sent a message to this member while it waits, or "".
-func (g *Group) IgnoredLeader() nodes.ID {
-	if g.standby == nil {
-		return ""
+// bind sets the functions of c, which package founding documents.
+func (g *Group) bind(c *founding.Control) {
+	c.Waiting = func() bool { return g.standby != nil }
+	c.IgnoredLeader = func() nodes.ID {
+		if g.standby == nil {
+			return ""
+		}
+		return g.standby.leader
 	}
-	return g.standby.leader
+	c.Started = func() bool { return g.hard.Term > foundingTerm || returned(g.id) }
+	c.Found = func(env nodes.Env) {
+		g.found(env, true)
+		g.endStandby(env)
+	}
+	c.Rejoin = func(env nodes.Env) {
+		g.rejoin(env)
+		g.endStandby(env)
+	}
 }
 
-// Started reports whether this member has seen an election, or has lost a log that may have recorded one.
-func (g *Group) Started() bool { return g.hard.Term > foundingTerm || returned(g.id) }
-
-// Found makes a waiting member an initial member. No earlier member on this node may have voted or acknowledged an entry.
-func (g *Group) Found(env nodes.Env) {
-	g.found(env, true)
-	g.endStandby(env)
-}
-
-// Rejoin makes a waiting member rejoin its group as a learner, with a new Raft id.
-func (g *Group) Rejoin(env nodes.Env) {
-	g.rejoin(env)
-	g.endStandby(env)
-}
+// waits reports whether the member's owner decides how a member with an empty log starts.
+func (c *Config) waits() bool { return c.Founding != nil && c.Founding.Waits }
 
 func (g *Group) endStandby(env nodes.Env) {
 	s := g.standby

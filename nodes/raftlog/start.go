@@ -24,7 +24,7 @@ func (g *Group) start(env nodes.Env) (sync bool) {
 		return false
 	case err != errFresh, boot == nodes.Replaced && !g.cfg.Reformats:
 		g.rejoin(env)
-	case g.cfg.Waits && boot != nodes.New && !g.cfg.Reformats:
+	case g.cfg.waits() && boot != nodes.New && !g.cfg.Reformats:
 		g.standby = new(standby)
 		g.load(env, base{id: g.logs.peers.first(env.ID())}, nil, nil)
 		return false

@@ -2,6 +2,7 @@ package replicated
 
 import (
 	"faultlab/nodes"
+	"faultlab/nodes/internal/founding"
 	"faultlab/nodes/raftlog"
 )
 
@@ -17,7 +18,8 @@ type member struct {
 	lead     *Lead
 	firstLed uint64 // the first term that this member led since a restart; 0 in the first boot
 
-	foundingRounds int `inspect:"-"` // rounds of the roll call in which enough voters had answered to found the group
+	founding       founding.Control `inspect:"-"`
+	foundingRounds int              `inspect:"-"` // rounds of the roll call in which enough voters had answered to found the group
 
 	digests  requestDigests          `inspect:"-"`
 	compared [comparisons]comparison `inspect:"-"`

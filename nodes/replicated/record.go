@@ -96,7 +96,7 @@ func (r *recorder) noteStarted(groups ...string) {
 // cluster, so that it can start again with other values after its peers have refused it.
 func (n *Node) saveRecord(env nodes.Env) {
 	r := &n.record
-	entered := slices.ContainsFunc(n.members, func(m *member) bool { return !m.log.Waiting() })
+	entered := slices.ContainsFunc(n.members, func(m *member) bool { return !m.founding.Waiting() })
 	inCluster := r.stored || entered || len(r.Started) > 0 || env.Boot() == nodes.New
 	if !r.dirty || !inCluster {
 		return

@@ -84,7 +84,7 @@ func (n *Node) startRoll(env nodes.Env) {
 
 // waiting reports whether a member waits for the roll call.
 func (n *Node) waiting() bool {
-	return slices.ContainsFunc(n.members, func(m *member) bool { return m.log.Waiting() })
+	return slices.ContainsFunc(n.members, func(m *member) bool { return m.founding.Waiting() })
 }
 
 // callRoll runs one round. It calls the nodes that have not answered, and the voters of the groups that are not known to
@@ -93,7 +93,7 @@ func (n *Node) waiting() bool {
 func (n *Node) callRoll(env nodes.Env) {
 	n.roll.rounds++
 	for _, m := range n.members {
-		if m.log.Waiting() && n.hasFounders(env, m) {
+		if m.founding.Waiting() && n.hasFounders(env, m) {
 			m.foundingRounds++
 		}
 	}
@@ -117,7 +117,7 @@ func (n *Node) callRoll(env nodes.Env) {
 // ownCall brings the node's record up to date, and returns it as a call.
 func (n *Node) ownCall(env nodes.Env) rollCall {
 	for _, m := range n.members {
-		if m.log.Started() {
+		if m.founding.Started() {
 			n.record.noteStarted(m.Name)
 		}
 	}
@@ -215,9 +215,9 @@ func (n *Node) hearRoll(env nodes.Env, from nodes.ID, call rollCall) (agrees boo
 // rejoin makes the waiting members of the started groups rejoin as learners. witness is the node that knew of the start.
 func (n *Node) rejoin(env nodes.Env, witness nodes.ID, started []string) {
 	for _, m := range n.members {
-		if m.log.Waiting() && slices.Contains(started, m.Name) {
+		if m.founding.Waiting() && slices.Contains(started, m.Name) {
 			env.Logf("%s: this node has no log, but %s knows that the group has started; rejoining as a learner", m.Name, witness)
-			m.log.Rejoin(env)
+			m.founding.Rejoin(env)
 		}
 	}
 }
@@ -238,17 +238,17 @@ func (n *Node) hasFounders(env nodes.Env, m *member) bool {
 func (n *Node) found(env nodes.Env) {
 	complete := len(n.roll.answered) == len(n.nodes)-1
 	for _, m := range n.members {
-		switch leader := m.log.IgnoredLeader(); {
-		case !m.log.Waiting():
+		switch leader := m.founding.IgnoredLeader(); {
+		case !m.founding.Waiting():
 		case complete:
-			m.log.Found(env)
+			m.founding.Found(env)
 		case m.foundingRounds <= foundingRounds:
 		case slices.Contains(n.record.Started, m.Name): // the start may predate this boot, and a silent node may have seen it
 			n.rejoin(env, "another node", []string{m.Name})
 		case leader != "" && !n.roll.answered[leader]: // the group has started, and only the answer that says so is missing
 			n.rejoin(env, leader, []string{m.Name})
 		default:
-			m.log.Found(env)
+			m.founding.Found(env)
 		}
 	}
 }

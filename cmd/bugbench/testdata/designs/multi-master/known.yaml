@@ -50,11 +50,11 @@
   flags: --time 16s --rate 40
   edits:
     - file: nodes/raftlog/start.go
-      old: "case g.cfg.Waits &&"
+      old: "case g.cfg.waits() &&"
       new: |-
         case mistake("empty-disk"):
           g.found(env, boot != nodes.Restart)
-        case g.cfg.Waits &&
+        case g.cfg.waits() &&
 - name: usage-not-loaded
   about: A snapshot or a move loses the sessions' fingerprints, so a reused number gets another transaction's reply.
   plan: plans/known-moves.yaml
