@@ -39,7 +39,7 @@ type SumsAt struct {
 // Sums is the reply to SumsAt.
 type Sums struct {
 	Sums    []SumAt   `json:"sums"`
-	Fetched []Records `json:"fetched,omitempty"`
+	Fetched []Records `json:"fetched,omitempty"` // the records that SumsAt.Fetch requested
 }
 
 // A SumAt is the checksum of a shard at an offset, if There is set. First is the first offset that retention has kept.
