@@ -110,6 +110,16 @@ func lastCall(ops []*history.Op, before time.Duration) time.Duration {
 	return 0
 }
 
+// listIn returns the list of a key, which it adds if necessary. The caller can append to the list without a second lookup.
+func listIn[K comparable, T any](lists map[K]*[]T, key K) *[]T {
+	list := lists[key]
+	if list == nil {
+		list = new([]T)
+		lists[key] = list
+	}
+	return list
+}
+
 type dueRequest struct {
 	*history.Op
 	done     bool
@@ -125,10 +135,11 @@ func (p Progress) Check(h *history.History) (result history.Result) {
 	p.Deadline = cmp.Or(p.Deadline, time.Second)
 	reach, despiteLoss := p.Reachability(h), p.reachability(h, lightLossPerMille)
 	obstacles, lowLoss := p.obstacles(), p.lowLoss()
-	var sustained []dueRequest
-	categories := map[category][]dueRequest{}
+	sustained := make([]dueRequest, 0, len(h.Ops))
+	due := make([]dueRequest, 0, len(h.Ops))
+	categories := map[category]*[]int32{} // positions in due
 	samples := history.Samples{What: p.Requests + " were due", Minimum: 20}
-	successes := map[route][]*history.Op{}
+	successes := map[route]*[]*history.Op{}
 	var done int
 	var judged, judgedUntil time.Duration
 	for i := range h.Ops {
@@ -145,10 +156,10 @@ func (p Progress) Check(h *history.History) (result history.Result) {
 		request := dueRequest{Op: op, done: p.Done(h, op)}
 		kind, from := p.Kind(h, op), op.Call
 		for _, g := range groups {
-			key := route{kind, op.Node, g.Name}
-			from = min(from, max(op.Call-p.Settle, lastCall(successes[key], op.Call)))
+			earlier := listIn(successes, route{kind, op.Node, g.Name})
+			from = min(from, max(op.Call-p.Settle, lastCall(*earlier, op.Call)))
 			if request.done && op.Outcome == history.OK {
-				successes[key] = append(successes[key], op)
+				*earlier = append(*earlier, op)
 			}
 		}
 		if !reach.Reaches(op, groups, from, deadline) {
@@ -157,12 +168,16 @@ func (p Progress) Check(h *history.History) (result history.Result) {
 			}
 			request.lossy, request.lossless = true, despiteLoss.lossless(from, deadline)
 		}
-		add := func(c category) { categories[c] = append(categories[c], request) }
+		add := func(c category) {
+			positions := listIn(categories, c)
+			*positions = append(*positions, int32(len(due)))
+		}
 		add(category{kind: kind})
 		add(category{kind: kind, region: op.Region})
 		for _, g := range groups {
 			add(category{kind: kind, group: g.Name})
 		}
+		due = append(due, request)
 		if tally.Request(op, lowLoss, request.lossy) || tally.Exempts(h, op, p.Conflicts) {
 			continue
 		}
@@ -176,10 +191,15 @@ func (p Progress) Check(h *history.History) (result history.Result) {
 	}
 
 	var found history.Result
+	var requests []dueRequest
 	for _, c := range slices.SortedFunc(maps.Keys(categories), func(a, b category) int { return cmp.Compare(a.String(), b.String()) }) {
-		lossy := p.judgeLossy(c, categories[c])
-		due := slices.DeleteFunc(categories[c], func(r dueRequest) bool { return r.lossy })
-		found = found.Or(p.judge(c, due)).Or(lossy)
+		requests = requests[:0]
+		for _, i := range *categories[c] {
+			requests = append(requests, due[i])
+		}
+		lossy := p.judgeLossy(c, requests)
+		requests = slices.DeleteFunc(requests, func(r dueRequest) bool { return r.lossy })
+		found = found.Or(p.judge(c, requests)).Or(lossy)
 	}
 	found = found.Or(p.judgeSustained(sustained))
 	faulty := reach.faultTime(0, h.End)
