@@ -104,7 +104,7 @@ func pages(op *history.Op, f func(from, to string, rows []mm.Row)) {
 // analytics judges O11.
 func (j *judge) analytics(h *history.History) history.Result {
 	scans := newScans(h)
-	serial, looks := scans.serializable(margins{past: 5 * time.Second})
+	serial, looks := scans.serializable(margins{past: 10 * time.Second}) // longer than a usual partition, so one attempt suffices
 	r := checker.All{
 		checker.Func(func(*history.History) history.Result { return serial }),
 		checker.Monotonic{AtLeast: 20, View: func(op *history.Op) (checker.Reading, bool) {

@@ -36,9 +36,10 @@ func (j *judge) caused(h *history.History) history.Result {
 // causes holds the facts of a history that can explain an abort.
 type causes struct {
 	*judge
-	h      *history.History
-	moves  map[string][]movement
-	stores map[string][]store // by key, without those of aborted transactions
+	h        *history.History
+	moves    map[string][]movement
+	stores   map[string][]store       // by key, without those of aborted transactions
+	sessions map[string][]*history.Op // the transactions of each session
 }
 
 // A store is a step that sets the integer of a key, if its transaction commits.
@@ -48,10 +49,15 @@ type store struct {
 }
 
 func (j *judge) causesIn(h *history.History) causes {
-	c := causes{j, h, movements(h), map[string][]store{}}
+	c := causes{j, h, movements(h), map[string][]store{}, map[string][]*history.Op{}}
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		for _, s := range steps(op) {
+		t, is := op.In.(mm.Txn)
+		if !is {
+			continue
+		}
+		c.sessions[t.Session] = append(c.sessions[t.Session], op)
+		for _, s := range t.Ops {
 			if (s.F == mm.Write || s.F == mm.CAS) && op.Outcome != history.Failed {
 				c.stores[s.Key] = append(c.stores[s.Key], store{op, s.Value})
 			}
@@ -130,17 +136,16 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 		}
 	case mm.CauseStaleSession:
 		t := op.In.(mm.Txn)
-		if !slices.ContainsFunc(c.h.Ops, func(o history.Op) bool {
-			later, is := o.In.(mm.Txn)
-			return is && later.Session == t.Session && later.Number > t.Number && o.Call < op.Return
+		if !slices.ContainsFunc(c.sessions[t.Session], func(o *history.Op) bool {
+			return o.Call < op.Return && o.In.(mm.Txn).Number > t.Number
 		}) {
 			return "its session had submitted no later transaction"
 		}
 	case mm.CauseReused:
 		t := op.In.(mm.Txn)
-		if !slices.ContainsFunc(c.h.Ops, func(o history.Op) bool {
-			other, _ := o.In.(mm.Txn)
-			return other.Session == t.Session && other.Number == t.Number && !slices.Equal(other.Ops, t.Ops)
+		if !slices.ContainsFunc(c.sessions[t.Session], func(o *history.Op) bool {
+			other := o.In.(mm.Txn)
+			return other.Number == t.Number && !slices.Equal(other.Ops, t.Ops)
 		}) {
 			return "no other transaction had its session and number"
 		}

@@ -236,6 +236,7 @@ func (s *scans) sameAtWatermark() history.Result {
 		op   int
 	}
 	open := map[uint64]map[int]sight{} // by watermark and list, until the last scan at the watermark
+	var spare map[int]sight
 	twice := 0
 	for i := range s.h.Ops {
 		op := &s.h.Ops[i]
@@ -245,7 +246,9 @@ func (s *scans) sameAtWatermark() history.Result {
 		}
 		sights := open[mark]
 		if sights == nil {
-			sights = make(map[int]sight, 8*pageSize)
+			if sights, spare = spare, nil; sights == nil {
+				sights = make(map[int]sight, 8*pageSize)
+			}
 			open[mark] = sights
 		}
 		for at, list := range s.seen(op, 0) {
@@ -261,6 +264,8 @@ func (s *scans) sameAtWatermark() history.Result {
 		}
 		if i >= s.snapshots[mark].last {
 			delete(open, mark)
+			clear(sights)
+			spare = sights
 		}
 	}
 	return history.Passed("%s of a list at the same snapshot returned the same values",

@@ -132,6 +132,8 @@ func cellView(op *history.Op) []linear.Op {
 			}
 		}
 	}
+	var firstSteps []linear.CellStep // most parts have one step, so these share two arrays
+	var firstResults []linear.CellResult
 	for i, step := range steps(op) {
 		if kind := kindOf(step.Key); kind == accountKind || kind == rowKind || kind == memoryKind {
 			continue
@@ -139,7 +141,11 @@ func cellView(op *history.Op) []linear.Op {
 		at := slices.IndexFunc(parts, func(in linear.CellIn) bool { return in.Key == step.Key })
 		if at < 0 {
 			at = len(parts)
-			parts, outs = append(parts, linear.CellIn{Key: step.Key}), append(outs, nil)
+			if most := len(steps(op)) - i; at == 0 {
+				firstSteps, firstResults = make([]linear.CellStep, most), make([]linear.CellResult, most)
+			}
+			parts = append(parts, linear.CellIn{Key: step.Key, Steps: firstSteps[at : at : at+1]})
+			outs = append(outs, firstResults[at:at:at+1])
 		}
 		var do linear.CellStep
 		var saw linear.CellResult
