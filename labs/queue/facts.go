@@ -139,7 +139,8 @@ type report struct {
 // A judge holds the state that the checks of one run share.
 type judge struct {
 	bounds
-	groups []replicated.Group
+	groups  []replicated.Group
+	quorums []standard.Group // the same groups, as [judge.needs] returns them
 
 	mu    sync.Mutex
 	found *facts
@@ -150,6 +151,7 @@ func newJudge(t nodes.Topology) *judge {
 	j := &judge{bounds: newBounds(t)}
 	for _, g := range q.NewLayout(t).Groups {
 		j.groups = append(j.groups, replicated.Group{Name: g.Name, Voters: g.Voters})
+		j.quorums = append(j.quorums, standard.Group{Name: "Raft group " + g.Name, Members: g.Voters})
 	}
 	return j
 }

@@ -70,11 +70,12 @@ type content struct {
 
 func contentOf(r q.Record) content { return content{r.Producer, r.Number, r.Value} }
 
-// sentBy returns the records of a send, or nil for another operation.
-func sentBy(op *history.Op) (all []content) {
+// sentBy returns the records of a send, or none for another operation.
+func sentBy(op *history.Op) []content {
 	in, _ := op.In.(q.Send)
+	all := make([]content, len(in.Values))
 	for k, v := range in.Values {
-		all = append(all, content{in.Producer, in.Number + uint64(k), v})
+		all[k] = content{in.Producer, in.Number + uint64(k), v}
 	}
 	return all
 }
@@ -175,7 +176,7 @@ type appendList struct {
 
 // newAppendList returns the appends of the acknowledged sends.
 func newAppendList(h *history.History, replies []*history.Op, logOf func(q.Send, q.Shard) string) *appendList {
-	l := &appendList{logOf, make(map[content]*history.Op, len(h.Ops)), map[q.Shard]map[uint64]content{}, nil}
+	l := &appendList{logOf, make(map[content]*history.Op, len(h.Ops)), map[q.Shard]map[uint64]content{}, make([]linear.Op, 0, len(replies))}
 	for i := len(h.Ops) - 1; i >= 0; i-- {
 		for _, c := range sentBy(&h.Ops[i]) {
 			l.firstSent[c] = &h.Ops[i]

@@ -80,14 +80,17 @@ func (j *judge) needs(h *history.History, op *history.Op) []standard.Group {
 	if !f.knows(op.Region, home, op.Call) || !f.knows(serving, home, op.Call) || isSend(op) && f.awaitsThaw(op) {
 		regions = append(regions, q.Directory)
 	}
-	var groups []standard.Group
-	for _, g := range j.groups {
+	groups := make([]standard.Group, 0, len(regions)*q.GroupsPerRegion+1)
+	for i, g := range j.groups {
 		if slices.Contains(regions, g.Name[:1]) {
-			groups = append(groups, standard.Group{Name: "Raft group " + g.Name, Members: g.Voters})
+			groups = append(groups, j.quorums[i])
 		}
 	}
+	if len(groups) == 0 {
+		return nil
+	}
 	// One stuck shard must not hide among the others, so each range also forms a category.
-	if keys := rangeOf(op.In); keys != "" && len(groups) > 0 {
+	if keys := rangeOf(op.In); keys != "" {
 		groups = append(groups, standard.Group{Name: "range " + keys + " in region " + serving, Members: groups[0].Members})
 	}
 	return groups

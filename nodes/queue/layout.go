@@ -1,7 +1,7 @@
 package queue
 
 import (
-	"fmt"
+	"encoding/hex"
 	"strconv"
 	"strings"
 
@@ -82,7 +82,7 @@ const firstSize = 1 << 16 / GroupsPerRegion
 
 // First returns the initial shards of a keyspace. The shard at index i is in group i+1.
 func First(home string) []Shard {
-	var all []Shard
+	all := make([]Shard, 0, GroupsPerRegion)
 	for i := range GroupsPerRegion {
 		all = append(all, Shard{span{home, uint16(i * firstSize), uint16((i+1)*firstSize - 1)}.String(), 1})
 	}
@@ -98,7 +98,13 @@ type span struct {
 	from, to uint16
 }
 
-func (s span) String() string { return fmt.Sprintf("%s/%04x-%04x", s.home, s.from, s.to) }
+func (s span) String() string {
+	var text [10]byte
+	text[0], text[5] = '/', '-'
+	hex.Encode(text[1:], []byte{byte(s.from >> 8), byte(s.from)})
+	hex.Encode(text[6:], []byte{byte(s.to >> 8), byte(s.to)})
+	return s.home + string(text[:])
+}
 
 func (s span) size() int { return int(s.to) - int(s.from) + 1 }
 

@@ -16,8 +16,9 @@ type line struct {
 	startsSend  bool   `inspect:"-"` // it is known to be the first of its send; this only affects the size of transfers
 }
 
-// chunkLines is the number of lines in each chunk of a lineLog, except the first and the last.
-const chunkLines = 1024
+// chunkLines is the number of lines in each chunk of a lineLog, except the first and the last. Dropping lines copies up to
+// one chunk.
+const chunkLines = 256
 
 // A lineLog is a list of lines. It stores them in chunks, so that it grows and shrinks without copying the list.
 type lineLog struct {

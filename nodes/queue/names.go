@@ -17,8 +17,9 @@ type nameSet struct {
 	prefixes []string // in order of arrival
 	size     uint64
 
-	version                uint64 `inspect:"-"` // as in a producerTable
-	prefixBytes, intervals int    `inspect:"-"`
+	version                uint64  `inspect:"-"` // as in a producerTable
+	prefixBytes, intervals int     `inspect:"-"`
+	latest                 *family `inspect:"-"` // of the last name that was added; the next name usually has the same prefix
 }
 
 type namedFamily struct {
@@ -52,6 +53,9 @@ func (s *nameSet) family(prefix string) *family {
 	if s.families == nil {
 		return nil
 	}
+	if s.latest != nil && s.latest.prefix == prefix {
+		return s.latest
+	}
 	found, _ := s.families.Get(namedFamily{key: prefix})
 	return found.value
 }
@@ -71,11 +75,13 @@ func (s *nameSet) add(name string) bool {
 		f = &family{prefix: strings.Clone(prefix), version: s.version} // the name may keep a whole log entry in memory
 		s.addFamily(f)
 	case f.numbers.has(number):
+		s.latest = f
 		return false
 	case f.version != s.version:
 		f = &family{f.prefix, slices.Clone(f.numbers), s.version}
 		s.families.ReplaceOrInsert(namedFamily{f.prefix, f})
 	}
+	s.latest = f
 	s.intervals -= len(f.numbers)
 	f.numbers = f.numbers.add(number)
 	s.intervals += len(f.numbers)

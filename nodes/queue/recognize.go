@@ -4,7 +4,8 @@ package queue
 
 // recognize adds the lines from..to-1 to the deduplication state in producers.
 func (s *shard) recognize(producers *producerTable, from, to int) {
-	if to-from > chunkLines {
+	const many = 1024 // lines, which are worth grouping by producer
+	if to-from > many {
 		for _, h := range s.histories(from, to, nil) {
 			s.enterHistory(s.activate(producers, h.producer), h)
 		}
