@@ -1,6 +1,7 @@
 package storestages
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -91,22 +92,23 @@ func (w *workload) readOnlyCheck(ranges []string) finalCheck {
 	return func(c *labs.Client) any { return w.submit(c, steps) }
 }
 
-// abortCheck appends to the first range, and has an expect step that fails in the last. It resends a transaction whose
-// outcome is unknown, because no later read would show that outcome.
+// abortCheck has an append and an expect step that holds in the first range, and an expect step that fails in the last.
+// It resends a transaction whose outcome is unknown, because no later read would show that outcome.
 func (w *workload) abortCheck(ranges []string) finalCheck {
 	written, empty := w.unusedKey(ranges[0]), w.unusedKey(ranges[len(ranges)-1])
 	var t Txn
 	return func(c *labs.Client) any {
 		if s := w.byID[t.id()]; s == nil || s.refused {
-			t = w.submit(c, []Op{w.appendTo(written), {F: stepRead, Key: empty}, {F: stepExpect, Key: empty, Length: 1}})
+			t = w.submit(c, []Op{
+				w.appendTo(written), {F: stepExpect, Key: written, Length: 1}, {F: stepExpect, Key: empty, Length: 1},
+			})
 		}
 		return t
 	}
 }
 
-// unusedKey returns a key beyond the window of a range, so that a final check conflicts with no other. It advances the
-// window.
+// unusedKey returns a new key far beyond the window of a range, so that a final check conflicts with no other.
 func (w *workload) unusedKey(name string) string {
-	w.used[name] += txnsPerKey
-	return keyName(name, w.used[name]/txnsPerKey+w.mix.sharedKeys+privateKeys)
+	w.unused++
+	return fmt.Sprintf("%s/%d", name, 1<<32+w.unused)
 }

@@ -72,6 +72,8 @@ func TestSafetyGuaranteesJudgeSmallHistories(t *testing.T) {
 		wrote       = committed(nil)
 		seven       = []int64{7}
 		guarded     = numbered(3, read("A/1"), expect("A/1", 1), add("A/1", 8))
+		lone        = func(n int) Txn { return numbered(3, expect("A/1", n), add("B/1", 8)) }
+		both, after = committed(nil, nil), numbered(4, read("B/1"))
 		stale       = wire.Error{Code: wire.Precondition}
 		refused     = wire.Error{Code: wire.Unavailable}
 	)
@@ -105,6 +107,20 @@ func TestSafetyGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"an unknown append explains an abort", [][2]any{
 			{write, wrote}, {numbered(2, add("A/1", 9)), nil}, {guarded, TxnAborted{}}, {numbered(4, read("A/1")), committed([]int64{7, 9})},
 		}, ""},
+		{"a lone expect step holds", [][2]any{{write, wrote}, {look, committed(seven)}, {lone(1), both}, {after, committed([]int64{8})}}, ""},
+		{"a lone expect step is too long", [][2]any{{write, wrote}, {look, committed(seven)}, {lone(2), both}, {after, committed([]int64{8})}}, "S5"},
+		{"a lone expect step is too short", [][2]any{
+			{numbered(1, add("A/1", 6), add("A/1", 7), read("A/1")), committed(nil, nil, []int64{6, 7})}, {lone(1), both}, {after, committed([]int64{8})},
+		}, "S5"},
+		{"a failed expect step commits without a reply", [][2]any{{lone(1), nil}, {after, committed([]int64{8})}}, "S5"},
+		{"a failed expect step gets no reply", [][2]any{{lone(1), nil}, {after, committed(nil)}}, ""},
+		{"a later read shows that an expect step failed", [][2]any{
+			{write, nil}, {lone(1), both}, {after, committed([]int64{8})}, {numbered(5, read("A/1")), committed(nil)},
+		}, "S5"},
+		{"an earlier read shows that an expect step held", [][2]any{{write, nil}, {look, committed(seven)}, {lone(1), TxnAborted{}}}, "S5"},
+		{"one of two expect steps explains an abort", [][2]any{
+			{write, wrote}, {look, committed(seven)}, {numbered(3, expect("A/1", 1), expect("B/1", 1), add("B/1", 8)), TxnAborted{}},
+		}, ""},
 		{"an abort without an expect step", [][2]any{{write, TxnAborted{}}}, "S5"},
 	} {
 		s := sound()
@@ -118,6 +134,38 @@ func TestSafetyGuaranteesJudgeSmallHistories(t *testing.T) {
 			}
 			if got := judge(g.ID, s); got.Verdict != want {
 				t.Errorf("%s: %s is %v (%s), want %v", test.name, g.ID, got.Verdict, got.Reason, want)
+			}
+		}
+	}
+}
+
+// TestConcurrentExpectStepsMustFitOneOrder starts with one element in each of A/1 and B/1. One transaction appends 3 and
+// another appends 4, at the same time. Both commit.
+func TestConcurrentExpectStepsMustFitOneOrder(t *testing.T) {
+	for _, test := range []struct {
+		name        string
+		three, four []Op
+		a, b        []int64
+		violates    string
+	}{
+		{"write skew", []Op{expect("B/1", 1), add("A/1", 3)}, []Op{expect("A/1", 1), add("B/1", 4)}, []int64{1, 3}, []int64{2, 4}, "S1"},
+		{"each sees the other", []Op{expect("B/1", 2), add("A/1", 3)}, []Op{expect("A/1", 2), add("B/1", 4)}, []int64{1, 3}, []int64{2, 4}, "S1"},
+		{"one sees the other", []Op{expect("B/1", 1), add("A/1", 3)}, []Op{expect("A/1", 2), add("B/1", 4)}, []int64{1, 3}, []int64{2, 4}, ""},
+		{"a lost update", []Op{expect("A/1", 1), add("A/1", 3)}, []Op{expect("A/1", 1), add("A/1", 4)}, []int64{1, 3, 4}, []int64{2}, "S5"},
+		{"two updates", []Op{add("A/1", 3), expect("A/1", 2)}, []Op{expect("A/1", 2), add("A/1", 4)}, []int64{1, 3, 4}, []int64{2}, ""},
+	} {
+		for _, reply := range []any{committed(nil, nil), nil} {
+			s := sound()
+			s.call(numbered(1, add("A/1", 1), add("B/1", 2)), committed(nil, nil))
+			start := s.End
+			s.call(numbered(2, test.three...), committed(nil, nil))
+			s.End = start
+			s.call(numbered(3, test.four...), reply).Client = "c2"
+			s.call(numbered(4, read("A/1"), read("B/1")), committed(test.a, test.b))
+			for _, g := range safety() {
+				if got := judge(g.ID, s); (got.Verdict == history.Fail) != (g.ID == test.violates) {
+					t.Errorf("%s, with the reply %v: %s is %v (%s)", test.name, reply, g.ID, got.Verdict, got.Reason)
+				}
 			}
 		}
 	}

@@ -19,7 +19,7 @@ const (
 // Txn requests a transaction.
 type Txn struct {
 	Session string `json:"session" doc:"The client session. Together with number, it identifies the transaction."`
-	Number  int    `json:"number" doc:"The number of the transaction in its session. Numbers start at 1 and increase."`
+	Number  int    `json:"number" doc:"The number of the transaction in its session. Numbers start at 1 and increase, possibly with gaps."`
 	Ops     []Op   `json:"ops" doc:"The steps, in order. There is at least one."`
 }
 
@@ -27,7 +27,7 @@ type Txn struct {
 type Op struct {
 	F      string `json:"f" enum:"r,append,expect" doc:"The kind of step: r reads the key's list, append adds value to its end, and expect aborts the transaction unless the list has exactly length elements."`
 	Key    string `json:"key" doc:"A range name, a slash and a number, such as A/7. Every key starts with an empty list."`
-	Value  int64  `json:"value,omitempty" doc:"The integer to append, 1 or more. Only append steps have this field, and they always have it."`
+	Value  int64  `json:"value,omitempty" doc:"The integer to append, from 1 to 2^53-1. Only append steps have this field, and they always have it."`
 	Length int    `json:"length,omitempty" doc:"The expected length, 1 or more. Only expect steps have this field, and they always have it."`
 }
 
@@ -100,6 +100,16 @@ func (t Txn) id() txnID { return txnID{t.Session, t.Number} }
 
 func (t Txn) appends() bool {
 	return slices.ContainsFunc(t.Ops, func(step Op) bool { return step.F == stepAppend })
+}
+
+// appendsTo counts the steps that append to a key.
+func appendsTo(key string, steps []Op) (n int) {
+	for _, step := range steps {
+		if step.F == stepAppend && step.Key == key {
+			n++
+		}
+	}
+	return n
 }
 
 // ranges returns the sorted names of the ranges that t touches.

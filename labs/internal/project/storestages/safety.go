@@ -1,7 +1,6 @@
 package storestages
 
 import (
-	"fmt"
 	"slices"
 
 	"faultlab/checker"
@@ -17,7 +16,7 @@ func safety() []labs.Guarantee {
 	return []labs.Guarantee{{
 		ID: "S1", Name: "strictly-serializable", Class: labs.ClassSafety,
 		Statement: "Transactions appear to execute one at a time, each at some moment between its first request and its first answer.",
-		Checker:   onLists(func(t *checker.Transactions) checker.Checker { return checker.Isolation{Of: t} }),
+		Checker:   checker.Func(checkIsolation),
 	}, {
 		ID: "S2", Name: "durable", Class: labs.ClassSafety,
 		Statement: "Every acknowledged append is in its list at the end of the run.",
@@ -102,6 +101,23 @@ func view(op *history.Op) (ops []txn.Op, ok bool) {
 	return ops, true
 }
 
+// checkIsolation judges strict serializability. An expect step of a committed transaction counts as a read.
+func checkIsolation(h *history.History) history.Result {
+	h = merged(h)
+	lists, inferred := listsOf(h), map[int]bool{}
+	withExpects := func(op *history.Op) ([]txn.Op, bool) {
+		reads := lists.impliedReads(op)
+		inferred[op.Index] = len(reads) > 0
+		ops, _ := view(op)
+		return append(reads, ops...), true
+	}
+	r := checker.Isolation{Of: &checker.Transactions{View: withExpects}}.Check(h)
+	if r.Verdict == history.Fail && slices.ContainsFunc(r.Ops, func(i int) bool { return inferred[i] }) {
+		r.Reason += "; an expect step counts as a read of the list at the expected length"
+	}
+	return r
+}
+
 // checkResends judges the replies to transactions that were sent more than once, and the use of error 22.
 func checkResends(h *history.History) history.Result {
 	answers := map[txnID]*history.Op{}
@@ -153,65 +169,4 @@ func sameAnswer(t Txn, a, b any) bool {
 		}
 	}
 	return true
-}
-
-// checkExpectations judges the expect steps. The workload puts a read of the same key directly before each of them.
-func checkExpectations(h *history.History) history.Result {
-	h = merged(h)
-	held, aborted := 0, 0
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		steps := op.In.(Txn).Ops
-		switch {
-		case op.Outcome == history.OK:
-			for j, step := range steps {
-				if step.F != stepExpect {
-					continue
-				}
-				held++
-				if n := len(op.Out.(TxnOK).Results[j-1].List); n != step.Length {
-					return history.Refuted([]int{op.Index}, "operation %d committed, although it expected %s in %s and had just read %d",
-						op.Index, judging.Count(step.Length, "element"), step.Key, n)
-				}
-			}
-		case isAnswer(op):
-			aborted++
-			if why := mustCommit(h, op); why != "" {
-				return history.Refuted([]int{op.Index}, "operation %d was answered with txn_aborted, but %s", op.Index, why)
-			}
-		}
-	}
-	r := history.Passed("%s held in committed transactions, and a failed expect step can explain %s",
-		judging.Count(held, "expect step"), judging.Count(aborted, "abort"))
-	return judging.Enough(r, held+aborted, 10, "transactions with an expect step were answered")
-}
-
-// mustCommit returns why none of the "expect" steps of op can have failed, or "" if one may have failed. h must be a
-// result of [merged].
-func mustCommit(h *history.History, op *history.Op) string {
-	why := "it has no expect step"
-	steps := op.In.(Txn).Ops
-	for i, step := range steps {
-		if step.F != stepExpect {
-			continue
-		}
-		least := appendsTo(step.Key, steps[:i])
-		most := least
-		for j := range h.Ops {
-			other := &h.Ops[j]
-			if other.Outcome == history.Failed || other.Call > op.Return {
-				continue
-			}
-			n := appendsTo(step.Key, other.In.(Txn).Ops)
-			if most += n; other.Before(op) {
-				least += n
-			}
-		}
-		if least != step.Length || most != step.Length {
-			return ""
-		}
-		why = fmt.Sprintf("the acknowledged appends and the transaction's own appends "+
-			"gave %s exactly the %s that it expected", step.Key, judging.Count(step.Length, "element"))
-	}
-	return why
 }

@@ -87,9 +87,10 @@ func (p placement) needs(op *history.Op) []string {
 // unfounded returns a test for the refusals that nothing in the history explains.
 func unfounded(h *history.History) func(*history.Op) bool {
 	m, explained := merged(h), map[txnID]bool{}
+	lists := listsOf(m)
 	for i := range m.Ops {
 		if op := &m.Ops[i]; isAnswer(op) && op.Outcome != history.OK {
-			explained[op.In.(Txn).id()] = mustCommit(m, op) == ""
+			explained[op.In.(Txn).id()] = lists.mustCommit(op) == ""
 		}
 	}
 	return func(op *history.Op) bool {

@@ -29,13 +29,13 @@ type mix struct {
 // key, which only single-range transactions use, and then becomes a shared key. So a node cannot tell the two by name.
 const (
 	privateKeys = 3
+	retiredKeys = 12
 	txnsPerKey  = 12 // transactions on a range before its window advances by one key
 )
 
 const (
-	txnsPerSession = 8
+	txnsPerSession = 8  // on average
 	resendPercent  = 15 // of the requests
-	expectPercent  = 20 // of the transactions that append
 
 	moveEvery = 3 * time.Second
 	moveRetry = 500 * time.Millisecond
@@ -48,14 +48,15 @@ const (
 type submission struct {
 	txn      Txn
 	answered bool // a reply was txn_ok or txn_aborted
-	refused  bool // a reply was a definite error, so it is not sent again
+	refused  bool // a reply was a definite error, so it is seldom sent again
 }
 
 // A clientState is the state of one client.
 type clientState struct {
-	sent   int           // new transactions, over all its sessions
-	check  finalCheck    // in the final phase: the check that is not served yet, or nil
-	giveUp time.Duration // when it stops trying that check
+	session int           // the number of sessions that it has finished
+	number  int           // of the latest transaction in its current session; 0 before the first
+	check   finalCheck    // in the final phase: the check that is not served yet, or nil
+	giveUp  time.Duration // when it stops trying that check
 }
 
 type workload struct {
@@ -63,11 +64,13 @@ type workload struct {
 	mix     mix
 	clients map[nodes.ID]*clientState
 
-	value   int64           // the last value that was generated
+	values  int64           // the number of values that were generated
+	visible map[int64]bool  // by value: its append was acknowledged, or a read returned it
 	used    map[string]int  // transactions, by range
-	lengths map[string]int  // acknowledged appends, by key; it has every key that was used
+	lengths map[string]int  // visible values, by key; it has every key that was used
 	stalled map[string]bool // by key: its latest request was not served
 	keys    []string        // in the order of first use
+	unused  int64           // the number of keys that unusedKey has returned
 	checks  []finalCheck    // those that no client has started; nil before the final phase
 
 	submissions []*submission
@@ -82,7 +85,8 @@ type workload struct {
 func newWorkload(cluster project.Cluster, m mix) *workload {
 	return &workload{
 		cluster: cluster, mix: m, clients: map[nodes.ID]*clientState{}, used: map[string]int{}, lengths: map[string]int{},
-		stalled: map[string]bool{}, byID: map[txnID]*submission{}, epoch: 1, moveDue: moveEvery,
+		visible: map[int64]bool{}, stalled: map[string]bool{}, byID: map[txnID]*submission{},
+		epoch: 1, moveDue: moveEvery,
 	}
 }
 
@@ -113,7 +117,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		}
 		fallthrough
 	default:
-		body = w.submit(c, w.steps(c.Contender()))
+		body = w.submit(c, w.steps(c))
 	}
 	return labs.Request{Body: body, To: []nodes.ID{project.Home(c)}}, body != nil
 }
@@ -136,14 +140,29 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 		for _, step := range in.Ops {
 			w.stalled[step.Key] = !served(op)
 		}
+		if reply, ok := op.Out.(TxnOK); ok && len(reply.Results) == len(in.Ops) {
+			w.learnLengths(in.Ops, reply.Results)
+		}
 		s := w.byID[in.id()]
 		if s == nil || s.answered {
 			return
 		}
 		s.answered = isAnswer(op)
 		s.refused = s.refused || !s.answered && op.Outcome == history.Failed
-		for _, step := range in.Ops {
-			if step.F == stepAppend && op.Outcome == history.OK {
+	}
+}
+
+// learnLengths counts the values that a committed transaction appended or read. Reads show the appends whose replies
+// were lost.
+func (w *workload) learnLengths(steps []Op, results []Result) {
+	for i, step := range steps {
+		values := results[i].List
+		if step.F == stepAppend {
+			values = []int64{step.Value}
+		}
+		for _, value := range values {
+			if !w.visible[value] {
+				w.visible[value] = true
 				w.lengths[step.Key]++
 			}
 		}
@@ -172,12 +191,14 @@ func (w *workload) resend(r *rand.Rand) any {
 		return nil
 	}
 	s := w.submissions[r.IntN(len(w.submissions))] // its session has probably moved on
+	if r.IntN(4) == 0 {
+		return s.txn
+	}
 	fits := []func(*submission) bool{
-		func(other *submission) bool { return other == s },
 		func(other *submission) bool { return other.txn.Session == s.txn.Session },
 		func(other *submission) bool { return !other.answered },
 		func(*submission) bool { return true },
-	}[r.IntN(4)]
+	}[r.IntN(3)]
 	for _, latest := range slices.Backward(w.submissions) {
 		if !latest.refused && fits(latest) {
 			return latest.txn
@@ -189,8 +210,8 @@ func (w *workload) resend(r *rand.Rand) any {
 // submit returns the client's next transaction.
 func (w *workload) submit(c *labs.Client, steps []Op) Txn {
 	state := w.clients[c.ID]
-	t := Txn{Session: fmt.Sprintf("%s-%d", c.ID, state.sent/txnsPerSession+1), Number: state.sent%txnsPerSession + 1, Ops: steps}
-	state.sent++
+	state.advance(c.Rand)
+	t := Txn{Session: sessionName(c.ID, state.session), Number: state.number, Ops: steps}
 	if t.appends() {
 		s := &submission{txn: t}
 		w.submissions, w.byID[t.id()] = append(w.submissions, s), s
@@ -198,36 +219,24 @@ func (w *workload) submit(c *labs.Client, steps []Op) Txn {
 	return t
 }
 
-// steps generates a transaction.
-func (w *workload) steps(c *labs.Client) []Op {
-	r := c.Rand
-	windows := w.windows(c)
-	readOnly := r.IntN(4) == 0
-	var steps []Op
-	for i := range len(windows) + r.IntN(3) {
-		keys := windows[i%len(windows)]
-		key := keys[r.IntN(len(keys))]
-		if _, known := w.lengths[key]; !known {
-			w.lengths[key], w.keys = 0, append(w.keys, key)
-		}
-		if readOnly || r.IntN(4) == 0 {
-			steps = append(steps, Op{F: stepRead, Key: key})
-		} else {
-			steps = append(steps, w.appendTo(key))
-		}
+// advance picks the session and the number of the next transaction. Some numbers are skipped, which a node cannot
+// distinguish from lost requests.
+func (s *clientState) advance(r *rand.Rand) {
+	switch {
+	case s.number == 0:
+	case r.IntN(txnsPerSession) == 0:
+		s.session++
+		s.number = 0
+	case r.IntN(8) == 0:
+		s.number += r.IntN([]int{10, 10, 100, 1000}[r.IntN(4)])
 	}
-	if (Txn{Ops: steps}).appends() && r.IntN(100) < expectPercent {
-		key, at := steps[r.IntN(len(steps))].Key, r.IntN(len(steps)+1)
-		length := w.lengths[key] + appendsTo(key, steps[:at]) + r.IntN(3)/2 // one third are wrong on purpose
-		// The read shows the checker which list the expect step saw.
-		steps = slices.Insert(steps, at, Op{F: stepRead, Key: key}, Op{F: stepExpect, Key: key, Length: max(1, length)})
-	}
-	return steps
+	s.number++
 }
 
-func (w *workload) appendTo(key string) Op {
-	w.value++
-	return Op{F: stepAppend, Key: key, Value: w.value}
+// sessionName returns the name of a client's session n: c1-2, c1-21, c1-4, c1-41 and so on. Transaction 13 of c1-2 and
+// transaction 3 of c1-21 thus collide in a node that joins name and number without a separator.
+func sessionName(client nodes.ID, n int) string {
+	return fmt.Sprintf("%s-%d%s", client, n/2*2+2, []string{"", "1"}[n%2])
 }
 
 // windows picks the ranges of a transaction, and returns the keys that it may use in each.
@@ -264,14 +273,14 @@ func (w *workload) window(name string, shared bool) []string {
 	return keys
 }
 
-func keyName(rangeName string, n int) string { return fmt.Sprintf("%s/%d", rangeName, n) }
-
-// appendsTo counts the steps that append to a key.
-func appendsTo(key string, steps []Op) (n int) {
-	for _, step := range steps {
-		if step.F == stepAppend && step.Key == key {
-			n++
-		}
+// retired returns keys that have left the window of a range, or the first key if none has. Clients know their lengths,
+// because few transactions use them. The oldest of them advances in steps of retiredKeys.
+func (w *workload) retired(name string) (keys []string) {
+	end := max(1, w.used[name]/txnsPerKey)
+	for n := max(0, end/retiredKeys-1) * retiredKeys; n < end; n++ {
+		keys = append(keys, keyName(name, n))
 	}
-	return n
+	return keys
 }
+
+func keyName(rangeName string, n int) string { return fmt.Sprintf("%s/%d", rangeName, n) }

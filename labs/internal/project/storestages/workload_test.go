@@ -18,7 +18,7 @@ func TestWorkloadMatchesHandout(t *testing.T) {
 	for i, stage := range Project().Stages {
 		r := rand.New(rand.NewPCG(1, 2))
 		w, c := stage.Workload(r), &labs.Client{Member: nodes.Member{ID: "c1", Zone: "n1"}, Rand: r}
-		sent := map[txnID]Txn{}
+		sent, numbers, writers := map[txnID]Txn{}, map[string]int{}, map[int64]txnID{}
 		resends, across, epoch := 0, 0, 1
 		for n := range 1000 {
 			request, _ := w.Next(c, history.Safety)
@@ -36,16 +36,29 @@ func TestWorkloadMatchesHandout(t *testing.T) {
 					t.Fatalf("stage %d: %+v is resent as %+v", i+1, first, next)
 				}
 			}
+			if _, resent := sent[next.id()]; !resent {
+				if before := numbers[next.Session]; next.Number <= before || before == 0 && next.Number != 1 {
+					t.Fatalf("stage %d: %+v follows number %d", i+1, next, before)
+				}
+				numbers[next.Session] = next.Number
+			}
 			sent[next.id()] = next
 			if ranges := next.ranges(); len(ranges) > 1 {
 				if across++; ranges[len(ranges)-1] == movable {
 					t.Fatalf("stage %d: %+v uses the movable range with another one", i+1, next)
 				}
 			}
-			for j, step := range next.Ops {
-				if step.F == stepExpect && (!next.appends() || step.Length < 1 || next.Ops[j-1] != read(step.Key)) {
+			for _, step := range next.Ops {
+				if step.F == stepExpect && (!next.appends() || step.Length < 1) {
 					t.Fatalf("stage %d: %+v has an invalid expect step", i+1, next)
 				}
+				if step.F != stepAppend {
+					continue
+				}
+				if writer, used := writers[step.Value]; used && writer != next.id() || step.Value < 1 || step.Value >= 1<<53 {
+					t.Fatalf("stage %d: %+v has an invalid value", i+1, next)
+				}
+				writers[step.Value] = next.id()
 			}
 		}
 		if resends == 0 || (across > 0) != (i >= 3) || (epoch > 1) != (i == 4) {

@@ -35,6 +35,17 @@ rules:
     edits:
       - {file: store.go, from: 'Body{"type": "txn_aborted", "reason": a.Aborted}, nil', to: "nil, &Error{TxnConflict, a.Aborted}"}
   rolls-back: {wrong: no-rollback}
+  every-expect:
+    about: Only the first expect step of a transaction is evaluated.
+    edits:
+      - file: store.go
+        from: 'case "expect":'
+        to: |-
+          case "expect":
+            if slices.ContainsFunc(ops[:i], func(op Op) bool { return op.F == "expect" }) { continue }
+  large-values:
+    about: The lists hold 32-bit integers.
+    edits: [{file: store.go, from: "append(s.Lists[op.Key], op.Value)", to: "append(s.Lists[op.Key], int64(int32(op.Value)))"}]
   one-at-a-time:
     about: A read-only transaction releases the lock between its steps.
     edits:

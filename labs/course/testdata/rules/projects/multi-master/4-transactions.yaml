@@ -20,6 +20,9 @@ rules:
   isolates-one-range:
     about: A transaction on one range ignores the locks.
     edits: [{file: shard.go, from: "locked && holder != t.ID()", to: "locked && holder != t.ID() && len(t.Ranges()) > 1"}]
+  isolates-expects:
+    about: A prepared transaction does not lock the keys of its expect steps.
+    edits: [{file: shard.go, from: "s.locks[op.Key] = t.ID()", to: 'if op.F != "expect" { s.locks[op.Key] = t.ID() }'}]
   finishes-by-itself: {wrong: no-recovery}
   node-stays-down:
     about: Only the node that began a transaction finishes it, if necessary after its restart.
