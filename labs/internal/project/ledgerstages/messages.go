@@ -20,7 +20,7 @@ const (
 // A Leg is the part of a payment that concerns one account.
 type Leg struct {
 	Account string `json:"account" doc:"The account, as GROUP/NAME."`
-	Amount  int    `json:"amount" doc:"The change of the account's balance: negative for a debit, positive for a credit."`
+	Amount  int    `json:"amount" doc:"The change of the account's balance: negative for a debit, positive for a credit. It may need more than 32 bits."`
 }
 
 // Pay requests a payment.

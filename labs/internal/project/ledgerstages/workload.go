@@ -14,7 +14,7 @@ import (
 
 const (
 	settleTime = 3 * time.Second // between the last payment and the final reads
-	pageSize   = 200             // entries in one final read
+	pageSize   = 200             // the most entries in one read
 	farAhead   = 1_000_000       // an index that no journal reaches
 )
 
@@ -32,9 +32,10 @@ type groupView struct {
 	name       string
 	repeatable []any    // the writes that may be sent again
 	latest     string   // the key of the last new payment, which may still be in progress
+	unbalanced string   // the key of the last new payment that was unbalanced
 	paid       []string // the keys of acknowledged payments
 	size       int      // the largest size of the journal that a read reported
-	held       string   // the account of the last hold that was sent and not lifted
+	held       []string // the accounts of the holds that were sent and not lifted
 }
 
 // A reader is the client that reads one node's journal in the final phase.
@@ -73,6 +74,9 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	}
 	r := w.readers[node]
 	request.Body = GetEntries{First: r.next, Count: pageSize}
+	if c.Rand.IntN(3) == 0 {
+		request.Body = GetEntries{First: r.next, Count: 9 + c.Rand.IntN(pageSize-9)}
+	}
 	if !r.settled {
 		request.Body, request.Rest = GetBalance{Account: w.cluster.GroupOf(node).Name + "/" + bank}, settleTime
 	}
@@ -115,15 +119,16 @@ func (w *workload) pick(r *rand.Rand, g *groupView) any {
 	case n < 18:
 		return GetBalance{Account: accounts(r, g.name)[0]}
 	case n < 21:
-		return GetBalance{Account: g.name + "/" + []string{bank, "unused", "unused"}[r.IntN(3)]}
+		return GetBalance{Account: g.name + "/" + []string{bank, bank, "unused", "unused", "unused", rich}[r.IntN(6)]}
 	case n < 23:
 		return GetEntries{First: farAhead, Count: 1}
 	case n < 28:
-		return GetEntries{First: max(0, g.size+2-r.IntN(12)), Count: 1 + r.IntN(8)}
+		return page(r, g.size)
 	case n < 31:
 		pay := Pay{Key: w.newKey(), Legs: w.legs(r, g.name)}
 		g.repeatable = append(g.repeatable, pay) // the rejection must leave the key free
-		return unbalanced(pay)
+		g.unbalanced = pay.Key
+		return unbalanced(r, pay)
 	case n < 48 && len(g.repeatable) > 0:
 		return repeat(r, g.repeatable)
 	}
@@ -136,89 +141,27 @@ func (w *workload) pick(r *rand.Rand, g *groupView) any {
 	return pay
 }
 
+// page returns a read of a journal of about the given size. The reply is short, because long replies cost CPU time.
+func page(r *rand.Rand, size int) GetEntries {
+	request := GetEntries{First: max(0, size+2-r.IntN(12)), Count: 1 + r.IntN(8)}
+	switch r.IntN(8) {
+	case 0:
+		request.Count = 1 + r.IntN(pageSize)
+	case 1:
+		request.First = r.IntN(size + 1)
+	}
+	return request
+}
+
 func (w *workload) newKey() string {
 	w.keys++
 	return fmt.Sprint("k", w.keys)
 }
 
-// accounts returns the customer accounts of a group in random order.
-func accounts(r *rand.Rand, group string) []string {
-	all := []string{group + "/anna", group + "/ben", group + "/chen", group + "/dara"}
-	r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	return all
-}
-
-// legs returns the legs of a valid payment. The first leg is in the home group.
-func (w *workload) legs(r *rand.Rand, home string) []Leg {
-	here := accounts(r, home)
-	there := here[2:]
-	if w.crossRegion() && r.IntN(100) < 40 {
-		others := slices.DeleteFunc(slices.Clone(w.cluster), func(g project.Group) bool { return g.Name == home })
-		there = accounts(r, others[r.IntN(len(others))].Name)
-	}
-	out, back := w.amount(r, here[0]), w.amount(r, there[0])
-	switch n := r.IntN(100); {
-	case n < 25:
-		deposit := 1 + r.IntN(100)
-		return []Leg{{home + "/" + bank, -deposit}, {there[0], deposit}}
-	case n < 35:
-		return []Leg{{here[0], -out}, {home + "/" + bank, out}}
-	case n < 55:
-		return []Leg{{here[0], -out}, {there[0], out}}
-	case n < 70:
-		return []Leg{{here[0], back}, {there[0], -back}}
-	case n < 85:
-		return []Leg{{here[0], -out}, {there[0], -back}, {here[1], out + back}}
-	}
-	return []Leg{{here[0], -out}, {there[1], out}, {there[0], -back}, {here[1], back}}
-}
-
-// amount returns an amount to debit. The amount is often the last balance read, or that balance plus 1, to test the
-// overdraft check.
-func (w *workload) amount(r *rand.Rand, account string) int {
-	if r.IntN(4) == 0 {
-		return max(1, w.balances[account]+r.IntN(2))
-	}
-	return 1 + r.IntN(40)
-}
-
-// repeat returns an earlier write to send again, often the latest, which may still be in progress. It sometimes alters
-// a payment, so that it conflicts with the original or is unbalanced.
-func repeat(r *rand.Rand, earlier []any) any {
-	write := earlier[len(earlier)-1]
-	if r.IntN(2) == 0 {
-		write = earlier[r.IntN(len(earlier))]
-	}
-	pay, ok := write.(Pay)
-	if !ok || r.IntN(3) > 0 {
-		return write
-	}
-	pay.Legs = slices.Clone(pay.Legs)
-	first, last := pay.Legs[0], pay.Legs[len(pay.Legs)-1]
-	switch n := r.IntN(8); {
-	case n < 1:
-		return unbalanced(pay)
-	case n < 3:
-		pay.Legs[1].Account = groupOf(pay.Legs[1].Account) + "/eve"
-	case n < 5 && groupOf(first.Account) == groupOf(last.Account): // the home group must stay the same
-		slices.Reverse(pay.Legs)
-	default:
-		for i := range pay.Legs {
-			pay.Legs[i].Amount *= 2
-		}
-	}
-	return pay
-}
-
-// unbalanced returns a copy of a valid payment whose legs do not sum to zero.
-func unbalanced(pay Pay) Pay {
-	pay.Legs = slices.Clone(pay.Legs)
-	pay.Legs[1].Amount *= 2
-	return pay
-}
-
 func (w *workload) proof(r *rand.Rand, g *groupView) any {
 	switch n := r.IntN(100); {
+	case n < 3 && g.unbalanced != "":
+		return GetReceipt{Key: g.unbalanced}
 	case n < 7:
 		return GetReceipt{Key: w.newKey()}
 	case n < 17 && g.latest != "":
@@ -235,17 +178,23 @@ func (w *workload) proof(r *rand.Rand, g *groupView) any {
 	return GetHead{}
 }
 
-// hold alternates between setting a hold on a random account and lifting it. It sometimes sets the same hold twice. It
-// also lifts holds on random accounts, because an earlier request may have been lost.
+// hold alternates between setting a hold on a random account and lifting it. It sometimes sets the same hold twice, or
+// a second hold. It also lifts holds on random accounts, because an earlier request may have been lost.
 func (w *workload) hold(r *rand.Rand, g *groupView) any {
 	request := SetHold{Key: w.newKey(), Account: accounts(r, g.name)[0]}
-	switch {
-	case g.held != "" && r.IntN(5) == 0:
-		request.Account, request.Held = g.held, true
-	case g.held != "":
-		request.Account, g.held = g.held, ""
-	case r.IntN(4) > 0:
-		request.Held, g.held = true, request.Account
+	switch n := r.IntN(100); {
+	case len(g.held) == 0:
+		request.Held = n < 75
+	case n < 20:
+		request.Account, request.Held = g.held[0], true
+	case n < 32 && len(g.held) == 1:
+		request.Held = n < 27
+	default:
+		request.Account = g.held[r.IntN(len(g.held))]
+	}
+	g.held = slices.DeleteFunc(g.held, func(account string) bool { return account == request.Account })
+	if request.Held {
+		g.held = append(g.held, request.Account)
 	}
 	g.repeatable = append(g.repeatable, request)
 	return request
