@@ -76,8 +76,16 @@ func (run *Run) checkPrevented(g Guarantee, r history.Result) history.Result {
 
 const systemMayBeCause = "; the system may be the cause, because "
 
-// mostlyServed reports whether at least half of the operations succeeded.
-func (run *Run) mostlyServed() bool { return run.operations().mostlyOK() }
+// mostlyServed reports whether at least half of the operations succeeded. It ignores those of the [cutOffLoad].
+func (run *Run) mostlyServed() bool {
+	var o Operations
+	for i := range run.History.Ops {
+		if op := &run.History.Ops[i]; op.ClientFault != cutOffClient {
+			o.record(op.Outcome)
+		}
+	}
+	return o.mostlyOK()
+}
 
 func (o Operations) mostlyOK() bool { return 2*o.OK >= o.Asked }
 

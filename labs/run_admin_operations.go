@@ -201,7 +201,7 @@ type clientFaults struct{ e *engine }
 // near returns the clients that are in the same region and zone as one of the given nodes, and their ids.
 func (c clientFaults) near(members []nodes.ID) (list []*client, who []nodes.ID) {
 	for _, x := range c.e.clients {
-		if slices.ContainsFunc(members, func(id nodes.ID) bool {
+		if !x.extra && slices.ContainsFunc(members, func(id nodes.ID) bool {
 			m, _ := c.e.run.Topology.Member(id)
 			return m.Region == x.Region && m.Zone == x.Zone
 		}) {

@@ -32,8 +32,11 @@ type client struct {
 	overdue int  // requests that are due and not yet sent; at most 1 unless scripted
 	reading bool // the final reads have started and are not finished
 
-	manual bool     // it sends only a person's requests in JSON, and the workload does not know it
+	manual bool     // it sends only given requests, such as a person's in JSON, and the workload does not know it
 	queued *Request // a person's request that waits for the operation in progress
+
+	extra     bool             // it belongs to the [cutOffLoad]; it is also manual
+	succeeded func(history.Op) // of an extra client: gets its current operation if that succeeds; may be nil
 
 	returned time.Duration // when the last operation returned
 	lastNode nodes.ID      // the node that the last operation was sent to
@@ -215,7 +218,9 @@ func (c *client) send(r Request, b *behavior) {
 		e.recorder.Invoked(string(c.ID), &e.h.Ops[c.index])
 	}
 	c.try(now)
-	e.cueRequest(&e.h.Ops[c.index])
+	if !c.extra {
+		e.cueRequest(&e.h.Ops[c.index])
+	}
 }
 
 // try sends the request to the next node. All attempts count as one operation.
@@ -323,7 +328,10 @@ func (c *client) finish(now time.Duration, reply any, outcome history.Outcome) {
 		c.retired++
 		c.Identity = fmt.Sprintf("%s.%d", c.ID, c.retired)
 	}
-	c.e.cueReply(op)
+	if !c.extra {
+		c.e.cueReply(op)
+	}
+	c.e.cutOffLoad.replied(c, op)
 	c.e.stagger.freed()
 }
 

@@ -65,6 +65,8 @@ type engine struct {
 	cued      bool          // a schedule with cues is being played
 	lastWrite time.Duration // when the last write ended during such a schedule
 
+	cutOffLoad *cutOffLoad // nil unless the workload is a [cutOffReader], and before the fault phase
+
 	violated bool       // a reply has violated the protocol
 	stagger  *stagger   // nil unless the load is staggered
 	tapped   func() any // nil unless the lab has a Tap
@@ -130,6 +132,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	for i := range e.h.Events { // the elections of the warm-up
 		e.cueEvent(e.h.Events[i].Event)
 	}
+	e.startCutOffLoad()
 	if e.o.Steer != nil {
 		e.steered(steady, p.safety)
 	}

@@ -82,6 +82,10 @@ func (w *listRequests) padding(value int) string {
 	return string(filler) + marked
 }
 
+// ReadsAfter returns the read that exposes a stale node; see run_cut_off.go in package labs. It follows an ordinary
+// append. Extra appends just after each election would cover up the entries of earlier terms, on which many bugs depend.
+func (w *listRequests) ReadsAfter(*history.Op) []any { return []any{ListRead{}} }
+
 func (w *listRequests) Done(c *labs.Client, op *history.Op) {
 	if op.Phase == history.Final {
 		w.giveUp[c.ID] = cmp.Or(w.giveUp[c.ID], op.Call+finalTimeout)
