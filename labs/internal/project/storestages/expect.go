@@ -137,7 +137,8 @@ func checkExpectations(h *history.History) history.Result {
 				}
 				held++
 				if had := all.otherLength(op, j); had != "" {
-					return history.Refuted([]int{op.Index}, "operation %d committed, although it expected %s in %s and the list had %s",
+					return history.Refuted([]int{op.Index},
+						"operation %d committed, although it expected %s in %s and the list had %s",
 						op.Index, judging.Count(step.Length, "element"), step.Key, had)
 				}
 			}

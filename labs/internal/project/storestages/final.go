@@ -61,10 +61,6 @@ func (w *workload) finalChecks() []finalCheck {
 // oldestAnswered returns, for each set of ranges, the first answered transaction, and the first one that is also the last
 // of its session. A node may reply to the former with error 22, but must usually have kept the answer to the latter.
 func (w *workload) oldestAnswered() (first, last []Txn) {
-	latest := map[string]int{} // by session
-	for _, s := range w.submissions {
-		latest[s.txn.Session] = s.txn.Number
-	}
 	add := func(list []Txn, t Txn) []Txn {
 		if slices.ContainsFunc(list, func(other Txn) bool { return slices.Equal(other.ranges(), t.ranges()) }) {
 			return list
@@ -76,7 +72,7 @@ func (w *workload) oldestAnswered() (first, last []Txn) {
 			continue
 		}
 		first = add(first, s.txn)
-		if latest[s.txn.Session] == s.txn.Number {
+		if w.latest[s.txn.Session] == s.txn.Number {
 			last = add(last, s.txn)
 		}
 	}

@@ -141,6 +141,16 @@ func (w *workload) expectKnown(key string, earlier []Op) Op {
 	return Op{F: stepExpect, Key: key, Length: max(1, w.lengths[key]+appendsTo(key, earlier))}
 }
 
+// wouldCommit reports whether all expect steps hold for the lengths that clients know.
+func (w *workload) wouldCommit(steps []Op) bool {
+	for i, step := range steps {
+		if step.F == stepExpect && step.Length != w.lengths[step.Key]+appendsTo(step.Key, steps[:i]) {
+			return false
+		}
+	}
+	return true
+}
+
 // appendTo returns an append step with a new value. The large values also keep lists from being sorted.
 func (w *workload) appendTo(key string) Op {
 	w.values++

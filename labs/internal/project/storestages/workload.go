@@ -75,6 +75,8 @@ type workload struct {
 
 	submissions []*submission
 	byID        map[txnID]*submission
+	latest      map[string]int // by session: the number of its latest submission
+	aborted     []Txn          // the submissions that were aborted, until resendAborted drops them
 
 	now, troubled time.Duration // when the last request ended, and when the last one ended that was not served
 	epoch         int           // of the last acknowledged move
@@ -86,7 +88,7 @@ func newWorkload(cluster project.Cluster, m mix) *workload {
 	return &workload{
 		cluster: cluster, mix: m, clients: map[nodes.ID]*clientState{}, used: map[string]int{}, lengths: map[string]int{},
 		visible: map[int64]bool{}, stalled: map[string]bool{}, byID: map[txnID]*submission{},
-		epoch: 1, moveDue: moveEvery,
+		latest: map[string]int{}, epoch: 1, moveDue: moveEvery,
 	}
 }
 
@@ -148,6 +150,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 			return
 		}
 		s.answered = isAnswer(op)
+		if s.answered && op.Outcome != history.OK {
+			w.aborted = append(w.aborted, in)
+		}
 		s.refused = s.refused || !s.answered && op.Outcome == history.Failed
 	}
 }
@@ -187,6 +192,9 @@ func (w *workload) resend(r *rand.Rand) any {
 	if w.epoch > 1 && r.IntN(10) == 0 {
 		return moveTo(2 + r.IntN(w.epoch-1))
 	}
+	if t, found := w.resendAborted(); found {
+		return t
+	}
 	if len(w.submissions) == 0 {
 		return nil
 	}
@@ -207,6 +215,19 @@ func (w *workload) resend(r *rand.Rand) any {
 	return nil
 }
 
+// resendAborted returns, once, an aborted transaction whose expect steps would now hold. A node that has forgotten the
+// abort commits it. The transaction must be the latest of its session, or the node could reply with error 22.
+func (w *workload) resendAborted() (_ Txn, found bool) {
+	w.aborted = slices.DeleteFunc(w.aborted, func(t Txn) bool { return t.Number < w.latest[t.Session] })
+	for i, t := range w.aborted {
+		if w.wouldCommit(t.Ops) {
+			w.aborted = slices.Delete(w.aborted, i, i+1)
+			return t, true
+		}
+	}
+	return Txn{}, false
+}
+
 // submit returns the client's next transaction.
 func (w *workload) submit(c *labs.Client, steps []Op) Txn {
 	state := w.clients[c.ID]
@@ -215,6 +236,7 @@ func (w *workload) submit(c *labs.Client, steps []Op) Txn {
 	if t.appends() {
 		s := &submission{txn: t}
 		w.submissions, w.byID[t.id()] = append(w.submissions, s), s
+		w.latest[t.Session] = t.Number
 	}
 	return t
 }

@@ -139,3 +139,18 @@ func TestRefusingARareRequestViolatesR1(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAbortedTransactionIsResentOnceItWouldCommit(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	w, s := newWorkload(nil, mix{}), &script{}
+	c := &labs.Client{Member: nodes.Member{ID: "c1"}, Rand: r}
+	w.clients[c.ID] = &clientState{}
+	guarded := w.submit(c, []Op{expect("A/1", 1), add("A/2", 7)})
+	w.Done(c, s.call(guarded, TxnAborted{}))
+	for length, want := range []bool{false, true, false} {
+		w.lengths["A/1"] = min(length, 1)
+		if got, found := w.resendAborted(); found != want || found && got.id() != guarded.id() {
+			t.Errorf("call %d: resendAborted returns %+v and %v, want %v", length+1, got, found, want)
+		}
+	}
+}
