@@ -17,6 +17,7 @@ const longOutages = "outages"
 const (
 	longestOutage = 20 * time.Minute
 	largestOffset = 10 * 24 * time.Hour
+	usualOffset   = time.Hour // the largest in a run that is not lengthened
 
 	thinning     = 20 // a thinned load has one of this many requests
 	thinnestRate = 5  // requests per second
@@ -30,9 +31,17 @@ const (
 )
 
 // scale returns the limits of the run's long faults, or the zero Scale if the run may have none.
+//
+// A course stage states a Scale for external programs. Its grade cannot afford many long runs, so its other runs get
+// the large clock jumps too.
 func (lab Lab) scale(o Options) nemesis.Scale {
 	long := o.Long || slices.Contains(o.Nemesis, longOutages)
-	if !long || o.realTime() || !lab.takesCues(o) || o.Availability > 0 {
+	switch {
+	case o.realTime() || !lab.takesCues(o) || o.Availability > 0:
+		return nemesis.Scale{}
+	case !long && lab.Scale != nemesis.Scale{} && lab.Traits(o).Stdio:
+		return nemesis.Scale{Offset: min(cmp.Or(lab.Scale.Offset, usualOffset), usualOffset)}
+	case !long:
 		return nemesis.Scale{}
 	}
 	return nemesis.Scale{

@@ -50,6 +50,7 @@ func (a *adversary) repeat(rows []situation) Schedule {
 	if a.g.policy().OwnFaults && a.kind(clock.Name) != "" && a.chance(50) {
 		noise = clock.Name
 	}
+	a.leapBesideRounds()
 	a.wait(upTo(a.count(8), cueAck, min(time.Second, a.over/5)))
 	for n := 0; a.now < a.over; n++ {
 		next := rows[n%len(rows)]

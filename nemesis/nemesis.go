@@ -124,7 +124,7 @@ type Ground struct {
 	Steps      []string    // the names that a Step may wait for; empty if the system declares none
 	Stdio      bool        // the nodes are programs that exchange messages through standard input and output
 	Beyond     bool        // faults may take more from a group than it tolerates
-	Scale      Scale       // zero unless the run may have long outages
+	Scale      Scale       // zero unless the run may have long outages or large clock jumps
 
 	MessageTypes []string   // the names for Fault.Types; empty if any name may occur
 	Helpers      []nodes.ID // services such as lin-kv, whose messages Fault.Types can select

@@ -8,7 +8,8 @@ import (
 // This file generates outages and clock offsets of every order of magnitude, to reach the long timeouts of a system.
 // Each generator returns a whole schedule, or nil if the specs allow none. See [Schedule.Phase] for its length.
 
-// A Scale limits the generated faults of a run that may be longer than usual.
+// A Scale limits the generated faults of a run that may be longer than usual. With only an Offset, the run keeps its
+// length, and its clocks jump beside its other faults.
 type Scale struct {
 	Outage time.Duration // the longest outage or idle period
 	Offset time.Duration // the largest jump of a clock
