@@ -2,6 +2,7 @@ package queuestages
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"faultlab/checker/history"
@@ -33,6 +34,7 @@ type consumer struct {
 
 	joinsLeft int   // in the final phase; -1 before it
 	closing   []any // the remaining final requests after those joins
+	rejoined  bool  // it has joined the empty group
 }
 
 func newConsumer(w *workload, group string, client int) *consumer {
@@ -81,7 +83,7 @@ func (m *consumer) request(c *labs.Client) any {
 	if percent(r, 10) { // a late commit, which must not move the cursor back
 		return m.commit(shard, m.position[shard]/2)
 	}
-	return m.poll(shard, 1+r.IntN(8))
+	return m.poll(shard, readMax(r, 8))
 }
 
 func (m *consumer) join() msg.Join { return msg.Join{Group: m.group, Member: m.name()} }
@@ -133,17 +135,20 @@ func (m *consumer) final(c *labs.Client) (labs.Request, bool) {
 //
 // The last consumer of a group to finish its joins sends the requests that the load seldom or never has. It sends a leave
 // for each consumer, including the silent one, which is no longer a member. It then joins the empty group under its old
-// name, and polls and commits in its old and its new generation.
-func (m *consumer) finalDone(op *history.Op) {
+// name, and polls and commits in its old and its new generation. Some rare requests follow, and a join that shows
+// their effect.
+func (m *consumer) finalDone(r *rand.Rand, op *history.Op) {
 	assigned, _ := op.Out.(msg.Assigned)
 	if len(m.closing) > 0 {
 		m.closing = m.closing[1:]
-		if _, rejoined := op.In.(msg.Join); rejoined {
+		if _, joins := op.In.(msg.Join); joins && !m.rejoined && !isVisit(op) {
+			m.rejoined = true
 			shard := m.w.shards[0]
 			m.position[shard] = 0 // behind the cursor
 			m.closing = append(m.closing, m.poll(shard, 1), m.commit(shard, 0))
 			m.assigned = assigned
 			m.closing = append(m.closing, m.poll(shard, 1), m.commit(shard, 0))
+			m.closing = append(m.closing, m.rareRequest(r), m.rareRequest(r), m.join())
 		}
 		return
 	}
@@ -152,16 +157,44 @@ func (m *consumer) finalDone(op *history.Op) {
 	if m.joinsLeft > 0 || m.anyPeer(func(peer *consumer) bool { return peer.joinsLeft != 0 }) {
 		return
 	}
+	if m.group == consumerGroups()[0] {
+		m.closing = m.w.visitors.final()
+	}
 	for _, peer := range m.w.members[m.group] {
 		m.closing = append(m.closing, msg.Leave(peer.join()))
 	}
 	m.closing = append(m.closing, m.join())
 }
 
-func (m *consumer) done(op *history.Op) {
+// rareRequest returns a request of the only member of a group, usually with one field that must get it refused. A poll
+// may start beyond the end, and a commit covers records that the consumer has not polled.
+func (m *consumer) rareRequest(r *rand.Rand) any {
+	shard := m.w.shards[0] // the producers have added their final records to it
+	c := claim{membership{m.group, m.name(), m.assigned.Generation}, shard}
+	switch r.IntN(6) {
+	case 0:
+		c.generation = 0
+	case 1:
+		c.generation += pick(r, []int{1, 1000})
+	case 2:
+		c.member = "stranger"
+	case 3:
+		c.group, c.generation = fmt.Sprint("unknown-", r.IntN(1000)), r.IntN(2)
+		if percent(r, 33) {
+			return msg.Leave{Group: c.group, Member: c.member}
+		}
+	}
+	if percent(r, 50) {
+		return msg.Commit{Group: c.group, Member: c.member, Generation: c.generation, Shard: shard, Seq: m.w.ends[shard]}
+	}
+	after := pick(r, []int{m.w.sent[shard] + 1, farBeyondEnd})
+	return msg.Poll{Group: c.group, Member: c.member, Generation: c.generation, Shard: shard, After: after, Max: readMax(r, 8)}
+}
+
+func (m *consumer) done(c *labs.Client, op *history.Op) {
 	if op.Phase == history.Final {
 		if served(op) {
-			m.finalDone(op)
+			m.finalDone(c.Rand, op)
 		}
 		return
 	}

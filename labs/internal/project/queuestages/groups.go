@@ -40,7 +40,7 @@ func (s setup) groupGuarantees() []labs.Guarantee {
 				return x.evenShares().Or(x.additions()).Or(owners)
 			}),
 		s.guarantee("G2", "fenced",
-			"A poll or commit is refused if and only if its consumer group generation is out of date, "+
+			"A poll or commit is refused if and only if its generation is not the consumer group's current one, "+
 				"or the consumer does not own the shard.",
 			(*index).fenced),
 		s.guarantee("G3", "cursors",
@@ -81,14 +81,20 @@ type assignment struct {
 	op     *history.Op
 }
 
-// assignments returns the replies to joins and leaves in the order of their arrival.
+// assignments returns the replies to joins and leaves in the order of their arrival. A group that no consumer has joined
+// may call its generation 0 or 1, and the result has 0 for both.
 func (x *index) assignments() (all []assignment) {
+	firstJoin := map[string]*history.Op{} // by consumer group
 	for _, op := range x.replied {
 		out, _ := op.Out.(msg.Assigned)
 		switch in := op.In.(type) {
 		case msg.Join:
+			firstJoin[in.Group] = cmp.Or(firstJoin[in.Group], op)
 			all = append(all, assignment{membership{in.Group, in.Member, out.Generation}, slices.Sorted(slices.Values(shardsOf(out))), false, op})
 		case msg.Leave:
+			if join := firstJoin[in.Group]; out.Generation == 1 && (join == nil || join.Return > op.Call) {
+				out.Generation = 0
+			}
 			all = append(all, assignment{membership{in.Group, in.Member, out.Generation}, nil, true, op})
 		}
 	}
@@ -148,8 +154,9 @@ func (x *index) fenced() history.Result {
 		c, _ := claimOf(op.In)
 		a, known := given[c.membership]
 		owns := slices.Contains(a.shards, c.shard)
+		issued := generations[c.group].before(op.Call+1).value >= c.generation
 		switch {
-		case !known:
+		case !known, !issued && isRefusal(op.Out): // a future generation may have started after the refusal
 		case op.Outcome == history.OK:
 			if m := generations[c.group].before(op.Call); m.value > c.generation {
 				return violated("%s was accepted from %s in generation %d of %s, but %s had already returned generation %d",
@@ -166,10 +173,44 @@ func (x *index) fenced() history.Result {
 			}
 		}
 	}
+	if r := x.strangers(generations); r.Verdict == history.Fail {
+		return r
+	}
 	if r := x.handovers(); r.Verdict == history.Fail {
 		return r
 	}
 	return enough(accepted, 10, "accepted request", fmt.Sprintf("came from current owners, and %d were refused", refused))
+}
+
+// strangers fails if a poll or commit was accepted from a consumer that had never joined, or in a generation that had
+// not started. The parameter generations holds the replies of each consumer group.
+func (x *index) strangers(generations map[string]watermark) history.Result {
+	firstJoin := map[consumerID]*history.Op{} // that may have taken effect
+	for i := range x.h.Ops {
+		op := &x.h.Ops[i]
+		if in, ok := op.In.(msg.Join); ok && op.Outcome != history.Failed {
+			id := consumerID{in.Group, in.Member}
+			firstJoin[id] = cmp.Or(firstJoin[id], op)
+		}
+	}
+	for _, op := range x.replied {
+		c, fenced := claimOf(op.In)
+		switch join := firstJoin[consumerID{c.group, c.member}]; {
+		case !fenced:
+		case join == nil || join.Call > op.Return:
+			return violated("%s was accepted from %s, which had never joined %s", op, c.member, c.group)
+		case c.generation < 1:
+			return violated("%s was accepted in generation %d of %s, in which no member owns a shard", op, c.generation, c.group)
+		case c.generation > generations[c.group].before(op.Call+1).value:
+			for _, a := range x.assignments() {
+				if a.group == c.group && a.generation < c.generation && op.Before(a.op) {
+					return violated("%s was accepted in generation %d of %s, which had not started: %s later returned generation %d",
+						op, c.generation, c.group, a.op, a.generation)
+				}
+			}
+		}
+	}
+	return history.Passed("only members were served, and only in generations that had started")
 }
 
 // A cursorID names a consumer group's cursor in a shard.

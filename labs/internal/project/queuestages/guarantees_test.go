@@ -114,6 +114,10 @@ func TestLogGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"Q1", "a record is read before its send", "no client had sent", func(s *script) { s.read("n2", 21, record(21, 41)); s.ack("n1", 41, 21) }},
 		{"Q1", "a position is reused", "position 20 of A/0 holds", func(s *script) { s.ack("n2", 41, 20) }},
 		{"Q1", "a value changes", `with the value ""`, func(s *script) { s.read("n2", 20, msg.Record{Seq: 20, Producer: "p1", Number: 40}) }},
+		{"Q1", "a long value is cut", "(4096 bytes)", func(s *script) {
+			s.do("n1", msg.Send{Shard: "A/0", Producer: "p1", Number: 41, Value: strings.Repeat("v", 5000)}, timeout)
+			s.read("n2", 21, msg.Record{Seq: 21, Producer: "p1", Number: 41, Value: strings.Repeat("v", 4096)})
+		}},
 		{"Q2", "a concurrent read may miss a record", "", func(s *script) { s.read("n2", 0).Call = 0 }},
 		{"Q2", "a read is stale", "ends at 19", func(s *script) { s.read("n2", 19) }},
 		{"Q2", "a record that was only read is lost", "ends at 20", func(s *script) { s.read("n2", 21); s.read("n3", 20) }},
@@ -208,6 +212,23 @@ func TestGroupGuaranteesJudgeSmallHistories(t *testing.T) {
 			s.commit("a", 3, 11, committed).Return += time.Second
 			s.join("b", 4, "0", 10)
 		}},
+		{"G2", "a stranger is refused", "", func(s *script) { s.commit("b", 3, 11, refused) }},
+		{"G2", "a stranger is accepted", "had never joined", func(s *script) { s.commit("b", 3, 11, committed) }},
+		{"G2", "a poll of an unknown group is accepted", "had never joined h", func(s *script) {
+			s.do("n1", msg.Poll{Group: "h", Member: "a", Shard: "A/0", Max: 1}, msg.Records{})
+		}},
+		{"G2", "generation 0 is accepted", "in generation 0", func(s *script) { s.commit("a", 0, 11, committed) }},
+		{"G2", "a future generation is accepted", "had not started", func(s *script) { s.commit("a", 4, 11, committed); s.join("a", 3, "0123", 11) }},
+		{"G2", "an unseen generation is accepted", "", func(s *script) { s.commit("a", 4, 11, committed); s.join("a", 4, "0123", 11) }},
+		{"G2", "a generation starts after its refusal", "", func(s *script) { s.commit("a", 4, 11, refused); s.join("a", 4, "0123", 10) }},
+		{"G1", "a leave before the first join returns generation 1", "", func(s *script) {
+			s.do("n1", msg.Leave{Group: "h", Member: "a"}, msg.Assigned{Generation: 1})
+			s.do("n1", msg.Join{Group: "h", Member: "a"}, msg.Assigned{Generation: 1})
+		}},
+		{"G1", "a leave after the first join keeps generation 1", "a leave must", func(s *script) {
+			s.do("n1", msg.Join{Group: "h", Member: "a"}, msg.Assigned{Generation: 1})
+			s.do("n1", msg.Leave{Group: "h", Member: "a"}, msg.Assigned{Generation: 1})
+		}},
 		{"G3", "an old commit changes nothing", "", func(s *script) { s.commit("a", 3, 5, msg.Committed{Seq: 10}) }},
 		{"G3", "a cursor moves back", "already returned 10", func(s *script) { s.commit("a", 3, 5, msg.Committed{Seq: 5}) }},
 		{"G3", "a commit is ignored", "but returned the cursor 10", func(s *script) { s.commit("a", 3, 11, msg.Committed{Seq: 10}) }},
@@ -250,6 +271,11 @@ func TestGenerationsAndAssignmentsFollowTheMembers(t *testing.T) {
 		{"a session ends during a fault", "", func(s *script) {
 			s.Windows = []history.Window{{Kind: "clock", End: s.now, Took: true}}
 			s.join("a", 3, "0123", 0)
+		}},
+		{"a session from a clock fault outlasts the run", "no member owns A/0", func(s *script) {
+			s.Windows = []history.Window{{Kind: "clock", End: s.now, Took: true}}
+			s.now += 16 * time.Second
+			s.join("c", 3, "3", 0)
 		}},
 		{"duplicates of a join renew a session for 20 s", "", func(s *script) {
 			s.Windows, s.Healed = []history.Window{{Kind: "duplicate", Form: "late", End: s.now, Took: true}}, time.Minute
@@ -374,6 +400,8 @@ func TestPromotionGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"P1", "epoch 2 copies a record of the tail", "sent the record again", func(s *script) { s.read("n4", 19, record(19, 38)) }},
 		{"P1", "a retry stores a record of the tail", "", func(s *script) { s.ack("n4", 38, 19); s.read("n4", 19, record(19, 38)) }},
 		{"P1", "the other keyspace changes its epoch", "keyspace B", func(s *script) { s.do("n1", msg.Read{Shard: "B/0"}, Records{Epoch: 2}) }},
+		{"P1", "the other keyspace reports epoch 2", "keyspace B", func(s *script) { s.do("n4", Report{Home: "B"}, Reported{Epoch: 2}) }},
+		{"P2", "the other keyspace reports epoch 1", "", func(s *script) { whole(s); s.do("n4", Report{Home: "B"}, Reported{Epoch: 1}) }},
 		{"P2", "the old home serves until it learns", "", func(s *script) { s.epoch = 1; s.ack("n1", 41, 21); whole(s) }},
 		{"P2", "the old home serves after it learns", "already shown", func(s *script) { whole(s); s.epoch = 1; s.ack("n2", 41, 21) }},
 		{"P2", "the promoted region forwards a send", "already shown", func(s *script) { s.epoch = 1; s.ack("n5", 41, 21) }},
@@ -420,6 +448,7 @@ func TestMalformedRepliesAreRecognized(t *testing.T) {
 		{join, msg.Assigned{}, "generation must"},
 		{join, msg.Assigned{Generation: 1, Shards: []msg.Cursor{{Shard: "C/0"}}}, "not one of"},
 		{join, msg.Assigned{Generation: 1, Shards: []msg.Cursor{{Shard: "A/0"}, {Shard: "A/0"}}}, "twice"},
+		{msg.Leave{}, msg.Assigned{Generation: -1}, "not be negative"},
 		{msg.Leave{}, msg.Assigned{Shards: []msg.Cursor{{Shard: "A/0"}}}, "owns no shards"},
 		{Promote{Home: "A"}, Promoted{Ends: map[string]int{"A/0": 1}}, "for A/1"},
 		{Report{Home: "A"}, Reported{Epoch: 1, Tail: []Tail{{Shard: "A/0", Records: second}}}, "no tail in epoch 1"},

@@ -2,7 +2,9 @@ package queuestages
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -49,8 +51,8 @@ func (x *index) oneLog() history.Result {
 				s.op, s.id())
 		}
 		if send := attempts[0].In.(msg.Send); send.Shard != s.log.shard || send.Value != s.Value {
-			return violated("%s returned %s in %s with the value %q, but %s sent it to %s with the value %q",
-				s.op, s.id(), s.log.shard, s.Value, attempts[0], send.Shard, send.Value)
+			return violated("%s returned %s in %s with the value %s, but %s sent it to %s with the value %s",
+				s.op, s.id(), s.log.shard, quoted(s.Value), attempts[0], send.Shard, quoted(send.Value))
 		}
 		if f, seen := first[position{s.log, s.Seq}]; !seen {
 			first[position{s.log, s.Seq}] = s
@@ -60,6 +62,14 @@ func (x *index) oneLog() history.Result {
 		}
 	}
 	return enough(len(first), recordsLeast, "position", "held the same record in every reply")
+}
+
+// quoted returns a value for a reason. It shortens a long value.
+func quoted(value string) string {
+	if len(value) > 60 {
+		return fmt.Sprintf("%.20q... (%d bytes)", value, len(value))
+	}
+	return strconv.Quote(value)
 }
 
 // A replica is a log as one group has it.

@@ -37,16 +37,24 @@ func (o *operator) next(c *labs.Client, group string, phase history.Phase, now t
 		}
 	case group == o.home || o.promoted:
 		if percent(c.Rand, 5) {
-			return o.request(group)
+			return o.routine(c, group)
 		}
-	case !o.waiting && (now >= o.due || phase == history.Recovery):
+	case (!o.waiting || c.Contending()) && (now >= o.due || phase == history.Recovery):
 		o.requested, o.waiting = true, true
 		return o.request(group)
 	}
 	return nil
 }
 
-// request returns the operator's only type of request for a group.
+// routine is like request, but sometimes requests the report of the keyspace that is not promoted.
+func (o *operator) routine(c *labs.Client, group string) any {
+	if group != o.home && o.promoted && percent(c.Rand, 25) {
+		return Report{Home: group}
+	}
+	return o.request(group)
+}
+
+// request returns the operator's request about the promoted keyspace for a group.
 func (o *operator) request(group string) any {
 	if group == o.home {
 		return Report{Home: o.home}

@@ -69,13 +69,11 @@ func (p *producer) shard(c *labs.Client) string {
 
 // number creates and records a send request with the producer's next sequence number.
 func (p *producer) number(c *labs.Client, shard string) msg.Send {
-	value := fmt.Sprintf("v%04x", c.Rand.IntN(1<<16))
-	if percent(c.Rand, 5) {
-		value = pick(c.Rand, []string{"", "two\nlines", `"größe" \ 队列`})
-	}
+	value := p.w.long.or(shortValue(c.Rand))
 	send := msg.Send{Shard: shard, Producer: p.name, Number: len(p.sends) + 1, Value: value}
 	p.sends = append(p.sends, send)
 	p.w.sent[shard]++
+	p.w.latest[p.w.groupOf(c)] = send
 	return send
 }
 
@@ -86,7 +84,7 @@ func (p *producer) read(c *labs.Client) msg.Read {
 	if percent(c.Rand, 25) {
 		after = c.Rand.IntN(p.w.sent[shard] + 3)
 	}
-	return msg.Read{Shard: shard, After: after, Max: 1 + c.Rand.IntN(12)}
+	return msg.Read{Shard: shard, After: after, Max: readMax(c.Rand, 12)}
 }
 
 // final makes one producer at each node read every shard from the start, and then send the rare requests.
@@ -94,10 +92,10 @@ func (p *producer) final(c *labs.Client) (labs.Request, bool) {
 	if node := project.Home(c); !p.w.audited[node] {
 		p.w.audited[node] = true
 		for _, shard := range p.w.shards {
-			p.audit = append(p.audit, msg.Read{Shard: shard, Max: 100})
+			p.audit = append(p.audit, msg.Read{Shard: shard, Max: pick(c.Rand, []int{100, largestMax})})
 		}
 		if p.w.operator != nil {
-			p.audit = append(p.audit, p.w.operator.request(p.w.groupOf(c)))
+			p.audit = append(p.audit, p.w.operator.routine(c, p.w.groupOf(c)))
 		}
 		p.audit = append(p.audit, p.rareRequests(c)...)
 	}
@@ -108,7 +106,8 @@ func (p *producer) final(c *labs.Client) (labs.Request, bool) {
 }
 
 // rareRequests returns a read beyond the end, a new send, an overtaken send and a retry. With two regions, the new send
-// must be forwarded. Under load, each case is so rare that a node could fail it and still serve the share that R1 requires.
+// must be forwarded, and the original of the retry may have gone to the other region. Under load, each case is so rare
+// that a node could fail it and still serve the share that R1 requires.
 func (p *producer) rareRequests(c *labs.Client) []any {
 	shard := p.w.shards[0]
 	if len(p.w.cluster) > 1 {
@@ -116,10 +115,15 @@ func (p *producer) rareRequests(c *labs.Client) []any {
 	}
 	overtaken := p.number(c, shard)
 	overtaking := p.number(c, shard)
-	return []any{msg.Read{Shard: shard, After: p.w.sent[shard] + 1, Max: 1}, overtaking, overtaken, p.sends[0]}
+	retry := p.sends[0]
+	if remote, exists := p.w.latest[otherGroup(p.w.groupOf(c))]; exists && percent(c.Rand, 50) {
+		retry = remote
+	}
+	beyond := msg.Read{Shard: shard, After: pick(c.Rand, []int{p.w.sent[shard] + 1, farBeyondEnd}), Max: 1}
+	return []any{beyond, overtaking, overtaken, retry}
 }
 
-func (p *producer) done(op *history.Op) {
+func (p *producer) done(_ *labs.Client, op *history.Op) {
 	if !served(op) {
 		if send, ok := op.In.(msg.Send); ok {
 			p.unanswered = &send

@@ -83,6 +83,8 @@ func (s setup) malformed(in, out any) string {
 			return "a member that has left owns no shards"
 		} else if !leaves && out.Generation < 1 {
 			return "generation must be at least 1"
+		} else if out.Generation < 0 {
+			return "generation must not be negative"
 		}
 		return malformedShards(shardsOf(out), s.shards)
 	case Promoted:

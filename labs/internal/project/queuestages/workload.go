@@ -22,7 +22,7 @@ const finalTimeout = 10 * time.Second
 type role interface {
 	next(c *labs.Client) (labs.Request, bool)  // under load
 	final(c *labs.Client) (labs.Request, bool) // after the load
-	done(op *history.Op)
+	done(c *labs.Client, op *history.Op)
 }
 
 // A workload gives each client a role, and holds the state that the roles share.
@@ -33,15 +33,20 @@ type workload struct {
 	unserved map[nodes.ID]time.Duration // by client: the first call of a final request that is still unserved
 	now      time.Duration              // when the last operation returned
 	sent     map[string]int             // the number of different records, by shard
+	ends     map[string]int             // by shard: the highest acknowledged position, before stage 5
+	latest   map[string]msg.Send        // by group: the last new send of its clients
 	audited  map[nodes.ID]bool
 	silenced map[string]bool // the consumer groups in which a member stops in the final phase
 	operator *operator       // nil before stage 5
+	visitors visitors
+	long     longValue
 }
 
 func newWorkload(s setup, r *rand.Rand) *workload {
 	w := &workload{
 		setup: s, roles: map[nodes.ID]role{}, members: map[string][]*consumer{}, unserved: map[nodes.ID]time.Duration{},
 		sent: map[string]int{}, audited: map[nodes.ID]bool{}, silenced: map[string]bool{},
+		ends: map[string]int{}, latest: map[string]msg.Send{}, long: newLongValue(r),
 	}
 	if s.promotion {
 		w.operator = newOperator(r)
@@ -73,6 +78,11 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 			return atHome(c, body), true
 		}
 	}
+	if _, produces := w.roles[c.ID].(*producer); produces && w.consumers {
+		if body := w.visitors.next(c, w, phase); body != nil {
+			return atHome(c, body), true
+		}
+	}
 	return w.roles[c.ID].next(c)
 }
 
@@ -87,14 +97,22 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if w.operator != nil {
 		w.operator.done(op)
 	}
-	w.roles[c.ID].done(op)
+	if out, ok := op.Out.(msg.SendOK); ok && op.Outcome == history.OK {
+		shard := op.In.(msg.Send).Shard
+		w.ends[shard] = max(w.ends[shard], out.Seq)
+	}
+	w.roles[c.ID].done(c, op)
 }
+
+// consumerGroups returns the names of the groups that do the work.
+func consumerGroups() []string { return []string{"billing", "search"} }
 
 // newRole returns the role of a client. With consumers, the three nodes each get a producer, then a member of the first
 // consumer group, then a member of the second one, and so on.
 func (w *workload) newRole(c *labs.Client) role {
 	n := clientNumber(c)
-	if group := []string{"", "billing", "search"}[(n-1)/3%3]; w.consumers && group != "" {
+	if turn := (n - 1) / 3 % 3; w.consumers && turn > 0 {
+		group := consumerGroups()[turn-1]
 		m := newConsumer(w, group, n)
 		w.members[group] = append(w.members[group], m)
 		return m

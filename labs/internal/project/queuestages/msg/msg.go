@@ -7,7 +7,7 @@ type Send struct {
 	Shard    string `json:"shard" doc:"The shard to append to."`
 	Producer string `json:"producer" doc:"The name of the producer."`
 	Number   int    `json:"number" doc:"The producer's number for this record, from 1. A retry has the same producer, number, shard and value."`
-	Value    string `json:"value" doc:"The payload. It may be empty, and may contain any character."`
+	Value    string `json:"value" doc:"The payload. It may be empty or up to 100 kB long, and may contain any character."`
 }
 
 // SendOK acknowledges a Send.
@@ -55,7 +55,7 @@ type Leave struct {
 
 // Assigned answers a Join or a Leave.
 type Assigned struct {
-	Generation int      `json:"generation" doc:"The generation of the consumer group after this request, from 1."`
+	Generation int      `json:"generation" doc:"The generation of the consumer group after this request, from 1. Before the first join, it may be 0."`
 	Shards     []Cursor `json:"shards,omitempty" doc:"The shards that the member owns in this generation, in any order. It is empty after a leave."`
 }
 
@@ -69,9 +69,9 @@ type Cursor struct {
 type Poll struct {
 	Group      string `json:"group" doc:"The name of the consumer group."`
 	Member     string `json:"member" doc:"The name of the consumer."`
-	Generation int    `json:"generation" doc:"The generation of the consumer's last assignment."`
+	Generation int    `json:"generation" doc:"The generation that the consumer considers current. It may be any number from 0."`
 	Shard      string `json:"shard" doc:"The shard to read."`
-	After      int    `json:"after" doc:"The reply starts at position after+1."`
+	After      int    `json:"after" doc:"The reply starts at position after+1. It may be beyond the end of the shard."`
 	Max        int    `json:"max" doc:"The largest number of records to return, at least 1."`
 }
 
@@ -79,7 +79,7 @@ type Poll struct {
 type Commit struct {
 	Group      string `json:"group" doc:"The name of the consumer group."`
 	Member     string `json:"member" doc:"The name of the consumer."`
-	Generation int    `json:"generation" doc:"The generation of the consumer's last assignment."`
+	Generation int    `json:"generation" doc:"The generation that the consumer considers current. It may be any number from 0."`
 	Shard      string `json:"shard" doc:"The shard whose cursor is to advance."`
 	Seq        int    `json:"seq" doc:"The group has processed all records up to and including this position. It is never beyond the end of the shard."`
 }

@@ -82,6 +82,12 @@ rules:
   fences-old-generation:
     about: The owner of a shard may use an old generation.
     edits: [{file: state.go, from: "generation == g.generation", to: "generation <= g.generation"}]
+  fences-future-generation:
+    about: The owner of a shard may use a generation that has not started.
+    edits: [{file: state.go, from: "generation == g.generation", to: "generation >= g.generation"}]
+  fences-stranger:
+    about: Only a member is checked for ownership.
+    edits: [{file: state.go, from: "g.owners[shard] == member\n}", to: "(g.owners[shard] == member || g.sessions[member] == 0)\n}"}]
   fences-other-member:
     about: In the current generation, a member may use any shard.
     edits: [{file: state.go, from: " && g.owners[shard] == member", to: ""}]
@@ -114,6 +120,7 @@ rules:
   session-at-most:
     about: A session ends after 6 s.
     edits: [{file: main.go, from: "3 * time.Second", to: "6 * time.Second"}]
+  sessions-after-clock-jump: {wrong: wall-clock-sessions}
   rejoin:
     about: A consumer that has left is not added again.
     edits:

@@ -154,6 +154,9 @@ rules:
             request["type"] = "forward"
             if reply, err := Ask[Body](c, g.other(), request, 200*time.Millisecond); err == nil { return reply, nil }
           }
+  report-of-other-keyspace:
+    about: A report returns epoch 2 if the region knows of any promotion.
+    edits: [{file: state.go, from: '"epoch": g.promotions.epoch(g.name)', to: '"epoch": 1 + len(g.promotions)'}]
   report-before:
     about: Every report returns epoch 2.
     edits: [{file: state.go, from: '"epoch": g.promotions.epoch(g.name)', to: '"epoch": 2'}]
