@@ -64,6 +64,9 @@ func startNodes(ctx context.Context, spec nodes.Spec, program Program, root *Roo
 	for _, m := range c.machines {
 		id := m.member.ID
 		m.LimitWork = true
+		// Before version 3.11, Python times the waits of its locks, events and queues by the wall clock. A node's verdict
+		// under clock faults must not depend on that version.
+		m.SteadyWaits = true
 		m.OnExit(func(p *kernel.Process) {
 			if p == m.process { // and not one of its children
 				_ = c.Cluster.Cluster.Kill(context.Background(), id) // id is a member

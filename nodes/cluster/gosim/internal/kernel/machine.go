@@ -77,6 +77,8 @@ type Machine struct {
 	CallLimit int64
 	// LimitWork makes the machine stop a program from lab build that computes too much; see work.go.
 	LimitWork bool
+	// SteadyWaits keeps a change of the wall clock from moving the deadline of a futex wait that has started.
+	SteadyWaits bool
 	// NetworkTables are the files of /proc/net. The network stack sets them before the file system is made.
 	NetworkTables []Table
 	// Call is the system call that is being handled, or nil.
