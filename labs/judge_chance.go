@@ -80,7 +80,7 @@ const systemMayBeCause = "; the system may be the cause, because "
 func (run *Run) mostlyServed() bool {
 	var o Operations
 	for i := range run.History.Ops {
-		if op := &run.History.Ops[i]; op.ClientFault != cutOffClient {
+		if op := &run.History.Ops[i]; op.ClientFault != nemesis.CutOff {
 			o.record(op.Outcome)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -15,9 +16,6 @@ import (
 //
 // Extra clients send these requests. They use no randomness, and their operations are no cues. A paused node finds the
 // reads in its input when it resumes, and its replies are judged as late replies.
-
-// cutOffClient is the history.Op.ClientFault of the operations of the extra clients.
-const cutOffClient = "cut-off"
 
 const (
 	cutOffTick = 100 * time.Millisecond // between two looks at the faults, and between the first attempts to write
@@ -224,5 +222,5 @@ func (l *cutOffLoad) send(to nodes.ID, body func(*Client) any, succeeded func(hi
 	c.Number++
 	c.succeeded = succeeded
 	c.send(Request{Body: body(&c.Client), To: []nodes.ID{to}}, nil)
-	e.h.Ops[c.index].ClientFault = cutOffClient
+	e.h.Ops[c.index].ClientFault = nemesis.CutOff
 }

@@ -23,6 +23,10 @@ const (
 	Conflict = "conflict" // they send conflicting requests at the same instant
 )
 
+// CutOff is the history.Op.ClientFault of the extra requests with which a course stage looks for stale reads at a node that
+// was just cut off. It is not a form of [Client].
+const CutOff = "cut-off"
+
 // ClientForms lists all forms of [Client].
 var ClientForms = []string{Sticky, Patient, Pipeline, Retry, Conflict}
 

@@ -41,7 +41,8 @@ type Op struct {
 	Late *LateReply // nil unless a node replied after the client had stopped waiting for that node
 
 	// ClientFault is the form of the fault "client" that changed where the client sent the request or how long it waited,
-	// "manual" for a person's request in JSON, or "". The system is not to blame if such an operation is slow or unanswered.
+	// "manual" for a person's request in JSON, "cut-off" for an extra request of a course stage, or "". The system is not to
+	// blame if such an operation is slow or unanswered.
 	ClientFault string
 }
 

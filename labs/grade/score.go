@@ -11,6 +11,7 @@ import (
 	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
 )
 
 // This file turns the runs of one task into points.
@@ -77,7 +78,7 @@ func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
 
 // starved returns why a run served too few requests to earn points, or "".
 func (g *Grader) starved(t *Task, run *labs.Run) string {
-	least, requests := servedLeast, len(run.History.Ops)
+	least, requests := servedLeast, len(ordinaryRequests(run))
 	if t.Credit == Pooled {
 		least = servedLeastPooled
 	}
@@ -94,10 +95,15 @@ func (g *Grader) served(op *history.Op) bool {
 	return op.Outcome == history.OK || g.Lab.Served != nil && g.Lab.Served(op)
 }
 
-// unserved returns the operations of a run that were not served.
-func (g *Grader) unserved(run *labs.Run) (ops []*history.Op) {
+// unserved returns the ordinary requests of a run that were not served.
+func (g *Grader) unserved(run *labs.Run) []*history.Op {
+	return slices.DeleteFunc(ordinaryRequests(run), g.served)
+}
+
+// ordinaryRequests returns the operations of a run, without the extra ones that a cut-off node need not serve.
+func ordinaryRequests(run *labs.Run) (ops []*history.Op) {
 	for i := range run.History.Ops {
-		if op := &run.History.Ops[i]; !g.served(op) {
+		if op := &run.History.Ops[i]; op.ClientFault != nemesis.CutOff {
 			ops = append(ops, op)
 		}
 	}

@@ -59,6 +59,15 @@ func TestRequiredRejectionsCountAsServed(t *testing.T) {
 	}
 }
 
+func TestExtraRequestsAtACutOffNodeNeedNotBeServed(t *testing.T) {
+	for fault, starves := range map[string]bool{nemesis.CutOff: false, "": true} {
+		ops := append(slices.Repeat([]history.Op{{Outcome: history.Unknown, ClientFault: fault}}, 9), history.Op{Outcome: history.OK})
+		if why := new(Grader).starved(&Task{}, &labs.Run{History: &history.History{Ops: ops}}); (why != "") != starves {
+			t.Errorf("client fault %q: the reason is %q", fault, why)
+		}
+	}
+}
+
 func TestSameSeedsDependOnTheKeyAndNotOnTheStudent(t *testing.T) {
 	seeds := func(same bool, student, key string) []seed {
 		g := &Grader{Assignment: &Assignment{SameSeeds: same}, Student: student, Key: []byte(key)}
