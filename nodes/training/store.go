@@ -70,17 +70,20 @@ func (s *store) Start(env nodes.Env) {
 func (s *store) read() error {
 	snapshot, first, records, err := s.log.Read()
 	s.last = first - 1 + uint64(len(records))
-	for _, data := range append(records, snapshot) { // any order will do: correct workers never change a chunk
+	for i, data := range append(records, snapshot) {
+		inSnapshot := i == len(records)
 		for len(data) > 0 {
 			var r record
 			rest, err := cbor.UnmarshalFirst(data, &r)
 			if err != nil {
 				panic("training: decode a checkpoint chunk from disk: " + err.Error()) // the disk layer verifies checksums
 			}
-			if data = rest; r.Chunk != nil {
-				s.put(*r.Chunk)
-			} else {
+			data = rest
+			switch c := r.Chunk; {
+			case c == nil:
 				s.jobs = r.Jobs
+			case !inSnapshot || s.find(c.Job, c.Step, c.Rank) == nil: // a record is newer than the snapshot
+				s.put(*c)
 			}
 		}
 	}
