@@ -3,8 +3,10 @@ package identity
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"faultlab/labs/internal/requesttest"
+	"faultlab/nodes"
 	"faultlab/nodes/identity"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/wire"
@@ -93,4 +95,26 @@ func TestLateReuseOfCodeEndsSessionButLateRetryDoesNot(t *testing.T) {
 	redeem.ClientAssertion = asserted("portal", "B", "reuse")
 	requesttest.Want[replicated.Refused](c, redeem)
 	requesttest.Want[replicated.Refused](c, refresh("4", issued))
+}
+
+func TestRetryOfRotateAtNewLeaderKeepsTheKey(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	newestKey := func() string {
+		keys := requesttest.Want[identity.KeysOk](c, identity.Keys{Org: "A"}).Keys
+		return keys[len(keys)-1].Kid
+	}
+	for _, leader := range []nodes.ID{"a1", "a2"} {
+		handOver := replicated.HandOver{Group: "A", Node: leader}
+		c.Send(handOver)
+		c.Wait(time.Second)
+		requesttest.Want[replicated.Done](c, handOver)
+		requesttest.Want[replicated.Done](c, identity.Rotate{Org: "A", ID: "first"})
+		if got := newestKey(); got != "A2" {
+			t.Fatalf("after the request reached leader %s: got key %s, want A2", leader, got)
+		}
+	}
+	requesttest.Want[replicated.Done](c, identity.Rotate{Org: "A", ID: "second"})
+	if got := newestKey(); got != "A3" {
+		t.Errorf("after a request with another id: got key %s, want A3", got)
+	}
 }

@@ -16,7 +16,7 @@ import (
 // The durations of the phases of a signing key. A leader counts them in its own ticks, and a new leader counts again
 // from 0, so a failover may lengthen a phase but never shortens it.
 const (
-	KeyLeadTime  = 3 * time.Second               // published before its first use; longer than PollInterval
+	KeyLeadTime  = 3 * time.Second               // from its proposal to its first use; longer than PollInterval
 	KeySignTime  = 15 * time.Second              // used for signing; includes the lead time of the next key
 	KeyRetention = TokenLifetime + 2*time.Second // still published after its last use
 )
@@ -34,9 +34,8 @@ type leader struct {
 	l       *replicated.Lead
 	private map[int]crypto.Signer // cache of parsed private keys, by key number
 
-	ticks   int
-	since   map[doing]int  // the tick at which this leader first saw a key's phase, or proposed its step
-	rotated map[string]int // by the id of a Rotate request, the number of the key that it must replace
+	ticks int
+	since map[doing]int // the tick at which this leader first saw a key's phase, or proposed its step
 }
 
 // A doing identifies a phase of a signing key, or a rotation step for that key. The phases are "published" and "signs". A
@@ -48,7 +47,7 @@ type doing struct {
 
 // Lead returns the [replicated.Leader] that runs while this member leads the group.
 func (s *state) Lead(_ nodes.Env, l *replicated.Lead) replicated.Leader {
-	return &leader{s: s, l: l, private: map[int]crypto.Signer{}, since: map[doing]int{}, rotated: map[string]int{}}
+	return &leader{s: s, l: l, private: map[int]crypto.Signer{}, since: map[doing]int{}}
 }
 
 // serves reports whether this group supports the type of the request.
@@ -149,11 +148,13 @@ func (d *leader) revoke(env nodes.Env, a replicated.Asker, o order, b Revoke) {
 	}
 }
 
+// rotate makes a Rotate request wait for the new key. The request goes through the log, so that a later leader
+// recognizes a retry.
 func (d *leader) rotate(env nodes.Env, a replicated.Asker, b Rotate) {
-	if _, known := d.rotated[b.ID]; !known {
-		d.rotated[b.ID] = d.s.now().Key.Number
+	first := d.l.Wait("rotate:"+spaceEscaper.Replace(b.ID), a, b)
+	if _, known := d.s.Rotated[b.ID]; first && !known {
+		d.l.Propose(env, replicated.Asker{}, order{Rotate: &b})
 	}
-	d.l.Wait("rotate:"+spaceEscaper.Replace(b.ID), a, b)
 	d.settle(env)
 }
 
@@ -265,7 +266,7 @@ func (d *leader) exchanged(now time.Time, client string, b Exchange, c Claims) (
 func (d *leader) settle(env nodes.Env) {
 	d.l.Late(env, 0, func(name string, w *replicated.Waiter) any {
 		if b, rotates := w.Request.(Rotate); rotates {
-			if d.s.now().Key.Number > d.rotated[b.ID] {
+			if old, known := d.s.Rotated[b.ID]; known && d.s.now().Key.Number > old {
 				return replicated.Done{}
 			}
 			return nil
@@ -357,7 +358,8 @@ func (d *leader) step(env nodes.Env, does string, number int, that func() order)
 	}
 }
 
-// age returns the number of ticks since this leader first saw a key in the given phase.
+// age returns the number of ticks since this leader first saw a key in the given phase. If this leader proposed to
+// publish the key, the phase "published" counts from that proposal.
 func (d *leader) age(does string, number int) int {
 	what := doing{does, number}
 	if _, known := d.since[what]; !known {
@@ -366,9 +368,9 @@ func (d *leader) age(does string, number int) int {
 	return d.ticks - d.since[what]
 }
 
-// wanted reports whether this leader has received a Rotate request for the signing key with the given number.
+// wanted reports whether the log has a Rotate request for the signing key with the given number.
 func (d *leader) wanted(last int) bool {
-	for _, number := range d.rotated {
+	for _, number := range d.s.Rotated {
 		if number == last {
 			return true
 		}

@@ -98,8 +98,7 @@ type (
 		Org  string `json:"org" doc:"The organisation."`
 		User string `json:"user" doc:"The user."`
 	}
-	// Rotate makes an organisation or the authority switch to a new signing key. A leader rotates at most once per ID,
-	// but a retry that reaches a new leader causes another rotation.
+	// Rotate makes an organisation or the authority switch to a new signing key. A group rotates at most once per ID.
 	Rotate struct {
 		Org string `json:"org" doc:"The organisation."`
 		ID  string `json:"id" doc:"Identifies the request. A retry has the same id, and is applied at most once."`

@@ -40,6 +40,9 @@ type state struct {
 	Count    int                // number of sessions ever opened
 	Version  int                // version of the published keys and ended sessions
 
+	// Rotated maps the id of each Rotate request to the number of the key that the request replaces.
+	Rotated map[string]int `cbor:",omitempty"`
+
 	published *KeysOk // cached reply to Keys; nil after a change
 	entries   int     // number of entries that this replica has applied, for Holds
 }
@@ -107,6 +110,7 @@ type order struct {
 	Spend     string     `cbor:",omitempty"` // token exchange: the ID of the SAML assertion to redeem, if any
 	End       string     `cbor:",omitempty"` // the session to end
 	Disable   string     `cbor:",omitempty"` // the user to disable
+	Rotate    *Rotate    `cbor:",omitempty"`
 
 	Key  *key `cbor:",omitempty"` // the key to publish
 	Turn int  `cbor:",omitempty"` // the number of the key that starts to sign
@@ -117,7 +121,9 @@ type order struct {
 }
 
 func newState(org, bug string) *state {
-	return &state{org: org, bug: bug, Disabled: map[string]bool{}, Sessions: map[string]session{}}
+	return &state{
+		org: org, bug: bug, Disabled: map[string]bool{}, Sessions: map[string]session{}, Rotated: map[string]int{},
+	}
 }
 
 // now returns the current era, whose key signs new tokens.
@@ -149,6 +155,10 @@ func (s *state) Do(env nodes.Env, request any) any {
 		s.turn(env, o)
 	case o.Authorize != nil:
 		return s.authorize(o, o.Authorize)
+	case o.Rotate != nil:
+		if _, known := s.Rotated[o.Rotate.ID]; !known {
+			s.Rotated[o.Rotate.ID] = s.now().Key.Number
+		}
 	case o.End != "":
 		s.end(o.End)
 	case o.Disable != "":
