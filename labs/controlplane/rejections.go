@@ -56,6 +56,18 @@ func invalid(request any) bool {
 	return false
 }
 
+// misdirected reports whether a request went to a kind of node that does not serve it. The workload never chooses such
+// a node, but a person in the playground can.
+func misdirected(op *history.Op) bool {
+	switch op.In.(type) {
+	case p.Call, p.Store, p.Read, p.Wear:
+		return !isMachine(op.Node)
+	case p.Fleet:
+		return isMachine(op.Node)
+	}
+	return false
+}
+
 // wrongAnswer describes the violation if a request other than a Want was wrongly accepted, rejected or ignored.
 // Otherwise it returns "".
 func (f *facts) wrongAnswer(op *history.Op) string {
@@ -63,7 +75,7 @@ func (f *facts) wrongAnswer(op *history.Op) string {
 	_, ignorable := op.In.(p.Enact) // Enact is internal, so a node may ignore it from a client
 	faultFree := judging.FaultFree{Of: judging.Harmful, Grace: f.settle + 2*time.Second}
 	switch wrong := invalid(op.In); {
-	case rejected && !wrong:
+	case rejected && !wrong && !misdirected(op):
 		return fmt.Sprintf("is valid, but was rejected with %q", refusal.Why)
 	case wrong && op.Outcome == history.OK:
 		return "is invalid, but was accepted"
