@@ -67,3 +67,12 @@ func FuzzRequests(f *testing.F) {
 		return get.Wait > 0 && get.Wait < 1000 // the user's own timeout may be shorter than a fetch from the origin
 	}})
 }
+
+func TestPurgeOfAllObjectsIsValid(t *testing.T) {
+	if invalid(cdn.Purge{ID: "a", All: true}) {
+		t.Error("a purge of all objects counts as invalid, want valid")
+	}
+	if !invalid(cdn.Purge{All: true}) || !invalid(cdn.Purge{ID: "a"}) {
+		t.Error("a purge without an id or a target counts as valid, want invalid")
+	}
+}

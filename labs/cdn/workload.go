@@ -190,7 +190,7 @@ func invalid(in any) bool {
 	case cdn.Publish:
 		return in.ID == "" || in.Size < 1 || in.Size > cdn.MostSize || len(in.Vary) > 0 && in.Vary[0] != "lang"
 	case cdn.Purge:
-		return in.ID == "" || in.Name == "" && in.Tag == ""
+		return in.ID == "" || in.Name == "" && in.Tag == "" && !in.All
 	case cdn.Resize:
 		return in.Size < cdn.PartSize
 	}
