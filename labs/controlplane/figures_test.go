@@ -27,7 +27,7 @@ func TestFigures(t *testing.T) {
 	for seed := range uint64(8) {
 		took = append(took, replaced(trial.Do(t, labs.Options{Seed: seed + 1, Nemesis: []string{"kill:one:for=9s"}}).History)...)
 	}
-	figures.Log(t, "from a kill to the replacement of all that ran there", took)
+	figures.Log(t, "from a kill to the replacement of the gold replicas that ran there", took)
 }
 
 // slack logs the idle share of the gold services' capacity, and the share that would be idle if they always ran their

@@ -221,7 +221,7 @@ func home(write any) int {
 
 // ends returns a client's next query in the final phase. Each client gets a share of the vertices in poolSafe. For each
 // vertex, the client sends three queries: for the outgoing edges, for the incoming edges, and for the neighbours within
-// two or three hops.
+// two or three hops. The shares are sized for the default of 18 clients, so fewer clients leave some vertices unread.
 func (w *workload) ends(c *labs.Client) (labs.Request, bool) {
 	all := hot(poolSafe)
 	n := w.final[c.ID]/3*18 + c.Place()

@@ -1,5 +1,5 @@
 // Package recommender is the lab of the recommender system in nodes/recommender. It defines the topology, the admin
-// operations, the guarantees and the implementation checks. Its workload has 600 users, whose tastes the nodes can learn
+// operations, the guarantees and the implementation checks. Its workload has 594 users, whose tastes the nodes can learn
 // only from clicks. README.md explains the design, and REFERENCE.md lists the guarantees.
 package recommender
 

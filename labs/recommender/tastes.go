@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	people = 600
+	people = 600 // the workload divides them evenly among its clients, and leaves out the remainder
 	themes = 8
 )
 

@@ -87,6 +87,8 @@ func ground(t nodes.Topology) nemesis.Ground {
 
 func isWorker(id string) bool { return id[0] >= 'x' }
 
+// isReadOnly reports whether a NotNow reply marks a request as failed. Resize and Save are included although they have
+// an effect, because no check assumes that a failed Resize or Save had none.
 func isReadOnly(in any) bool {
 	switch in.(type) {
 	case training.Submit:

@@ -80,7 +80,7 @@ type (
 	At struct {
 		Entry  uint64 `json:"entry" doc:"The last entry of the controllers' log."`
 		Step   string `json:"step,omitempty" doc:"The current step of the rollout."`
-		Score  int    `json:"score" doc:"The percentage of good answers when the new version last passed a step."`
+		Score  int    `json:"score" doc:"The percentage of good answers when the new version last passed or failed a step."`
 		Frozen bool   `json:"frozen" doc:"A freeze is active."`
 	}
 	// Compare requests the results of a version's shadow test from a controller.
