@@ -283,18 +283,34 @@ func keptVoteAfterWipe(h *history.History, group string, id nodes.ID) (at time.D
 }
 
 // Succeeded checks that a group elects a new leader within the given time after its leader crashes. A crash counts only if no
-// other fault is active and no node may still be rejoining.
+// other fault is active and no node may still be rejoining. Under a full or failing disk, the time counts from the leader's stop.
 func Succeeded(h *history.History, within time.Duration) history.Result {
 	return soften.Check(h, func(h *history.History) history.Result { return succeeded(h, within) })
 }
 
-// crashesAtStart reports whether a fault crashed its nodes when it started. A full or failing disk stops a node only at its
-// next fsync, and the history does not record that time. An idle leader may even outlast the fault.
-func crashesAtStart(w history.Window) bool {
-	if form := nodes.DamageForm(w.Form); w.Kind == "disk" && (form == nodes.Full || form == nodes.FailedFsync) {
-		return false
+// A faultCrash is the crash of one node by a fault. On a real runtime, its time is known only within bounds.
+type faultCrash struct {
+	node             string
+	fault            int // the index in History.Windows
+	earliest, latest time.Duration
+}
+
+// faultCrashes returns the crashes that faults caused. A node crashes when the fault is injected, unless the window
+// records when its nodes stopped.
+func faultCrashes(windows []history.Window) (all []faultCrash) {
+	for i, w := range windows {
+		if !w.Took || !slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind) {
+			continue
+		}
+		for _, node := range w.Down {
+			if w.Stopped == nil {
+				all = append(all, faultCrash{node, i, w.Start, w.Surely().Start})
+			} else if at, stopped := w.Stopped[node]; stopped {
+				all = append(all, faultCrash{node, i, at, at})
+			}
+		}
 	}
-	return w.Took && slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind)
+	return all
 }
 
 func succeeded(h *history.History, within time.Duration) (result history.Result) {
@@ -302,35 +318,32 @@ func succeeded(h *history.History, within time.Duration) (result history.Result)
 	defer tally.AddTo(&result)
 	const back = 10 * time.Second // for a wiped or removed node to become a voter again
 	judged := 0
-	for i, w := range h.Windows {
-		deadline := soften.Deadline(h, w.Surely().Start, within)
-		if !crashesAtStart(w) {
-			continue
-		}
-		alone := len(w.Down) == 1 && deadline < h.End
+	for _, c := range faultCrashes(h.Windows) {
+		deadline := soften.Deadline(h, c.latest, within)
+		alone := len(h.Windows[c.fault].Down) == 1 && deadline < h.End
 		for k, o := range h.Windows {
 			end := o.End
 			if judging.Unseats.Has(o.Kind) {
 				end += back
 			}
 			harmless := !o.Took || !(judging.Any &^ (judging.Administers | judging.Repeats | judging.HitsClients)).Has(o.Kind)
-			alone = alone && (k == i || harmless || o.Start > deadline || end < w.Start)
+			alone = alone && (k == c.fault || harmless || o.Start > deadline || end < c.earliest)
 		}
 		before, after := map[string]raftlog.Leads{}, map[string]bool{}
 		for _, e := range h.Events {
-			if b, is := e.Event.(raftlog.Leads); is && e.At >= w.Start && e.At <= deadline {
+			if b, is := e.Event.(raftlog.Leads); is && e.At >= c.earliest && e.At <= deadline {
 				after[b.Group] = true
-			} else if is && e.At < w.Start && b.Term > before[b.Group].Term {
+			} else if is && e.At < c.earliest && b.Term > before[b.Group].Term {
 				before[b.Group] = b
 			}
 		}
 		for _, group := range slices.Sorted(maps.Keys(before)) {
-			if !slices.Contains(w.Down, string(before[group].Node)) || tally.Case(judging.IsolatedCrash, !alone) {
+			if string(before[group].Node) != c.node || tally.Case(judging.IsolatedCrash, !alone) {
 				continue
 			}
 			if judged++; !after[group] {
 				return history.Refuted(nil, "%s, the leader of group %s, crashed at %s; the group had no leader %s later, although no other fault was active",
-					w.Down[0], group, judging.Seconds(w.Start), judging.Seconds(within))
+					c.node, group, judging.Seconds(c.earliest), judging.Seconds(within))
 			}
 		}
 	}

@@ -60,11 +60,16 @@ func TestCrashedLeaderMustBeReplaced(t *testing.T) {
 	kill := func(node string) history.Window {
 		return history.Window{Kind: "kill", Took: true, Down: []string{node}, Start: 10 * time.Second, End: 11 * time.Second}
 	}
-	disk := func(form string) []history.Window {
+	disk := func(form string, stopped map[string]time.Duration) []history.Window {
 		w := kill("a1")
 		w.Kind, w.Form = "disk", form
+		w.End = 20 * time.Second
+		w.Stopped = stopped
 		return []history.Window{w}
 	}
+	outlasted := map[string]time.Duration{}
+	stopped := map[string]time.Duration{"a1": 13 * time.Second}
+	cut := history.Window{Kind: "partition", Took: true, Start: 15 * time.Second, End: 18 * time.Second}
 	for _, c := range []struct {
 		name    string
 		windows []history.Window
@@ -73,9 +78,14 @@ func TestCrashedLeaderMustBeReplaced(t *testing.T) {
 	}{
 		{"in time", []history.Window{kill("a1")}, 11 * time.Second, history.Pass},
 		{"late", []history.Window{kill("a1")}, 15 * time.Second, history.Fail},
-		{"late after a corruption", disk("bit-flip"), 15 * time.Second, history.Fail},
-		{"the leader may have outlasted a failing disk", disk("failed-fsync"), 15 * time.Second, history.NotJudged},
-		{"the leader may have outlasted a full disk", disk("full"), 15 * time.Second, history.NotJudged},
+		{"late after a corruption", disk("bit-flip", nil), 15 * time.Second, history.Fail},
+		{"the leader outlasted a failing disk", disk("failed-fsync", outlasted), 25 * time.Second, history.NotJudged},
+		{"in time after a failed fsync", disk("failed-fsync", stopped), 16 * time.Second, history.Pass},
+		{"late after a failed fsync", disk("failed-fsync", stopped), 16*time.Second + 1, history.Fail},
+		{"late after a full disk", disk("full", stopped), 17 * time.Second, history.Fail},
+		{"replaced before it stopped", disk("full", stopped), 12 * time.Second, history.NotJudged},
+		{"links were cut after it stopped", append(disk("full", stopped), cut), 19 * time.Second, history.NotJudged},
+		{"late, and the stop was not recorded", disk("full", nil), 15 * time.Second, history.Fail},
 		{"a follower died", []history.Window{kill("a3")}, 15 * time.Second, history.NotJudged},
 		{"links were cut too", []history.Window{kill("a1"), {Kind: "partition", Took: true, Start: 12 * time.Second, End: 14 * time.Second}}, 15 * time.Second, history.NotJudged},
 		{"a disk was lost before", []history.Window{{Kind: "wipe", Took: true, Start: time.Second, End: 2 * time.Second}, kill("a1")}, 15 * time.Second, history.NotJudged},

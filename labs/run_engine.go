@@ -29,6 +29,7 @@ type engine struct {
 	run             *Run
 	h               *history.History
 	logs            map[nodes.ID]nodeLog
+	diskStops       diskStops
 	phase           history.Phase
 	loading         bool
 	closed          bool
@@ -84,7 +85,7 @@ type engine struct {
 // newEngine returns an engine with an empty run.
 func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 	e := &engine{
-		lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]nodeLog{}, lateReplies: map[int]*history.LateReply{},
+		lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]nodeLog{}, diskStops: diskStops{}, lateReplies: map[int]*history.LateReply{},
 		lastAdminOps: map[string]*adminOp{}, pendingAdminOps: map[string]*adminOp{}, dueWhileThin: map[nodes.ID]int{},
 	}
 	e.run = &Run{

@@ -92,7 +92,7 @@ func (e *engine) window(w nemesis.Window) history.Window {
 		Struck: zeroIfDefault(w.Start, w.Struck), Healing: zeroIfDefault(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
 		Failed: w.Strike.Failed, Permanent: names(w.Strike.Permanent),
 		ClockOffset: w.Fault.Offset, ClockDriftPPM: w.Fault.DriftPPM, Every: w.Fault.Every, Thin: w.Fault.Thin,
-		Backoff:   e.backoff(w),
+		Backoff: e.backoff(w), Stopped: e.stoppedBy(w),
 		LinkDelay: q.Delay + q.Jitter, LossPerMille: q.LossPerMille + q.CorruptPerMille, Types: w.Strike.Types,
 	}
 }

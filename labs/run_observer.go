@@ -41,6 +41,7 @@ func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 		e.logs[node] = t
 	}
 	t.Add(at, line)
+	e.diskStops.note(at, node, line)
 	if e.run.LogPatterns != nil {
 		e.run.LogPatterns[logs.Pattern(line)] = true
 	}

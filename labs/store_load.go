@@ -63,12 +63,16 @@ func Load(dir string, labs []Lab) (run *Run, lab Lab, o Origin, err error) {
 				filepath.Join(dir, historyFile), i, op.Node)
 		}
 	}
+	var unread []string
 	for _, id := range run.Topology.IDs() {
 		// Logs are optional: a run can be judged without them.
 		if text, err := ReadFile(filepath.Join(dir, nodesFolder, string(id), "log")); err == nil && len(text) > 0 {
 			run.Logs[id] = strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
+		} else if err != nil {
+			unread = append(unread, string(id))
 		}
 	}
+	run.restoreDiskStops(unread)
 	if err := run.judgeLoaded(lab); err != nil {
 		return fail("%s: %w", dir, err)
 	}

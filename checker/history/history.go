@@ -112,6 +112,10 @@ type Window struct {
 	// FsyncDelay is the time that a slow disk added to every fsync. It is 0 for other faults, and in runs that did not record it.
 	FsyncDelay time.Duration `json:"fsync_delay_ns,omitempty"`
 
+	// Stopped has the time at which a full or failing disk stopped each node of Down. A node stops at its next fsync, so a
+	// node that outlasted the fault is absent. The map is nil for other faults, and in runs that did not record it.
+	Stopped map[string]time.Duration `json:"stopped_ns,omitzero"`
+
 	// The next fields give the strength of other faults. They too are 0 in runs that did not record them.
 	ClockOffset   time.Duration `json:"clock_offset_ns,omitempty"` // added to the clocks of Nodes
 	ClockDriftPPM int           `json:"clock_drift_ppm,omitempty"` // added to their rates

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/diskstop"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker/holder"
 	"faultlab/nodes/cluster/internal/starve"
@@ -190,9 +191,9 @@ func (m *member) lost(l *line) {
 			text, cause = m.lastWords(p)
 			err = errors.New(text)
 		}
-		note := fmt.Sprint("the node stopped during a disk fault: ", err)
+		note := fmt.Sprint(diskstop.ThirdParty, err)
 		if c.theirs == nil {
-			note = "the node stopped because of a disk fault"
+			note = diskstop.BuiltIn
 			if excused = excused && exited && p.exit.Status == stopped; excused {
 				tear := func(ctx context.Context, s *service) error { return c.containers.tear(ctx, s, false) }
 				if err := c.containers.unlessRestarted(s, p, tear); err != nil {

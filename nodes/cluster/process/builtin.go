@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"faultlab/internal/diskstop"
 	"faultlab/internal/unsynced"
 	"faultlab/nodes"
 	"faultlab/nodes/host"
@@ -134,6 +135,7 @@ func (m *member) stoppedByItsDisk(k *child) bool {
 		return false
 	}
 	m.goDown("stopped by its disk", nil)
+	m.c.spec.Observer.Log(m.c.Now(), m.id, diskstop.BuiltIn)
 	m.own.tears++
 	seed, busy := tearSeed(m.c.spec.Seed, m.id, m.own.tears), make(chan struct{})
 	m.busy = busy

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/internal/diskstop"
 	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 )
@@ -77,7 +78,7 @@ func (c *Cluster) Wipe(_ context.Context, id nodes.ID) error {
 // stop ends a node whose fsync failed. Unsynced data may be lost.
 func (m *member) stop(why nodes.DamageForm) {
 	if m.node != nil && m.c.spec.Observer != nil {
-		m.c.spec.Observer.Log(m.c.Now(), m.id, "stopped: an fsync failed, the disk is "+map[nodes.DamageForm]string{nodes.Full: "full", nodes.FailedFsync: "failing"}[why])
+		m.c.spec.Observer.Log(m.c.Now(), m.id, diskstop.Simulated+map[nodes.DamageForm]string{nodes.Full: "full", nodes.FailedFsync: "failing"}[why])
 	}
 	m.die("stopped after a failed fsync")
 	m.disk.fail(false)
