@@ -246,7 +246,8 @@ func (s *scans) sameAtWatermark() history.Result {
 		}
 		sights := open[mark]
 		if sights == nil {
-			if sights, spare = spare, nil; sights == nil {
+			sights, spare = spare, nil
+			if sights == nil {
 				sights = make(map[int]sight, 8*pageSize)
 			}
 			open[mark] = sights
