@@ -153,6 +153,7 @@ type Lab struct {
 	FaultsListed bool
 
 	// Scale limits the faults of [Options.Long] to those that the system tolerates. The defaults are 20 minutes and 10 days.
+	// If it is set, the other simulated runs of an external program may get clock jumps of up to an hour.
 	Scale nemesis.Scale
 
 	// RandomKnobs lets a third of the seeds pick random values for the tunable parameters in System.Knobs, if --nemesis

@@ -25,8 +25,7 @@ func (a *adversary) leapBesideRounds() {
 		return
 	}
 	if a.chance(40) && a.over > 4*aheadLasts {
-		// No other fault is active when these clocks return. Before version 3.11, Python times its waits by the wall
-		// clock, so a wait for a lost message would then last as long as the offset.
+		// No other fault is active when these clocks return.
 		a.stopAfter(a.start(a.leap("jump", 1)), aheadLasts)
 	}
 	if a.chance(66) {
