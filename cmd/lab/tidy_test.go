@@ -79,6 +79,7 @@ var arrows = []struct {
 	{"nodes/cluster/gosim", []string{"nodes", "nodes/wire", "nodes/host", "nodes/coverage", "nodes/cluster/sim"}},
 	{"nodes/coverage", nil},
 	{"nodes/internal/limits", []string{"nodes"}},
+	{"nodes/internal/founding", []string{"nodes"}},
 	{"nodes/internal/knobtest", []string{"nodes", "nodes/cluster/sim"}},
 	{"nodes/internal/intake", []string{"nodes/wire"}},
 	{"nodes/internal/describe", []string{"nodes", "nodes/wire"}},
