@@ -24,7 +24,7 @@ var operations = append(labs.Administered(l.Groups),
 			return all
 		},
 		Ask: func(_ nodes.Topology, a nemesis.Aim) []nodes.ID { return a.Nodes },
-		Do:  func(a nemesis.Aim) any { return l.Compact{Table: a.Group} },
+		Do:  func(a nemesis.Aim) any { return l.Compact{Table: a.Group, First: true} },
 	},
 	ofCatalog("expire", "expire all snapshots except the newest", l.Expire{}),
 	ofCatalog("sweep", "start garbage collection and repair on the object stores", l.Sweep{}),

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/requesttest"
@@ -42,6 +43,21 @@ func TestReusedIDIsRefused(t *testing.T) {
 		lakehouse.Delete{ID: "a", From: "sales", Where: "1"})
 	requesttest.Each[lakehouse.Committed](c, "ec", salesIn("a", "ulm", 1))
 	expectSales(t, c, 1)
+}
+
+func TestAbandonedCompactionDoesNotAcknowledgeLaterRequest(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	first := lakehouse.Compact{Table: "sales", First: true}
+	var started replicated.NotYet
+	for _, id := range []string{"a", "b"} {
+		requesttest.Each[lakehouse.Committed](c, "ea", salesIn(id, "ulm", 1))
+		started = requesttest.Want[replicated.NotYet](c, first)
+		c.Wait(5 * time.Second)
+	}
+	requesttest.Want[replicated.Done](c, first.Again(started))
+	if got := requesttest.Want[lakehouse.Committed](c, salesIn("c", "ulm", 1)); got.Snapshot != 5 {
+		t.Errorf("snapshot after three appends and two compactions: got %d, want 5", got.Snapshot)
+	}
 }
 
 func TestMalformedRequestsAreRefused(t *testing.T) {

@@ -33,17 +33,26 @@ func (e *engine) tidy(env nodes.Env, versions []*Snapshot) {
 	}
 }
 
+// Again returns the request to send after the given reply, which is nil after a timeout.
+func (b Compact) Again(reply any) any {
+	if _, started := reply.(replicated.NotYet); started {
+		b.First = false
+	}
+	return b
+}
+
 // asked handles a Compact request. The first attempt starts the compaction. Attempts get the reply NotYet while the
-// compaction runs. The first retry after the compaction has finished gets the reply Done.
-func (e *engine) asked(env nodes.Env, client nodes.ID, table string) {
-	switch done, begun := e.asks[table]; {
-	case done:
-		delete(e.asks, table)
+// compaction runs. The first retry after the compaction has finished gets the reply Done. A first attempt never gets
+// Done, because a finished compaction then belongs to an earlier request whose client stopped retrying.
+func (e *engine) asked(env nodes.Env, client nodes.ID, b Compact) {
+	switch done, begun := e.asks[b.Table]; {
+	case done && !b.First:
+		delete(e.asks, b.Table)
 		env.Send(client, replicated.Done{})
 		return
-	case !begun:
-		e.asks[table] = false
-		e.compact(env, table)
+	case done || !begun:
+		e.asks[b.Table] = false
+		e.compact(env, b.Table)
 	}
 	env.Send(client, replicated.NotYet{Why: "it is being compacted"})
 }

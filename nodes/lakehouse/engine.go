@@ -72,7 +72,7 @@ func (e *engine) Receive(env nodes.Env, m nodes.Message) {
 			env.Send(m.From, replicated.Refused{Why: fmt.Sprintf("there is no table %.80s", b.Table)})
 			return
 		}
-		e.asked(env, m.From, b.Table)
+		e.asked(env, m.From, b)
 	case SQL:
 		e.ask(env, &query{client: m.From, at: b.At, run: func(v *view) (any, error) {
 			rows, err := e.sql().query(v, b.Text)

@@ -54,6 +54,7 @@ type (
 	// Compact rewrites a table into few files, without its deleted rows.
 	Compact struct {
 		Table string `json:"table" doc:"The table."`
+		First bool   `json:"first,omitempty" doc:"Set it until the first reply not_yet. Otherwise, done may report the compaction of an earlier request that was abandoned."`
 	}
 	// Expire expires all snapshots except the newest.
 	Expire struct{}
