@@ -81,15 +81,18 @@ func agree[S comparable](t *testing.T, s subject[S]) {
 		_, parts := partition(m.Key, ops)
 		for _, part := range parts {
 			pm := asPorcupine(&m, steps(1<<40))
-			want = want && porcupine.CheckOperations(pm, operations(part))
+			linearizable := porcupine.CheckOperations(pm, operations(part))
+			want = want && linearizable
 			if seed%16 == 0 {
 				raced := m.race(part, Budget{}.orDefault(), 0)
-				if (raced.Verdict == history.Pass) != porcupine.CheckOperations(pm, operations(part)) {
+				if (raced.Verdict == history.Pass) != linearizable {
 					t.Fatalf("seed %d: the race says %s (%s), porcupine the opposite, of %s", seed, raced.Verdict, raced.engine, tell(&m, part))
 				}
 			}
-			if searched := m.search(part, Budget{}.orDefault()).Verdict == history.Pass; searched != porcupine.CheckOperations(pm, operations(part)) {
-				t.Fatalf("seed %d: the search says %t, porcupine the opposite, of %s", seed, searched, tell(&m, part))
+			// Like Porcupine, the search has no budget here. Eleven concurrent enqueues can exceed the default.
+			searched := m.search(part, Budget{Steps: 1 << 40, States: 1 << 30})
+			if searched.Verdict == history.Undetermined || (searched.Verdict == history.Pass) != linearizable {
+				t.Fatalf("seed %d: the search says %s, porcupine the opposite, of %s", seed, searched.Verdict, tell(&m, part))
 			}
 		}
 		got := checkConfirmed(t, m, ops)
