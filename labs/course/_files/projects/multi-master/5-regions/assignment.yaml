@@ -16,7 +16,7 @@ tasks:
     points: {{if .Go}}{F1: 20, S7: 10}{{else}}{F1: 30}{{end}}
   - name: cut
     plan: cut.yaml
-    time: 12s
+    time: 17s
     needs: F1
     requires: F2
     points: {F2: 20, A1: 15}
