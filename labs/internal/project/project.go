@@ -42,6 +42,9 @@ type Stage struct {
 	// Unearned returns a test for the successes and rejections that stand for no work, such as an abort without a cause in
 	// the history. A1 and R1 count them as unserved. Unearned may be nil.
 	Unearned func(*history.History) func(*history.Op) bool
+	// ConditionalWrites says that many writes have conditions that do not hold, and that Unearned finds the other
+	// rejections. R1 then does not count an explained rejection as a failed attempt to write.
+	ConditionalWrites bool
 	// Writes names the kinds of write that an operation belongs to, and returns nil for a read.
 	Writes func(*history.Op) []string
 	// Deduplicated means that requests carry an id under which nodes apply them at most once. See labs.Lab.FailureIsFinal.

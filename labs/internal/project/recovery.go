@@ -38,12 +38,26 @@ func (s Stage) recovers() labs.Guarantee {
 		Checker: derived.Checker{From: r, Func: func(h *history.History) history.Result {
 			r := r
 			r.Served = s.servedIn(h)
+			r.Writes = s.attemptedWrites(r.Served)
 			result := r.Check(h)
 			if refusal, found := lastingRefusal(h, r.Served); found {
 				return result.Or(refusal)
 			}
 			return result
 		}},
+	}
+}
+
+// attemptedWrites is like s.Writes, but applies s.ConditionalWrites.
+func (s Stage) attemptedWrites(served func(*history.Op) bool) func(*history.Op) []string {
+	if !s.ConditionalWrites {
+		return s.Writes
+	}
+	return func(op *history.Op) []string {
+		if op.Outcome == history.Failed && served(op) {
+			return nil
+		}
+		return s.Writes(op)
 	}
 }
 

@@ -327,3 +327,17 @@ func TestOnlyAnAbortWithACauseCountsAsRecovery(t *testing.T) {
 		}
 	}
 }
+
+func TestAbortsWithACauseDoNotMakeTheFirstCommitLate(t *testing.T) {
+	for length, want := range map[int]history.Verdict{60: history.Fail, 61: history.Pass} {
+		s := sound()
+		s.Healed = s.End
+		for n := range 50 { // 5 s
+			s.call(numbered(n+1, expect("A/8", length), add("B/1", int64(100+n))), TxnAborted{})
+		}
+		s.call(numbered(51, add("A/1", 200), add("B/1", 200)), committed(nil, nil))
+		if got := judge("R1", s); got.Verdict != want {
+			t.Errorf("aborts that expect %d of 60 elements: R1 is %v (%s), want %v", length, got.Verdict, got.Reason, want)
+		}
+	}
+}

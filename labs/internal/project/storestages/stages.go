@@ -51,7 +51,7 @@ func stage(about string, cluster project.Cluster, m mix) project.Stage {
 		About:       about, Cluster: cluster, Protocol: []labs.Endpoint{txnEndpoint()},
 		Workload:  func(*rand.Rand) labs.Workload { return newWorkload(cluster, m) },
 		Malformed: malformed, Rejected: rejected, Unearned: unfounded, Writes: writeKinds, Deduplicated: true,
-		Guarantees: safety(),
+		Guarantees: safety(), ConditionalWrites: true,
 		AvailableIn: func(h *history.History) func(*history.Op) []string {
 			return placementOf(h).needs
 		},
