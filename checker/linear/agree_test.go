@@ -89,8 +89,8 @@ func agree[S comparable](t *testing.T, s subject[S]) {
 					t.Fatalf("seed %d: the race says %s (%s), porcupine the opposite, of %s", seed, raced.Verdict, raced.engine, tell(&m, part))
 				}
 			}
-			// Like Porcupine, the search has no budget here. Eleven concurrent enqueues can exceed the default.
-			searched := m.search(part, Budget{Steps: 1 << 40, States: 1 << 30})
+			// Like Porcupine, the search has almost no limit here. Eleven concurrent enqueues can exceed the default.
+			searched := m.search(part, Budget{Steps: 1 << 40, States: 1 << 27})
 			if searched.Verdict == history.Undetermined || (searched.Verdict == history.Pass) != linearizable {
 				t.Fatalf("seed %d: the search says %s, porcupine the opposite, of %s", seed, searched.Verdict, tell(&m, part))
 			}
