@@ -38,8 +38,12 @@ func (s Stage) recovers() labs.Guarantee {
 		Checker: derived.Checker{From: r, Func: func(h *history.History) history.Result {
 			r := r
 			r.Served = s.servedIn(h)
-			r.Writes = s.attemptedWrites(r.Served)
 			result := r.Check(h)
+			// The first check needs the rejections, because a served one ends an outage between faults.
+			if result.Verdict == history.Fail && s.ConditionalWrites {
+				r.Writes = s.attemptedWrites(r.Served)
+				result = r.Check(h)
+			}
 			if refusal, found := lastingRefusal(h, r.Served); found {
 				return result.Or(refusal)
 			}
@@ -48,11 +52,8 @@ func (s Stage) recovers() labs.Guarantee {
 	}
 }
 
-// attemptedWrites is like s.Writes, but applies s.ConditionalWrites.
+// attemptedWrites is like s.Writes, but omits the rejections that count as served.
 func (s Stage) attemptedWrites(served func(*history.Op) bool) func(*history.Op) []string {
-	if !s.ConditionalWrites {
-		return s.Writes
-	}
 	return func(op *history.Op) []string {
 		if op.Outcome == history.Failed && served(op) {
 			return nil
