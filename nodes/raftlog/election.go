@@ -43,6 +43,16 @@ func (g *Group) hear(m *raftpb.Message, seq uint64) bool {
 	return true
 }
 
+// predatesBoot reports whether a message may be a late duplicate from before this member restarted. The restart erased
+// the sequence numbers that hear compares, but the commit index on the disk also orders the messages of one leader.
+func (g *Group) predatesBoot(m *raftpb.Message) bool {
+	if m.Term != g.hard.Term || m.Term == g.newest.term || m.Commit >= g.hard.Commit {
+		return false
+	}
+	term, _ := g.storage.Term(g.hard.Commit) // a new leader may know less than its predecessor has committed
+	return term == m.Term && (m.Type == raftpb.MsgApp || m.Type == raftpb.MsgHeartbeat)
+}
+
 // yield breaks the tie between two members whose pre-vote requests cross. Each grants the other's request, so both would become
 // candidates and split the vote, which costs another election timeout. The member with the higher id therefore ignores the
 // other's grant until it campaigns again. sent is a message that this member sends.

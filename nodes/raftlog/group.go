@@ -53,7 +53,7 @@ type Group struct {
 	newest   stamp  `inspect:"-"` // of the messages that leaders have sent to this member in this boot
 
 	armed time.Duration `inspect:"-"` // the duration that the timer was set to; 0 once it has fired
-	pulse any           `inspect:"-"` // the last reply to a heartbeat; see beat
+	pulse any           `inspect:"-"` // the last reply to a heartbeat; see answerHeartbeat
 
 	refused bool // an append was rejected since the timer last fired; see pretend
 
@@ -141,6 +141,14 @@ func (g *Group) step(env nodes.Env, from nodes.ID, r Raft) {
 	if (g.cfg.Reformats || g.cfg.Unsynced) && !g.pretend(&m) {
 		return
 	}
+	if g.predatesBoot(&m) {
+		// A live leader also lowers the commit index in its heartbeats if it has missed an acknowledgement. The reply
+		// makes that leader send an append, which has its real commit index.
+		if m.Type == raftpb.MsgHeartbeat {
+			g.answerHeartbeat(env, &m)
+		}
+		return
+	}
 	if !g.hear(&m, r.Seq) {
 		return
 	}
@@ -151,7 +159,7 @@ func (g *Group) step(env nodes.Env, from nodes.ID, r Raft) {
 	if grantsPreVote(&m) && m.From == g.rival {
 		return
 	}
-	if m.Type == raftpb.MsgHeartbeat && g.beat(env, from, &m) {
+	if m.Type == raftpb.MsgHeartbeat && g.beat(env, &m) {
 		return
 	}
 	if g.leader && m.Type == raftpb.MsgAppResp && !m.Reject && m.Term == g.hard.Term {
@@ -169,16 +177,21 @@ func (g *Group) step(env nodes.Env, from nodes.ID, r Raft) {
 // beat replies to a heartbeat without new information, which is the common case: it comes from the known leader in the
 // current term, and has no higher commit index. Raft would send the same reply and change nothing, so it is bypassed. beat
 // returns false if raft must see the heartbeat.
-func (g *Group) beat(env nodes.Env, from nodes.ID, m *raftpb.Message) bool {
+func (g *Group) beat(env nodes.Env, m *raftpb.Message) bool {
 	if m.From != g.lead || m.Term != g.hard.Term || m.Commit > g.hard.Commit {
 		return false
 	}
+	g.answerHeartbeat(env, m)
+	return true
+}
+
+// answerHeartbeat sends raft's reply to a heartbeat of the current term. It reuses the last reply if that is the same.
+func (g *Group) answerHeartbeat(env nodes.Env, m *raftpb.Message) {
 	old, _ := g.pulse.(Raft)
 	if old.Message == nil || old.Message.To != m.From || old.Message.Term != m.Term || old.Message.Context != nil || m.Context != nil {
 		g.pulse = Raft{Group: g.cfg.Name, Message: &raftpb.Message{Type: raftpb.MsgHeartbeatResp, To: m.From, From: g.id, Term: m.Term, Context: m.Context}}
 	}
 	env.Send(g.logs.peers.node(m.From), g.pulse)
-	return true
 }
 
 // pretend keeps a member running after it has lost acknowledged entries, although it should no longer be a member.

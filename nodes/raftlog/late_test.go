@@ -69,3 +69,24 @@ func TestRejoinDuringSlowCommitAddsFewEntries(t *testing.T) {
 		t.Errorf("the rejoin added %d entries and left the voters %v; want 3 to 10 entries and 3 voters", added, g.Voters())
 	}
 }
+
+func TestLateDuplicatesDoNotDelayTheElectionAfterAllNodesRestart(t *testing.T) {
+	for seed := range uint64(5) {
+		c := start(t, seed, 3, 3, nil, true)
+		old := c.leader()
+		c.degradeAll(nodes.Quality{LatePerMille: 1000, LateWithin: 20 * time.Second})
+		c.run(5 * time.Second)
+		c.fill(old, "a", 5)
+		c.run(tick)
+		all := c.ids()
+		for _, id := range all {
+			c.kill(id)
+		}
+		c.boot(others(old)...)
+		restarted := c.Now()
+		c.leader()
+		if took := c.Now() - restarted; took > 3*election {
+			t.Errorf("seed %d: the election took %s", seed, took)
+		}
+	}
+}
