@@ -25,7 +25,7 @@ func protocol() []labs.Endpoint {
 		standard.Endpoint("Returns the objects of the store that gets the request.",
 			l.List{}, l.Listed{Store: "s1", Objects: []l.Item{{Name: "9f2c", Commit: "c3/7", Size: 1190}}}),
 		standard.Endpoint("Rewrites a table into few files, without its deleted rows (`--nemesis ops:compact`).",
-			l.Compact{Table: "sales"}, replicated.Done{}, l.Committed{Snapshot: 20}),
+			l.Compact{Table: "sales", First: true}, replicated.Done{}, l.Committed{Snapshot: 20}),
 		standard.Operation("Expires all snapshots but the newest (`--nemesis ops:expire`).",
 			l.Expire{}),
 		standard.Operation("Starts a garbage collection of unused objects (`--nemesis ops:sweep`).",

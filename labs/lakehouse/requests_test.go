@@ -60,6 +60,18 @@ func TestAbandonedCompactionDoesNotAcknowledgeLaterRequest(t *testing.T) {
 	}
 }
 
+func TestRunningCompactionDoesNotServeLaterRequest(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	first := lakehouse.Compact{Table: "sales", First: true}
+	requesttest.Each[lakehouse.Committed](c, "ea", salesIn("a", "ulm", 1))
+	started := c.Send(first, first)
+	c.Wait(5 * time.Second)
+	requesttest.Want[replicated.Done](c, first.Again(started[1]))
+	if got := requesttest.Want[lakehouse.Committed](c, salesIn("b", "ulm", 1)); got.Snapshot != 4 {
+		t.Errorf("snapshot after two appends and two compactions: got %d, want 4", got.Snapshot)
+	}
+}
+
 func TestMalformedRequestsAreRefused(t *testing.T) {
 	c := requesttest.Start(t, Lab())
 	requesttest.Each[wire.Error](c, "ka", salesIn("a", "ulm", 1), lakehouse.List{})

@@ -41,20 +41,50 @@ func (b Compact) Again(reply any) any {
 	return b
 }
 
-// asked handles a Compact request. The first attempt starts the compaction. Attempts get the reply NotYet while the
-// compaction runs. The first retry after the compaction has finished gets the reply Done. A first attempt never gets
-// Done, because a finished compaction then belongs to an earlier request whose client stopped retrying.
+// progress is the state of a table's Compact request.
+type progress int
+
+const (
+	unrequested progress = iota
+	queued               // the running compaction started before the request, so another one must follow
+	running
+	finished
+)
+
+// asked handles a Compact request. The first attempt starts a compaction. Attempts get the reply NotYet while it runs.
+// The first retry after it has finished gets the reply Done. An earlier compaction cannot serve a first attempt, because
+// it may have read the table before the latest appends and deletes.
 func (e *engine) asked(env nodes.Env, client nodes.ID, b Compact) {
-	switch done, begun := e.asks[b.Table]; {
-	case done && !b.First:
+	switch p := e.asks[b.Table]; {
+	case p == finished && !b.First:
 		delete(e.asks, b.Table)
 		env.Send(client, replicated.Done{})
 		return
-	case done || !begun:
-		e.asks[b.Table] = false
+	case p == running && !b.First:
+	case e.tidying[b.Table]:
+		e.asks[b.Table] = queued
+	default:
+		e.asks[b.Table] = running
 		e.compact(env, b.Table)
 	}
 	env.Send(client, replicated.NotYet{Why: "it is being compacted"})
+}
+
+// afterCompaction updates the table's Compact request with the outcome of a compaction.
+func (e *engine) afterCompaction(env nodes.Env, table string, answer any) {
+	delete(e.tidying, table)
+	switch e.asks[table] {
+	case queued:
+		e.asks[table] = running
+		e.compact(env, table)
+	case running:
+		switch answer.(type) {
+		case Committed, replicated.Done:
+			e.asks[table] = finished
+		default:
+			delete(e.asks, table)
+		}
+	}
 }
 
 // compact rewrites a table into full data files. It reads the snapshot at which the compaction starts, and omits the rows
@@ -63,17 +93,8 @@ func (e *engine) asked(env nodes.Env, client nodes.ID, b Compact) {
 func (e *engine) compact(env nodes.Env, name string) {
 	e.commits++
 	e.tidying[name] = true
-	c := &commit{id: fmt.Sprint(env.ID(), CompactionMark, e.commits), begun: e.ticks, tables: []string{name}, then: func(env nodes.Env, answer any) {
-		delete(e.tidying, name)
-		if _, asked := e.asks[name]; asked {
-			switch answer.(type) {
-			case Committed, replicated.Done:
-				e.asks[name] = true
-			default:
-				delete(e.asks, name)
-			}
-		}
-	}}
+	c := &commit{id: fmt.Sprint(env.ID(), CompactionMark, e.commits), begun: e.ticks, tables: []string{name}}
+	c.then = func(env nodes.Env, answer any) { e.afterCompaction(env, name, answer) }
 	var before *Snapshot // the table version that was compacted
 	var files []File
 	c.next = func(v *view, table *Snapshot) *Snapshot {

@@ -44,7 +44,7 @@ type engine struct {
 	session *session
 	deleted map[deletion]map[int64]bool // cache of the positions of the rows that each delete removed
 	tidying map[string]bool             // tables that this engine is compacting
-	asks    map[string]bool             // tables with a Compact request; true once the compaction has finished
+	asks    map[string]progress         // of the Compact requests, by table
 	unsaid  []unsaid
 	ticks   int
 	commits uint64 // counter for the ids of compactions
@@ -54,7 +54,7 @@ type engine struct {
 func (e *engine) Start(env nodes.Env) {
 	e.me, _ = env.Topology().Member(env.ID())
 	e.objects, e.avoid, e.seen, e.deleted = map[string]*known{}, map[nodes.ID]int{}, map[uint64]Tip{}, map[deletion]map[int64]bool{}
-	e.tidying, e.asks = map[string]bool{}, map[string]bool{}
+	e.tidying, e.asks = map[string]bool{}, map[string]progress{}
 	e.commits = env.Rand().Uint64() >> 16 // random, so that no id from before a restart is reused
 	env.After(tick, "stores")
 }
