@@ -25,12 +25,14 @@ type workload struct {
 	groups   map[string]*groupView
 	balances map[string]int // the last balance read, by account
 	readers  map[nodes.ID]*reader
+	awaited  map[string]Pay // the repeatable payments between regions whose first request is in progress, by key
 }
 
 // A groupView holds the knowledge that the clients of one replica group share.
 type groupView struct {
 	name       string
 	repeatable []any    // the writes that may be sent again
+	unanswered []any    // those repeatable payments between regions whose first request has timed out or failed
 	latest     string   // the key of the last new payment, which may still be in progress
 	unbalanced string   // the key of the last new payment that was unbalanced
 	paid       []string // the keys of acknowledged payments
@@ -47,7 +49,7 @@ type reader struct {
 }
 
 func newWorkload(s stage) *workload {
-	w := &workload{stage: s, groups: map[string]*groupView{}, balances: map[string]int{}, readers: map[nodes.ID]*reader{}}
+	w := &workload{stage: s, groups: map[string]*groupView{}, balances: map[string]int{}, readers: map[nodes.ID]*reader{}, awaited: map[string]Pay{}}
 	for _, g := range s.cluster {
 		w.groups[g.Name] = &groupView{name: g.Name}
 	}
@@ -84,11 +86,17 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 }
 
 func (w *workload) Done(c *labs.Client, op *history.Op) {
+	node := project.Home(c)
+	g := w.groups[w.cluster.GroupOf(node).Name]
+	if pay, ok := op.In.(Pay); ok {
+		if first, ok := w.awaited[pay.Key]; ok && op.Outcome != history.OK {
+			g.unanswered = append(g.unanswered, first)
+		}
+		delete(w.awaited, pay.Key)
+	}
 	if op.Outcome != history.OK {
 		return
 	}
-	node := project.Home(c)
-	g := w.groups[w.cluster.GroupOf(node).Name]
 	size, _ := sizeIn(op.Out)
 	g.size = max(g.size, size)
 	switch out := op.Out.(type) {
@@ -129,6 +137,11 @@ func (w *workload) pick(r *rand.Rand, g *groupView) any {
 		g.repeatable = append(g.repeatable, pay) // the rejection must leave the key free
 		g.unbalanced = pay.Key
 		return unbalanced(r, pay)
+	case n < 40 && len(g.unanswered) > 0:
+		// The oldest comes first, because the start of a fault may have interrupted it between two steps.
+		pay := g.unanswered[0]
+		g.unanswered = g.unanswered[1:]
+		return pay
 	case n < 48 && len(g.repeatable) > 0:
 		return repeat(r, g.repeatable)
 	}
@@ -137,6 +150,9 @@ func (w *workload) pick(r *rand.Rand, g *groupView) any {
 	// Half of the payments are never sent again, so nodes cannot rely on a retry to finish a payment.
 	if r.IntN(2) == 0 {
 		g.repeatable = append(g.repeatable, pay)
+		if len(groupsOf(pay.Legs)) > 1 {
+			w.awaited[pay.Key] = pay
+		}
 	}
 	return pay
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
 	"faultlab/nodes/wire"
 )
 
@@ -77,6 +79,34 @@ func TestClientsSendEveryShapeOfRequestAndKeepTheirPromises(t *testing.T) {
 		if !has {
 			t.Errorf("no request has the shape %q", shape)
 		}
+	}
+}
+
+func TestClientsResendUnansweredPaymentsBetweenRegionsOldestFirst(t *testing.T) {
+	w, r := newWorkload(lastStage()), rand.New(rand.NewPCG(1, 2))
+	g, client := w.groups["A"], &labs.Client{Member: nodes.Member{Zone: "n1"}}
+	var sent []Pay
+	for range 500 {
+		if pay, ok := w.pick(r, g).(Pay); ok {
+			sent = append(sent, pay)
+		}
+	}
+	var want []string
+	for _, pay := range sent {
+		if _, ok := w.awaited[pay.Key]; ok {
+			want = append(want, pay.Key)
+		}
+		w.Done(client, &history.Op{In: pay, Outcome: history.Unknown})
+	}
+	var got []string
+	for range 2000 {
+		waiting := len(g.unanswered)
+		if pay, _ := w.pick(r, g).(Pay); len(g.unanswered) < waiting {
+			got = append(got, pay.Key)
+		}
+	}
+	if len(want) < 10 || !slices.Equal(got, want) {
+		t.Errorf("resent keys: got %v, want %v", got, want)
 	}
 }
 
