@@ -44,9 +44,10 @@ func (g *Group) hear(m *raftpb.Message, seq uint64) bool {
 }
 
 // predatesBoot reports whether a message may be a late duplicate from before this member restarted. The restart erased
-// the sequence numbers that hear compares, but the commit index on the disk also orders the messages of one leader.
+// the sequence numbers that hear compares, so only a commit index below the stored one is evidence. A duplicate that was
+// sent after the last append goes unnoticed, and can still delay an election.
 func (g *Group) predatesBoot(m *raftpb.Message) bool {
-	if m.Term != g.hard.Term || m.Term == g.newest.term || m.Commit >= g.hard.Commit {
+	if g.leader || m.Term != g.hard.Term || m.Term == g.newest.term || m.Commit >= g.hard.Commit {
 		return false
 	}
 	term, _ := g.storage.Term(g.hard.Commit) // a new leader may know less than its predecessor has committed
