@@ -24,8 +24,9 @@ func protocol() []labs.Endpoint {
 			l.Train{Table: "sales", Target: "price", By: []string{"day"}, At: 18}, l.Model{At: 18, Weights: []float64{3, 0.5}, Error: 1.2, Rows: 40}),
 		standard.Endpoint("Returns the objects of the store that gets the request.",
 			l.List{}, l.Listed{Store: "s1", Objects: []l.Item{{Name: "9f2c", Commit: "c3/7", Size: 1190}}}),
-		standard.Endpoint("Rewrites a table into few files, without its deleted rows (`--nemesis ops:compact`).",
-			l.Compact{Table: "sales", First: true}, replicated.Done{}, l.Committed{Snapshot: 20}),
+		standard.Endpoint("Rewrites a table into few files, without its deleted rows (`--nemesis ops:compact`). "+
+			"After `not_yet`, repeat the request without `first` until the reply is `done`.",
+			l.Compact{Table: "sales", First: true}, replicated.NotYet{Why: "it is being compacted"}, replicated.Done{}),
 		standard.Operation("Expires all snapshots but the newest (`--nemesis ops:expire`).",
 			l.Expire{}),
 		standard.Operation("Starts a garbage collection of unused objects (`--nemesis ops:sweep`).",

@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/requesttest"
+	"faultlab/nodes"
 	"faultlab/nodes/lakehouse"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/wire"
@@ -67,6 +68,18 @@ func TestRunningCompactionDoesNotServeLaterRequest(t *testing.T) {
 	started := c.Send(first, first)
 	c.Wait(5 * time.Second)
 	requesttest.Want[replicated.Done](c, first.Again(started[1]))
+	if got := requesttest.Want[lakehouse.Committed](c, salesIn("b", "ulm", 1)); got.Snapshot != 4 {
+		t.Errorf("snapshot after two appends and two compactions: got %d, want 4", got.Snapshot)
+	}
+}
+
+func TestCompactionStartsAgainIfAnotherEngineReplacesItsFiles(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	requesttest.Each[lakehouse.Committed](c, "ea", salesIn("a", "ulm", 1))
+	for _, engine := range []nodes.ID{"ea", "eb"} {
+		requesttest.Each[replicated.NotYet](c, engine, lakehouse.Compact{Table: "sales", First: true})
+	}
+	c.Wait(5 * time.Second)
 	if got := requesttest.Want[lakehouse.Committed](c, salesIn("b", "ulm", 1)); got.Snapshot != 4 {
 		t.Errorf("snapshot after two appends and two compactions: got %d, want 4", got.Snapshot)
 	}

@@ -46,13 +46,13 @@ type progress int
 
 const (
 	unrequested progress = iota
-	queued               // the running compaction started before the request, so another one must follow
+	queued               // the running compaction cannot serve the request, so another one must follow
 	running
 	finished
 )
 
-// asked handles a Compact request. The first attempt starts a compaction. Attempts get the reply NotYet while it runs.
-// The first retry after it has finished gets the reply Done. An earlier compaction cannot serve a first attempt, because
+// asked handles a Compact request. The first attempt starts or queues a compaction. Attempts get the reply NotYet until
+// it has finished, and the next retry gets the reply Done. An earlier compaction cannot serve a first attempt, because
 // it may have read the table before the latest appends and deletes.
 func (e *engine) asked(env nodes.Env, client nodes.ID, b Compact) {
 	switch p := e.asks[b.Table]; {
@@ -110,6 +110,9 @@ func (e *engine) compact(env nodes.Env, name string) {
 		rest := slices.DeleteFunc(slices.Clone(table.Files), func(f File) bool { return slices.Contains(old, f.Name) })
 		if len(rest)+len(old) != len(table.Files) {
 			env.Reached("lakehouse: a compaction gave up, since its files were gone")
+			if e.asks[name] == running { // the compaction that replaced the files may have started before the request
+				e.asks[name] = queued
+			}
 			return nil
 		}
 		return &Snapshot{

@@ -44,7 +44,7 @@ type engine struct {
 	session *session
 	deleted map[deletion]map[int64]bool // cache of the positions of the rows that each delete removed
 	tidying map[string]bool             // tables that this engine is compacting
-	asks    map[string]progress         // of the Compact requests, by table
+	asks    map[string]progress         // the state of each table's Compact request
 	unsaid  []unsaid
 	ticks   int
 	commits uint64 // counter for the ids of compactions
