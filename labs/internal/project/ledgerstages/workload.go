@@ -16,6 +16,10 @@ const (
 	settleTime = 3 * time.Second // between the last payment and the final reads
 	pageSize   = 200             // the most entries in one read
 	farAhead   = 1_000_000       // an index that no journal reaches
+
+	// maxUnanswered limits the payments that wait to be resent. A correct node may finish them seconds after a heal, so
+	// many retries could lower its served share.
+	maxUnanswered = 4
 )
 
 // A workload sends each request to the client's own node, and uses that node's group as the home group.
@@ -25,14 +29,14 @@ type workload struct {
 	groups   map[string]*groupView
 	balances map[string]int // the last balance read, by account
 	readers  map[nodes.ID]*reader
-	awaited  map[string]Pay // the repeatable payments between regions whose first request is in progress, by key
+	awaited  map[string]Pay // the repeatable payments between regions that have no outcome yet, by key
 }
 
 // A groupView holds the knowledge that the clients of one replica group share.
 type groupView struct {
 	name       string
 	repeatable []any    // the writes that may be sent again
-	unanswered []any    // those repeatable payments between regions whose first request has timed out or failed
+	unanswered []any    // repeatable payments between regions whose first outcome was a timeout or a failure
 	latest     string   // the key of the last new payment, which may still be in progress
 	unbalanced string   // the key of the last new payment that was unbalanced
 	paid       []string // the keys of acknowledged payments
@@ -89,7 +93,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	node := project.Home(c)
 	g := w.groups[w.cluster.GroupOf(node).Name]
 	if pay, ok := op.In.(Pay); ok {
-		if first, ok := w.awaited[pay.Key]; ok && op.Outcome != history.OK {
+		if first, ok := w.awaited[pay.Key]; ok && op.Outcome != history.OK && len(g.unanswered) < maxUnanswered {
 			g.unanswered = append(g.unanswered, first)
 		}
 		delete(w.awaited, pay.Key)
