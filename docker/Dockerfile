@@ -1,4 +1,5 @@
 FROM scratch
-ARG LAB_PROGRAM=lab
-COPY ${LAB_PROGRAM} /lab
+# docker-compose 1 passes an empty value if the variable is not set, which would replace a default here.
+ARG LAB_PROGRAM
+COPY ${LAB_PROGRAM:-lab} /lab
 ENTRYPOINT ["/lab"]

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strconv"
 	"strings"
@@ -20,7 +21,7 @@ import (
 
 func TestCheckedInDockerfileMatchesBuild(t *testing.T) {
 	text, err := os.ReadFile("../../../docker/Dockerfile")
-	byDefault := strings.NewReplacer("ARG LAB_PROGRAM=lab\n", "", "${LAB_PROGRAM}", "lab").Replace(string(text))
+	byDefault := strings.ReplaceAll(regexp.MustCompile(`(?m)^(#|ARG) .*\n`).ReplaceAllString(string(text), ""), "${LAB_PROGRAM:-lab}", "lab")
 	if err != nil || byDefault != dockerfile {
 		t.Errorf("docker/Dockerfile is %q (%v), and lab builds %q", text, err, dockerfile)
 	}
