@@ -121,7 +121,12 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 
 // pick returns a random request for a node of the group.
 func (w *workload) pick(r *rand.Rand, g *groupView) any {
-	if w.holds && r.IntN(100) < 8 {
+	holdPercent := 8
+	if len(g.unanswered) > 0 {
+		// Reserves are probably open. If they block set_hold, the served share must fall well below its limit.
+		holdPercent = 24
+	}
+	if w.holds && r.IntN(100) < holdPercent {
 		return w.hold(r, g)
 	}
 	if w.proofs && r.IntN(100) < 30/len(w.cluster) {
