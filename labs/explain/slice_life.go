@@ -36,7 +36,20 @@ func (s *slice) follow(op *operation, share float64) {
 	}) {
 		share *= 0.75 // its many steps may only reveal the fate of the earlier request
 	}
-	s.addLife(slices.Compact(life), func(*trace.Event) float64 { return share })
+	// lost is the index of the first write that preceded a successful reply and was lost, or -1.
+	lost := slices.IndexFunc(op.carriers, func(e *trace.Event) bool {
+		return op.ok() && e.ID < op.end.ID && e.Kind == nodes.ActionWrite && len(s.effects(e, nodes.ActionLost)) > 0
+	})
+	s.addLife(slices.Compact(life), func(e *trace.Event) float64 {
+		switch {
+		case lost < 0 || op.related:
+		case e == op.carriers[lost]:
+			return 1.2 * share // the reply depended on this write
+		case e.ID > op.end.ID && e.Group != op.carriers[lost].Group:
+			return 0.6 * share // later copies in other groups explain little
+		}
+		return share
+	})
 	if reply := s.reply(op); reply != nil {
 		s.addCauses(reply, op.invoke.ID, 0.75*major*share)
 	}
