@@ -36,16 +36,13 @@ func (s *slice) follow(op *operation, share float64) {
 	}) {
 		share *= 0.75 // its many steps may only reveal the fate of the earlier request
 	}
-	// lost is the index of the first write that preceded a successful reply and was lost, or -1.
-	lost := slices.IndexFunc(op.carriers, func(e *trace.Event) bool {
-		return op.ok() && e.ID < op.end.ID && e.Kind == nodes.ActionWrite && len(s.effects(e, nodes.ActionLost)) > 0
-	})
+	lost := s.lostWrite(op)
 	s.addLife(slices.Compact(life), func(e *trace.Event) float64 {
 		switch {
-		case lost < 0 || op.related:
-		case e == op.carriers[lost]:
-			return 1.2 * share // the reply depended on this write
-		case e.ID > op.end.ID && e.Group != op.carriers[lost].Group:
+		case lost == nil || op.related:
+		case e == lost:
+			return 1.2 * share // its loss may explain the violation
+		case e.ID > op.end.ID && e.Group != "" && e.Group != lost.Group:
 			return 0.6 * share // later copies in other groups explain little
 		}
 		return share
@@ -53,6 +50,20 @@ func (s *slice) follow(op *operation, share float64) {
 	if reply := s.reply(op); reply != nil {
 		s.addCauses(reply, op.invoke.ID, 0.75*major*share)
 	}
+}
+
+// lostWrite returns the first write of an acknowledged request, if it preceded the reply and all writes of the request
+// in its group were lost. Otherwise it returns nil.
+func (s *slice) lostWrite(op *operation) (first *trace.Event) {
+	for _, e := range op.carriers {
+		if e.Kind != nodes.ActionWrite || first != nil && e.Group != first.Group {
+			continue
+		}
+		if first = cmp.Or(first, e); !op.ok() || first.ID > op.end.ID || len(s.effects(e, nodes.ActionLost)) == 0 {
+			return nil
+		}
+	}
+	return first
 }
 
 // findsStored finds the carriers of an operation, and reports whether one is a write.
