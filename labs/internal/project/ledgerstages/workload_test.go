@@ -105,8 +105,8 @@ func TestClientsResendUnansweredPaymentsBetweenRegionsOldestFirst(t *testing.T) 
 			got = append(got, pay.Key)
 		}
 	}
-	if want = want[:maxUnanswered]; !slices.Equal(got, want) {
-		t.Errorf("resent keys: got %v, want %v", got, want)
+	if len(want) <= maxUnanswered || !slices.Equal(got, want[:maxUnanswered]) {
+		t.Errorf("resent keys: got %v, want the first %d of %v", got, maxUnanswered, want)
 	}
 }
 
