@@ -59,7 +59,8 @@ func (s *slice) lostWrite(op *operation) (first *trace.Event) {
 		if e.Kind != nodes.ActionWrite || first != nil && e.Group != first.Group {
 			continue
 		}
-		if first = cmp.Or(first, e); !op.ok() || first.ID > op.end.ID || len(s.effects(e, nodes.ActionLost)) == 0 {
+		first = cmp.Or(first, e)
+		if !op.ok() || first.ID > op.end.ID || len(s.effects(e, nodes.ActionLost)) == 0 {
 			return nil
 		}
 	}
