@@ -90,3 +90,25 @@ func TestLateDuplicatesDoNotDelayTheElectionAfterAllNodesRestart(t *testing.T) {
 		}
 	}
 }
+
+// A leader that has missed acknowledgements sends heartbeats with an old commit index, as late duplicates have.
+func TestRestartedMemberFollowsLiveLeaderThatMissedItsAcknowledgements(t *testing.T) {
+	c := start(t, 1, 3, 3, nil, true)
+	leader := c.leader()
+	c.fill(leader, "a", 5)
+	member := others(leader)[0]
+	heal, err := c.Degrade(t.Context(), []nodes.Link{{From: member, To: leader}}, nodes.Quality{Cut: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.fill(leader, "b", 5)
+	c.run(tick)
+	c.kill(member)
+	heal(t.Context())
+	c.boot(member)
+	c.run(election)
+	got, want := c.hosts[member].group, c.hosts[leader].group
+	if got.Leader() != leader || got.Committed() != want.Committed() {
+		t.Errorf("%s follows %q with commit index %d; want %s and %d", member, got.Leader(), got.Committed(), leader, want.Committed())
+	}
+}
