@@ -129,9 +129,14 @@ func OneLeader(h *history.History) history.Result {
 // A run may have freeFailedElections failed elections, plus one per electionsPerFailure successful ones.
 const freeFailedElections, electionsPerFailure = 3, 20
 
+// survivablePause is the longest silence of a node that never causes an election. A follower's election timeout runs from
+// the last heartbeat. This bound holds for all settings of the two knobs.
+var survivablePause = time.Duration(replicated.ElectionTimeout.Min - replicated.Heartbeat.Max)
+
 // LedTerms checks that few terms pass without a leader, using the events that nodes emit when they win an election. Such a term
 // comes from competing candidates, and leaves the group unavailable for one more election. Terms are not counted while messages
-// are delayed or lost, because then failed elections are unavoidable.
+// are delayed or lost, because then failed elections are unavoidable. A stalled disk also delays messages, because they
+// wait for its fsync. It then releases the pre-votes for several candidates at once.
 //
 // The end of a pause excuses one term. The resumed node delivers old heartbeats and pre-votes, which can make a candidate
 // lose after it has won its pre-vote.
@@ -189,8 +194,6 @@ func LedTerms(h *history.History) (result history.Result) {
 //
 // The crash that deposes the leader does not count, because it precedes the election.
 func interruptedElections(h *history.History, leader string, candidates []string, from, to time.Duration) (crashes int) {
-	// A follower's election timeout runs from the last heartbeat. This bound holds for all settings of the two knobs.
-	survivablePause := time.Duration(replicated.ElectionTimeout.Min - replicated.Heartbeat.Max)
 	deposed := to
 	for _, w := range h.Windows {
 		deposes := judging.Crashes.Has(w.Kind) || w.End-w.Start > survivablePause
@@ -217,7 +220,7 @@ func unexcusedElections(h *history.History, failed int, from, to time.Duration) 
 	for _, w := range h.Windows {
 		switch {
 		case w.Start > to || w.End < from:
-		case (judging.Degrades | judging.Reorders).Has(w.Kind):
+		case (judging.Degrades | judging.Reorders).Has(w.Kind), w.Took && w.FsyncDelay > survivablePause:
 			return 0
 		case judging.Pauses.Has(w.Kind) && w.Took && recently <= w.End && w.Surely().End <= to:
 			failed--
@@ -368,7 +371,7 @@ func Steady(groups []replicated.Group, ids [4]string) []Guarantee {
 		{
 			ID: ids[0], Name: "elections-succeed", Tier: TierImplementation,
 			Statement: "Each Raft term has at most one leader. A run has at most 3 failed elections, plus 1 per 20 successful ones. " +
-				"Elections during message delay or loss are not counted, nor is one after each pause, " +
+				"Elections during message delay, message loss or a disk stall are not counted, nor is one after each pause, " +
 				"nor one for each crash in a group that has no leader.",
 			Under: SafetyFaults, Inside: true,
 			Assumptions: exempt.Assuming(judging.UndisturbedElection),

@@ -116,6 +116,30 @@ func TestElectionsThatFailWhileMessagesAreDelayedAreNotCounted(t *testing.T) {
 	}
 }
 
+func TestOnlyAStalledDiskExcusesFailedElections(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		delay, end time.Duration
+		want       history.Verdict
+	}{
+		{"a stall", 201 * time.Millisecond, 15 * time.Second, history.Pass},
+		{"a short delay", 200 * time.Millisecond, 15 * time.Second, history.Fail},
+		{"another disk fault", 0, 15 * time.Second, history.Fail},
+		{"a stall before the last successful election", time.Second, 5 * time.Second, history.Fail},
+	} {
+		h := &history.History{
+			Windows: []history.Window{{Kind: "disk", Start: time.Second, End: c.end, FsyncDelay: c.delay, Took: true}},
+			Events: []history.Event{
+				{At: 10 * time.Second, Event: raftlog.Leads{Group: "g", Term: 2}},
+				{At: 14 * time.Second, Event: raftlog.Leads{Group: "g", Term: 7}},
+			},
+		}
+		if r := labs.LedTerms(h); r.Verdict != c.want {
+			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
+		}
+	}
+}
+
 func TestEndOfPauseExcusesOneFailedElection(t *testing.T) {
 	for _, c := range []struct {
 		name    string
