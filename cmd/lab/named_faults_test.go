@@ -121,9 +121,11 @@ func namedTable(t *testing.T, seed uint64) (cases []namedCase) {
 			c := namedCase{design: design.Name, spec: spec, on: "sim", seed: uint64(r.Uint32())}
 			c.rate = []int{2, 10, 40, 0, 0, 2 * design.Defaults.Rate}[r.IntN(6)]
 			c.time = []time.Duration{6, 15, 40}[r.IntN(3)] * time.Second
-			if _, text, found := strings.Cut(spec, ":for="); found {
-				lasts, _ := time.ParseDuration(text)
-				c.time += lasts.Truncate(time.Second)
+			for _, option := range []string{":for=", ":delay="} { // the load must continue after such an effect has ended
+				if _, text, found := strings.Cut(spec, option); found {
+					lasts, _ := time.ParseDuration(text)
+					c.time += lasts.Truncate(time.Second)
+				}
 			}
 			cases = append(cases, c)
 		}
@@ -165,6 +167,7 @@ func TestNamedFaultsFailNoCorrectDesign(t *testing.T) {
 			{"multi-master", "disk:failed-fsync:for=10ms", "sim", 3869540935, 2, 15 * time.Second},
 			{"queue", "none", "sim", 1, 2, 10 * time.Second},
 			{"settlement", "kill", "sim", 4, 40, 6 * time.Second},
+			{"settlement", "disk:slow:delay=30s", "sim", 1673784002, 10, 40 * time.Second},
 		}
 	}
 	lab := program(t)
