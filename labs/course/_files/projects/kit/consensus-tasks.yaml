@@ -8,7 +8,7 @@
   - {name: diverging logs, plan: diverging-logs.yaml, time: {{if .Regions}}30s{{else}}22s{{end}}, {{$conditions}},
      seeds: {{$seeds}}, points: {R1: 0}{{$fallback}}}
 {{- if not .Regions}}
-  - {name: false majorities, plan: false-majorities.yaml, nodes: 5, time: 12s, {{$conditions}},
+  - {name: false majorities, plan: false-majorities.yaml, nodes: 5, time: 15s, {{$conditions}},
      seeds: {{$many}}, points: {R1: 0}{{$fallback}}}
 {{- if .Go}}
   - {name: racing commits, plan: racing-commits.yaml, time: 4s, rate: 100, clients: 24, calm: 2s,

@@ -6,19 +6,20 @@ faults:
   - {kind: partition, nodes: [n2, n3], at: 100ms, for: 1500ms, assume: leader=n1, when: [8 acks]}
   - {kind: duplicate, links: [n2>n3, n3>n2], at: 100ms, for: 1500ms, assume: same, quality: {duplicate_per_mille: 1000}}
   # Requests pile up, and become entries that only n1 and n2 have. The last replies of n2 are held.
-  - {kind: clog, links: [clients>n1, clients>n2], at: 2s, for: 1900ms, assume: leader=n1, quality: {hold: true},
+  - {kind: clog, links: [clients>n1, clients>n2], at: 2s, for: 3900ms, assume: leader=n1, quality: {hold: true},
      when: [8 acks]}
-  - {kind: partition, links: [clients>n4, clients>n5], at: 3800ms, for: 2000ms, assume: same}
-  - {kind: partition, nodes: [n1, n2], at: 3900ms, for: 1100ms, assume: same, until: [ack or 3s]}
-  - {kind: clog, links: [n2>n1], at: 4100ms, for: 1650ms, assume: same, quality: {hold: true}}
-  - {kind: partition, links: [clients>n1, clients>n2], at: 4400ms, for: 1200ms, assume: same}
-  - {kind: partition, links: [n2>n1], at: 4400ms, for: 1500ms, assume: same}
-  # A successor replaces these entries with fewer ones. Only n1 then reaches a majority, so it leads again.
-  - {kind: partition, links: [clients>n3], at: 5s, for: 800ms, assume: same}
-  - {kind: partition, links: [n3>n1, n4>n1, n5>n1], at: 5500ms, for: 100ms, assume: same, until: [500ms]}
-  - {kind: partition, at: 5500ms, for: 200ms, assume: same, until: [new-leader or 4s, 30ms],
+  - {kind: partition, links: [clients>n4, clients>n5], at: 5800ms, for: 2600ms, assume: same}
+  - {kind: partition, nodes: [n1, n2], at: 5900ms, for: 1700ms, assume: same}
+  - {kind: clog, links: [n2>n1], at: 6100ms, for: 2250ms, assume: same, quality: {hold: true}}
+  - {kind: partition, links: [clients>n1, clients>n2], at: 6400ms, for: 1800ms, assume: same}
+  - {kind: partition, links: [n2>n1], at: 6400ms, for: 2100ms, assume: same}
+  # A successor replaces these entries with fewer ones. The cut lasts until the requests of the pile have expired, so that
+  # n1 and n2 do not propose them again. Only n1 then reaches a majority, so it leads again.
+  - {kind: partition, links: [clients>n3], at: 7s, for: 1200ms, assume: same, when: [ack or 3s]}
+  - {kind: partition, links: [n3>n1, n4>n1, n5>n1], at: 8100ms, for: 100ms, assume: same, until: [500ms]}
+  - {kind: partition, at: 8100ms, for: 200ms, assume: same, until: [new-leader or 4s, 30ms],
      links: [n1>n2, n2>n3, n2>n4, n2>n5, n3>n2, n3>n4, n3>n5, n4>n2, n4>n3, n4>n5, n5>n2, n5>n3, n5>n4]}
-  - {kind: clog, links: [clients>n1], at: 5600ms, for: 100ms, assume: same, quality: {hold: true}}
+  - {kind: clog, links: [clients>n1, clients>n3], at: 8200ms, for: 100ms, assume: same, quality: {hold: true}}
   # Its new entries reach only n3, and the old replies of n2 arrive. The other three nodes then elect a leader.
   - {kind: partition, links: [n1>n2, n1>n4, n1>n5, n2>n3, n3>n2, n3>n4, n3>n5, n4>n1, n4>n3, n5>n1, n5>n3],
-     at: 5700ms, for: 200ms, assume: same, until: [new-leader or 3s, 4 acks or 2s]}
+     at: 8300ms, for: 200ms, assume: same, until: [new-leader or 3s, 4 acks or 2s]}
