@@ -135,8 +135,8 @@ var survivablePause = time.Duration(replicated.ElectionTimeout.Min - replicated.
 
 // LedTerms checks that few terms pass without a leader, using the events that nodes emit when they win an election. Such a term
 // comes from competing candidates, and leaves the group unavailable for one more election. Terms are not counted while messages
-// are delayed or lost, because then failed elections are unavoidable. A stalled disk also delays messages, because they
-// wait for its fsync. It then releases the pre-votes for several candidates at once.
+// are delayed or lost, because then failed elections are unavoidable. A long fsync delay shortly before a victory has the
+// same effect: a node's messages wait for its fsync, and the node then grants the pre-votes of several candidates at once.
 //
 // The end of a pause excuses one term. The resumed node delivers old heartbeats and pre-votes, which can make a candidate
 // lose after it has won its pre-vote.
@@ -219,8 +219,10 @@ func unexcusedElections(h *history.History, failed int, from, to time.Duration) 
 	}
 	for _, w := range h.Windows {
 		switch {
-		case w.Start > to || w.End < from:
-		case (judging.Degrades | judging.Reorders).Has(w.Kind), w.Took && w.FsyncDelay > survivablePause:
+		case w.Start > to || w.End+w.FsyncDelay < from:
+		case w.Took && w.FsyncDelay > survivablePause && recently <= w.End+w.FsyncDelay:
+			return 0
+		case (judging.Degrades | judging.Reorders).Has(w.Kind):
 			return 0
 		case judging.Pauses.Has(w.Kind) && w.Took && recently <= w.End && w.Surely().End <= to:
 			failed--
@@ -371,8 +373,8 @@ func Steady(groups []replicated.Group, ids [4]string) []Guarantee {
 		{
 			ID: ids[0], Name: "elections-succeed", Tier: TierImplementation,
 			Statement: "Each Raft term has at most one leader. A run has at most 3 failed elections, plus 1 per 20 successful ones. " +
-				"Elections during message delay, message loss or a disk stall are not counted, nor is one after each pause, " +
-				"nor one for each crash in a group that has no leader.",
+				"Elections during message delay, message loss or an fsync delay above 200 ms are not counted, " +
+				"nor is one after each pause, nor one for each crash in a group that has no leader.",
 			Under: SafetyFaults, Inside: true,
 			Assumptions: exempt.Assuming(judging.UndisturbedElection),
 			Checker:     checker.Func(elections),

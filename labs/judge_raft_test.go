@@ -116,22 +116,24 @@ func TestElectionsThatFailWhileMessagesAreDelayedAreNotCounted(t *testing.T) {
 	}
 }
 
-func TestOnlyAStalledDiskExcusesFailedElections(t *testing.T) {
+func TestOnlyALongAndRecentFsyncDelayExcusesFailedElections(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		delay, end time.Duration
+		took       bool
 		want       history.Verdict
 	}{
-		{"a stall", 201 * time.Millisecond, 15 * time.Second, history.Pass},
-		{"a short delay", 200 * time.Millisecond, 15 * time.Second, history.Fail},
-		{"another disk fault", 0, 15 * time.Second, history.Fail},
-		{"a stall before the last successful election", time.Second, 5 * time.Second, history.Fail},
+		{"a long delay", 201 * time.Millisecond, time.Minute, true, history.Pass},
+		{"a short delay", 200 * time.Millisecond, time.Minute, true, history.Fail},
+		{"a fault without effect", time.Second, time.Minute, false, history.Fail},
+		{"a delay long before the elections", time.Second, 20 * time.Second, true, history.Fail},
+		{"an fsync that outlasts the fault", 39 * time.Second, 20 * time.Second, true, history.Pass},
 	} {
 		h := &history.History{
-			Windows: []history.Window{{Kind: "disk", Start: time.Second, End: c.end, FsyncDelay: c.delay, Took: true}},
+			Windows: []history.Window{{Kind: "disk", Start: time.Second, End: c.end, FsyncDelay: c.delay, Took: c.took}},
 			Events: []history.Event{
 				{At: 10 * time.Second, Event: raftlog.Leads{Group: "g", Term: 2}},
-				{At: 14 * time.Second, Event: raftlog.Leads{Group: "g", Term: 7}},
+				{At: time.Minute, Event: raftlog.Leads{Group: "g", Term: 7}},
 			},
 		}
 		if r := labs.LedTerms(h); r.Verdict != c.want {

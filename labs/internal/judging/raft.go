@@ -57,7 +57,7 @@ func (d AdminDeadline) Check(h *history.History) history.Result {
 var UndisturbedElection = history.Assumption{
 	Name: "undisturbed-election", Unit: "failed election",
 	Text: "No message was delayed, lost or reordered since the group's last successful election. " +
-		"A disk that adds more than 200 ms to an fsync delays messages. " +
+		"No fsync was delayed by more than 200 ms shortly before the group's next successful election. " +
 		"Each pause, and each crash while the group has no leader, excuses one failed election.",
 }
 
