@@ -121,12 +121,12 @@ func namedTable(t *testing.T, seed uint64) (cases []namedCase) {
 			c := namedCase{design: design.Name, spec: spec, on: "sim", seed: uint64(r.Uint32())}
 			c.rate = []int{2, 10, 40, 0, 0, 2 * design.Defaults.Rate}[r.IntN(6)]
 			c.time = []time.Duration{6, 15, 40}[r.IntN(3)] * time.Second
-			for _, option := range []string{":for=", ":delay="} { // the load must continue after such an effect has ended
-				if _, text, found := strings.Cut(spec, option); found {
-					lasts, _ := time.ParseDuration(text)
-					c.time += lasts.Truncate(time.Second)
-				}
+			_, text, found := strings.Cut(spec, ":for=")
+			if !found && r.IntN(2) == 0 { // a long delay must be tested both within the load and beyond its end
+				_, text, _ = strings.Cut(spec, ":delay=")
 			}
+			lasts, _ := time.ParseDuration(text) // 0 without such an option
+			c.time += lasts.Truncate(time.Second)
 			cases = append(cases, c)
 		}
 	}
