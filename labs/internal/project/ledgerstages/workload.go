@@ -123,7 +123,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 func (w *workload) pick(r *rand.Rand, g *groupView) any {
 	holdPercent := 8
 	if len(g.unanswered) > 0 {
-		// Reserves are probably open. If they block set_hold, the served share must fall well below its limit.
+		// Reserves are probably open. If they block set_hold, its share must exceed the share that A1 lets a node refuse.
 		holdPercent = 24
 	}
 	if w.holds && r.IntN(100) < holdPercent {

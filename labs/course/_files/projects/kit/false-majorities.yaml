@@ -13,13 +13,14 @@ faults:
   - {kind: clog, links: [n2>n1], at: 6100ms, for: 2250ms, assume: same, quality: {hold: true}}
   - {kind: partition, links: [clients>n1, clients>n2], at: 6400ms, for: 1800ms, assume: same}
   - {kind: partition, links: [n2>n1], at: 6400ms, for: 2100ms, assume: same}
-  # A successor replaces these entries with fewer ones. The cut lasts until the requests of the pile have expired, so that
-  # n1 and n2 do not propose them again. Only n1 then reaches a majority, so it leads again.
+  # A successor replaces these entries with fewer ones. n1 and n2 are cut off for over 1.1 s, so nodes that give up on a
+  # request after a second do not propose the pile again. Only n1 then reaches a majority, so it leads again.
   - {kind: partition, links: [clients>n3], at: 7s, for: 1200ms, assume: same, when: [ack or 3s]}
   - {kind: partition, links: [n3>n1, n4>n1, n5>n1], at: 8100ms, for: 100ms, assume: same, until: [500ms]}
   - {kind: partition, at: 8100ms, for: 200ms, assume: same, until: [new-leader or 4s, 30ms],
      links: [n1>n2, n2>n3, n2>n4, n2>n5, n3>n2, n3>n4, n3>n5, n4>n2, n4>n3, n4>n5, n5>n2, n5>n3, n5>n4]}
+  # Requests to n1 and n3 are held, and become the first entries of n1's new term.
   - {kind: clog, links: [clients>n1, clients>n3], at: 8200ms, for: 100ms, assume: same, quality: {hold: true}}
-  # Its new entries reach only n3, and the old replies of n2 arrive. The other three nodes then elect a leader.
+  # These entries reach only n3, and the old replies of n2 arrive. The other three nodes then elect a leader.
   - {kind: partition, links: [n1>n2, n1>n4, n1>n5, n2>n3, n3>n2, n3>n4, n3>n5, n4>n1, n4>n3, n5>n1, n5>n3],
      at: 8300ms, for: 200ms, assume: same, until: [new-leader or 3s, 4 acks or 2s]}
