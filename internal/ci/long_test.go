@@ -137,6 +137,9 @@ func TestPassIsDiscardedOnlyByAChangeThatCanAffectIt(t *testing.T) {
 		{"docs/reference/subjects.md", "Corrected.\n\n| a | b |\n", nil},
 		{"docs/reference/subjects.md", "Corrected.\n\n| a | c |\n", []string{"subjects 1"}},
 		{"other/other_test.go", "package other\n", nil},
+		{"labs/queue/testdata/convictions.txt", "bug\t2\n", nil},
+		{"cmd/mutants/harmless/queue.txt", "A mark.\n", nil},
+		{"labs/testdata/same.txt", "A hash.\n", nil},
 		{"disks/disks_test.go", "package disks\n", []string{"disks 1"}},
 		{"other/other.go", "package other\n", []string{"disks 1", "subjects 1"}},
 	} {
@@ -144,6 +147,10 @@ func TestPassIsDiscardedOnlyByAChangeThatCanAffectIt(t *testing.T) {
 		s.expect("--rotation 1 disks subjects", 0, change.ran...)
 	}
 	s.expect("--rotation 1 --again disks", 0, "disks 1")
+
+	s.expect("--rotation 1 arm64", 0, "arm64 1")
+	s.write("labs/testdata/same.txt", "Another hash.\n")
+	s.expect("--rotation 1 arm64", 0, "arm64 1")
 
 	s.expect("disks", 0, fmt.Sprint("disks ", s.commit()))
 	s.write("README.md", "Corrected in another commit.\n")

@@ -9,7 +9,9 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,33 +21,57 @@ import (
 	"faultlab/internal/binomial"
 )
 
-// With this variable set, Find stores the runs that its searches find.
+// With this variable set, Find writes the run that shows a bug to the tracked file.
 const renewVariable = "LAB_RENEW_CONVICTIONS"
 
 // files serializes the parallel tests of a package that share a file.
 var files sync.Mutex
 
-// Find reports whether some run shows the named bug. It first passes the run that is stored in the file to repeat, which
-// reports whether that run shows the bug. Otherwise it calls search, which returns a run that does, or false.
+// Find reports whether some run shows the named bug. It first passes stored runs to repeat, which reports whether a run
+// shows the bug: the result of this checkout's last search, and then the run in the file. If neither shows the bug, Find
+// calls search, which returns a run that does, or false.
 func Find(t testing.TB, path, bug string, repeat func(run string) bool, search func() (run string, found bool)) bool {
 	t.Helper()
 	runs, err := Read(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if run, stored := runs[bug]; stored && repeat(run) {
-		return true
+	cache := cacheFile(path, bug)
+	cached, _ := os.ReadFile(cache) // usually missing
+	run, found := "", false
+	for _, run = range slices.Compact([]string{string(cached), runs[bug]}) {
+		found = run != "" && repeat(run)
+		if found {
+			break
+		}
 	}
-	run, found := search()
 	if !found {
-		return false
+		run, found = search()
+		if !found {
+			return false
+		}
+		t.Logf("searched for %s, because %s has no run that shows it; found %q", bug, path, run)
+		if cache != "" && os.MkdirAll(filepath.Dir(cache), 0o755) == nil {
+			_ = os.WriteFile(cache, []byte(run), 0o644) // a read-only checkout searches again
+		}
 	}
-	if os.Getenv(renewVariable) == "" {
-		t.Logf("searched for %s, because %s has no run that shows it; %s=1 stores %q", bug, path, renewVariable, run)
-	} else if err := Store(path, bug, run); err != nil {
-		t.Fatal(err)
+	if os.Getenv(renewVariable) != "" && run != runs[bug] {
+		if err := Store(path, bug, run); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return true
+}
+
+// cacheFile returns the untracked file for the result of the last search for a bug, or "" outside a git checkout. Each
+// bug has its own file, because the tests of several packages run at once.
+func cacheFile(path, bug string) string {
+	out, err := exec.Command("git", "rev-parse", "--absolute-git-dir", "--show-prefix").Output()
+	if err != nil {
+		return ""
+	}
+	gitDir, prefix, _ := strings.Cut(strings.TrimSuffix(string(out), "\n"), "\n")
+	return filepath.Join(gitDir, "long-suites", "convictions", url.QueryEscape(filepath.Join(prefix, path, bug)))
 }
 
 // Attempts returns the number of runs within which a plan must show its bug, if the plan was written for that bug. In real

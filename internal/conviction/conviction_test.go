@@ -2,6 +2,7 @@ package conviction
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 )
@@ -23,7 +24,8 @@ func TestFindSearchesOnlyIfTheStoredRunPasses(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Setenv(renewVariable, test.renew)
-			path := filepath.Join(t.TempDir(), "convictions.txt")
+			t.Chdir(t.TempDir())
+			const path = "convictions.txt"
 			if err := os.WriteFile(path, []byte(before), 0o644); err != nil {
 				t.Fatal(err)
 			}
@@ -46,12 +48,47 @@ func TestFindSearchesOnlyIfTheStoredRunPasses(t *testing.T) {
 func TestOnlyRenewalCreatesTheFolder(t *testing.T) {
 	for renew, want := range map[string]string{"": "", "1": "lost-write\t7\n"} {
 		t.Setenv(renewVariable, renew)
-		folder := filepath.Join(t.TempDir(), "testdata")
+		t.Chdir(t.TempDir())
+		const folder = "testdata"
 		path := filepath.Join(folder, "convictions.txt")
 		Find(t, path, "lost-write", func(string) bool { return false }, func() (string, bool) { return "7", true })
 		_, err := os.Stat(folder)
 		if got, _ := os.ReadFile(path); string(got) != want || (err == nil) != (want != "") {
 			t.Errorf("with %s=%q, the file has %q, want %q; the folder: %v", renewVariable, renew, got, want, err)
+		}
+	}
+}
+
+func TestCheckoutRemembersItsSearches(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip(err)
+	}
+	root := t.TempDir()
+	t.Chdir(root)
+	for _, args := range [][]string{
+		{"init", "main"},
+		{"-C", "main", "-c", "user.name=a", "-c", "user.email=a@example.com", "commit", "--allow-empty", "-m", "Start"},
+		{"-C", "main", "worktree", "add", "../linked"},
+	} {
+		if out, err := exec.Command("git", args...).CombinedOutput(); err != nil {
+			t.Fatalf("git %v: %v: %s", args, err, out)
+		}
+	}
+	for folder, want := range map[string]int{"main": 1, "linked": 1, ".": 2} {
+		t.Chdir(filepath.Join(root, folder))
+		searches := 0
+		for _, step := range []struct{ renew, stored string }{{"", ""}, {"1", "kit/lost-write\t7\n"}} {
+			t.Setenv(renewVariable, step.renew)
+			Find(t, "convictions.txt", "kit/lost-write", func(run string) bool { return run == "7" }, func() (string, bool) {
+				searches++
+				return "7", true
+			})
+			if got, _ := os.ReadFile("convictions.txt"); string(got) != step.stored {
+				t.Errorf("in %s with %s=%q, the file has %q, want %q", folder, renewVariable, step.renew, got, step.stored)
+			}
+		}
+		if searches != want {
+			t.Errorf("in %s: %d searches, want %d", folder, searches, want)
 		}
 	}
 }

@@ -28,8 +28,9 @@ const storedSeeds = "testdata/convictions.txt"
 // An implementation check counts only for a bug that clients cannot observe.
 // The flag -fewer-bugs omits most bugs.
 //
-// If the package has a file testdata/convictions.txt, the seed that the file gives for a bug is tried first. Bugs writes
-// that file only if the environment variable LAB_RENEW_CONVICTIONS is set.
+// Two seeds are tried first: the result of the last search, which a git checkout keeps under .git/long-suites, and the seed
+// in the package's optional file testdata/convictions.txt. Bugs writes that file only if the environment variable
+// LAB_RENEW_CONVICTIONS is set.
 //
 // The flag -measure-hits writes the hit rates of the bugs to testdata/rates.txt. If that file exists and LAB_ROTATION is
 // set to a number, Bugs tests a tenth of the rates on fresh seeds.
