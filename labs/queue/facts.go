@@ -108,6 +108,7 @@ type facts struct {
 	issued            func() map[q.Shard][]ack // see firstAttempts
 	idle              func() []bool            // see findIdle
 	promotionRequests func() []request         // see requests
+	unstable          func() []period          // see findUnstable
 	reach             func() standard.Reachability
 	flips             func() []*flipped         // see findFlips
 	cursors           func() []cursorFact       // see cursorFacts
@@ -175,6 +176,7 @@ func newFacts(h *history.History, b *bounds) *facts {
 	f.issued = sync.OnceValue(f.firstAttempts)
 	f.idle = sync.OnceValue(f.findIdle)
 	f.promotionRequests = sync.OnceValue(func() []request { return requests(h) })
+	f.unstable = sync.OnceValue(f.findUnstable)
 	f.reach = sync.OnceValue(func() standard.Reachability { return standard.Progress{Settle: b.failover}.Reachability(h) })
 	f.flips = sync.OnceValue(f.findFlips)
 	f.returns = sync.OnceValue(func() []int { return inOrderOfReturn(h) })

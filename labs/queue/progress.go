@@ -116,7 +116,7 @@ func (f *facts) frozen(send *history.Op) bool {
 
 // awaitsThaw reports whether a send may find the freeze of an abandoned promotion, which only the directory can end.
 func (f *facts) awaitsThaw(send *history.Op) bool {
-	return f.requestedBefore(send, func(r request) time.Duration { return f.expiry(f.h, r.until+f.Freeze) })
+	return f.requestedBefore(send, func(r request) time.Duration { return f.expiry(r.until + f.Freeze) })
 }
 
 // requestedBefore reports whether there is a request to move a send's keyspace whose effect, which lasts until the time that

@@ -3,6 +3,7 @@ package queue
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"faultlab/checker/history"
@@ -29,15 +30,32 @@ func (b *bounds) movesFor() time.Duration { return 2*b.PromotionTimeout + time.S
 // expiry returns the time after which a request that ended at the given time can no longer cause a promotion. A region
 // stops trying after movesFor. But its last Takeover may still be in the directory's log, which decides it only once the
 // directory has a stable leader.
-func (b *bounds) expiry(h *history.History, ended time.Duration) time.Duration {
-	at := ended + b.movesFor()
-	for {
-		i := slices.IndexFunc(h.Windows, func(w history.Window) bool { return w.Start < at && at < w.End+b.failover })
-		if i < 0 {
-			return at
-		}
-		at = h.Windows[i].End + b.failover
+func (f *facts) expiry(ended time.Duration) time.Duration {
+	at, periods := ended+f.movesFor(), f.unstable()
+	if i := sort.Search(len(periods), func(i int) bool { return at < periods[i].until }); i < len(periods) && periods[i].from < at {
+		return periods[i].until
 	}
+	return at
+}
+
+// A period is the time between two instants.
+type period struct{ from, until time.Duration }
+
+// findUnstable returns the disjoint periods in which a fault is active or a group may still be electing its leader.
+func (f *facts) findUnstable() (merged []period) {
+	var all []period
+	for i := range f.h.Windows {
+		all = append(all, period{f.h.Windows[i].Start, f.h.Windows[i].End + f.failover})
+	}
+	slices.SortFunc(all, func(a, b period) int { return cmp.Compare(a.from, b.from) })
+	for _, p := range all {
+		if last := len(merged) - 1; last >= 0 && p.from < merged[last].until {
+			merged[last].until = max(merged[last].until, p.until)
+		} else {
+			merged = append(merged, p)
+		}
+	}
+	return merged
 }
 
 // A request is a request for a promotion. home is "" if the nemesis sent it, because the keyspace is then unknown.
@@ -83,7 +101,7 @@ func (j *judge) firstRequest(h *history.History, home string, i int) (asked time
 	}
 	asked = -1
 	for _, r := range f.promotionRequests() {
-		if r.may(home, p.Region) && r.from < p.at && r.until > begin && p.at < j.expiry(h, r.until) {
+		if r.may(home, p.Region) && r.from < p.at && r.until > begin && p.at < f.expiry(r.until) {
 			if at := max(r.from, begin); asked < 0 || at < asked {
 				asked = at
 			}
