@@ -15,8 +15,8 @@ import (
 // that serves the keyspace. The members and the readable shards are in its log. The time of each member's last join and the
 // progress of the shards are only in its memory.
 
-// settleTicks is the time after a group's first join from which a further join shows that the group is there to stay. It is
-// longer than a client retries one join.
+// settleTicks is the time after a member's first join from which its further joins show that the group is there to stay. It
+// is longer than a client retries one join.
 const settleTicks = 30
 
 // A membership is the replicated state of a consumer group. Members and Shards are sorted, and the assignment of shards follows
@@ -37,18 +37,8 @@ func (c *membership) pack(p *pack.Pack) {
 	pack.List(p, &c.Shards, (*Shard).pack)
 }
 
-// generations is the number of consumer group generations reserved for each generation of a keyspace. After a promotion a new
-// coordinator starts counting, and its generations are thus higher than all earlier ones.
-const generations = 1_000_000
-
-// generation returns the number that fences off the consumers of earlier assignments.
-func (c *membership) generation(regime uint64) uint64 { return regime*generations + c.Number }
-
-// outdated reports whether a consumer generation belongs to a promotion that this group has not applied. Another region then
-// has the cursors and the newest generation.
-func (m *machine) outdated(s *shard, generation uint64) bool {
-	return generation/generations > m.regime(s.home).Generation
-}
+// empty reports whether a consumer group, which may be nil, has no members.
+func (c *membership) empty() bool { return c == nil || len(c.Members) == 0 }
 
 // of returns the shards assigned to a member. Shards are assigned round-robin.
 func (c *membership) of(member string) []Shard {
@@ -136,8 +126,8 @@ type coordination struct {
 	home, group string
 	name        string             // see coordinated; also the name under which joins wait
 	heard       map[string]int     // by member: the leader's tick of its last join
+	since       map[string]int     // by member: the tick of the first join of its session that this leader received
 	progress    map[int][]Standing // by number of the consensus group that reported it
-	since       int                // the leader's tick in which it was created
 	quiet       int                // ticks since the last Progress request
 	looking     bool
 	settled     bool // see settleTicks
@@ -153,8 +143,8 @@ func (l *leader) coordination(home, group string) *coordination {
 	c := l.coordinations[key]
 	if c == nil {
 		c = &coordination{
-			home: home, group: group, name: key, heard: map[string]int{}, progress: map[int][]Standing{},
-			since: l.ticks, quiet: inTicks(l.m.tuning.AssignInterval),
+			home: home, group: group, name: key, heard: map[string]int{}, since: map[string]int{},
+			progress: map[int][]Standing{}, quiet: inTicks(l.m.tuning.AssignInterval),
 		}
 		if m := l.m.memberships[key]; m != nil { // members from a former leader's term get a full session timeout
 			for _, member := range m.Members {
@@ -166,6 +156,22 @@ func (l *leader) coordination(home, group string) *coordination {
 	return c
 }
 
+// renew starts or extends a member's session.
+func (c *coordination) renew(member string, now int) {
+	if _, continues := c.since[member]; !continues {
+		c.since[member] = now
+	}
+	c.heard[member] = now
+	c.settled = c.settled || now-c.since[member] > settleTicks
+	c.left = false
+}
+
+// end ends a member's session.
+func (c *coordination) end(member string) {
+	delete(c.heard, member)
+	delete(c.since, member)
+}
+
 // join records a member's heartbeat and replies with its assignment. A new member waits until it is in the log.
 func (l *leader) join(env nodes.Env, a replicated.Asker, b Join) {
 	if !l.m.serves(b.Home, l.m.regime(b.Home).Generation) {
@@ -173,9 +179,7 @@ func (l *leader) join(env nodes.Env, a replicated.Asker, b Join) {
 		return
 	}
 	c := l.coordination(b.Home, b.Group)
-	c.heard[b.Member] = l.ticks
-	c.settled = l.ticks-c.since > settleTicks
-	c.left = false
+	c.renew(b.Member, l.ticks)
 	m := l.m.memberships[coordinated(b.Home, b.Group)]
 	if m != nil && slices.Contains(m.Members, b.Member) && len(c.progress) == l.m.layout.perRegion {
 		l.group.Answer(env, a, l.assigned(c, m, b.Member))
@@ -193,11 +197,10 @@ func (l *leader) leave(env nodes.Env, a replicated.Asker, b Leave) {
 		return
 	}
 	c := l.coordination(b.Home, b.Group)
-	delete(c.heard, b.Member)
+	c.end(b.Member)
 	l.spread(env, c)
 	if len(c.heard) == 0 {
 		c.left = true
-		clear(c.progress) // the next join must wait until the shards keep their records again
 		l.lookAhead(env, c)
 	}
 	var m membership
@@ -224,9 +227,12 @@ func (l *leader) assigned(c *coordination, m *membership, member string) Assigne
 	return a
 }
 
-// spread proposes the current members and readable shards, if they differ from those in the log.
+// spread proposes the current members and readable shards, if they differ from those in the log. A group without members
+// needs no progress, because nothing is assigned.
 func (l *leader) spread(env nodes.Env, c *coordination) {
-	if len(c.progress) < l.m.layout.perRegion {
+	if len(c.heard) == 0 {
+		clear(c.progress) // the next join must wait until the shards keep their records again
+	} else if len(c.progress) < l.m.layout.perRegion {
 		return
 	}
 	all := make([]Standing, 0, 128) // this capacity avoids a heap allocation
@@ -239,7 +245,7 @@ func (l *leader) spread(env nodes.Env, c *coordination) {
 		e.Shards = append(e.Shards, r.Shard)
 	}
 	m := l.m.memberships[c.name]
-	if m == nil && len(e.Members) == 0 || m != nil && slices.Equal(m.Members, e.Members) && slices.Equal(m.Shards, e.Shards) {
+	if m.empty() && len(e.Members) == 0 || m != nil && slices.Equal(m.Members, e.Members) && slices.Equal(m.Shards, e.Shards) {
 		return
 	}
 	l.offer(env, e)
@@ -293,10 +299,11 @@ func (l *leader) consumersTick(env nodes.Env) {
 		if c.quiet++; c.quiet >= inTicks(l.m.tuning.AssignInterval) {
 			l.lookAhead(env, c)
 		}
-		if len(c.heard) == 0 {
-			clear(c.progress) // progress is not refreshed until a consumer joins
+		if len(c.heard) > 0 {
+			continue
 		}
-		if l.m.memberships[c.name] == nil && len(c.heard) == 0 && !c.left && !c.looking {
+		l.spread(env, c) // a member may have left before it was in the log
+		if l.m.memberships[c.name].empty() && !c.left && !c.looking {
 			l.dissolve(env, c, "it has left")
 		}
 	}
@@ -307,7 +314,7 @@ func (l *leader) part(env nodes.Env, c *coordination) {
 	silent := 0
 	for member, at := range c.heard {
 		if l.ticks-at > inTicks(l.m.tuning.SessionTimeout) {
-			delete(c.heard, member)
+			c.end(member)
 			silent++
 		}
 	}

@@ -2,7 +2,12 @@ package queue
 
 import (
 	"fmt"
+	"slices"
 	"testing"
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/replicated"
 )
 
 func TestEveryShardHasOneReader(t *testing.T) {
@@ -59,5 +64,110 @@ func TestShardIsReadableAfterItsParentsUntilFullyRead(t *testing.T) {
 	}
 	if got := readable(all[4:]); len(got) > 0 {
 		t.Errorf("readable though nothing is known of its parents: %v", got)
+	}
+}
+
+// retainsFor reports whether a shard of keyspace A keeps its records for a consumer group.
+func (w *world) retainsFor(group string) bool {
+	return slices.ContainsFunc(until[Described](w, "A", 3*time.Second, Describe{"A"}).Shards, func(s State) bool {
+		return len(s.Cursors) > 0 && s.Cursors[0].Group == group
+	})
+}
+
+func TestEveryJoinIsTentative(t *testing.T) {
+	coordinator := name("A", numberOf("g"))
+	join := func(w *world, member string) { until[Assigned](w, "A", 3*time.Second, Join{"A", "g", member}) }
+	for name, between := range map[string]func(*world){
+		"after a leave": func(*world) {},
+		"after a timeout": func(w *world) {
+			join(w, "m")
+			w.run(2 * time.Second)
+		},
+		"beside a silent member": func(w *world) {
+			join(w, "silent")
+			w.run(2 * time.Second)
+			join(w, "m")
+			expect[Assigned](w, "A", Leave{"A", "g", "m"})
+		},
+		"after a leave that only a new leader saw": func(w *world) {
+			until[Done](w, "A", 3*time.Second, Lead{coordinator, "a1"})
+			join(w, "other")
+			until[Done](w, "A", 3*time.Second, Lead{coordinator, "a2"})
+			expect[Assigned](w, "A", Leave{"A", "g", "other"})
+			w.run(100 * time.Millisecond)
+			until[Done](w, "A", 3*time.Second, Lead{coordinator, "a3"})
+		},
+		"after a split":     func(w *world) { until[Done](w, "A", 3*time.Second, Split{"A/0000-3fff"}) },
+		"after a promotion": func(w *world) { until[Done](w, "B", 10*time.Second, Promote{"A", "B"}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "", 1)
+			for try := range 3 {
+				join(w, "m")
+				w.run(time.Second) // after a promotion, region A describes a mirror
+				if !w.retainsFor("g") {
+					t.Fatalf("join %d keeps no records", try+1)
+				}
+				expect[Assigned](w, "A", Leave{"A", "g", "m"})
+				w.run(time.Second)
+				if w.retainsFor("g") {
+					t.Fatalf("the shards keep their records after leave %d", try+1)
+				}
+				between(w)
+				w.run(2 * time.Second)
+			}
+		})
+	}
+}
+
+func TestMemberThatStaysMakesItsGroupPermanent(t *testing.T) {
+	w := newWorld(t, "", 1)
+	expect[Assigned](w, "A", Join{"A", "g", "m"})
+	w.run(2 * time.Second)
+	expect[Assigned](w, "A", Join{"A", "g", "m"})
+	expect[Assigned](w, "A", Leave{"A", "g", "m"})
+	w.run(time.Second)
+	if !w.retainsFor("g") {
+		t.Error("the shards have forgotten the group")
+	}
+}
+
+func TestGenerationsFenceOnlyStaleMembersAfterMillionsOfChanges(t *testing.T) {
+	for _, changes := range []uint64{generations - 3, 2*generations + 7} { // an earlier release may have stored either
+		var all []*replicated.Node
+		s := System()
+		begin := s.New
+		s.New = func(bug string) nodes.Node {
+			all = append(all, begin(bug).(*replicated.Node))
+			return all[len(all)-1]
+		}
+		w := worldOf(t, s, "", 1)
+		last := expect[Assigned](w, "A", Join{"A", "g", "m"}).Generation
+		w.run(time.Second)
+		for _, n := range all {
+			if m := n.Beside().(*node).machine(name("A", numberOf("g"))); m != nil {
+				m.memberships[coordinated("A", "g")].Number = changes
+			}
+		}
+		change := func(member string) {
+			t.Helper()
+			now := until[Assigned](w, "A", 3*time.Second, Join{"A", "g", member}).Generation
+			shard := until[SendOK](w, "A", 3*time.Second, Send{"A", "hen", member, 1, []string{"v"}}).Shard
+			for _, at := range []Shard{First("A")[1], shard} {
+				end := until[Records](w, "A", 3*time.Second, Poll{Group: "g", Shard: at, Generation: now}).End
+				expect[Committed](w, "A", Commit{Group: "g", Shard: at, Generation: now, Seq: end})
+				for _, wrong := range []uint64{last, now + 2*lap} {
+					expect[Refused](w, "A", Poll{Group: "g", Shard: at, Generation: wrong})
+					expect[Refused](w, "A", Commit{Group: "g", Shard: at, Generation: wrong})
+				}
+			}
+			last = now
+		}
+		for i := range 5 {
+			change(fmt.Sprint("m", i))
+		}
+		until[Done](w, "B", 10*time.Second, Promote{"A", "B"})
+		w.run(time.Second)
+		change("promoted")
 	}
 }

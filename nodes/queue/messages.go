@@ -66,7 +66,7 @@ type Leave struct {
 // Assigned is the reply to Join and Leave. It lists the shards that Member is to read under this generation. A shard that has
 // seen a newer generation rejects commits under an older one.
 type Assigned struct {
-	Generation uint64   `json:"generation" doc:"Rises with every change of the group's members. Divided by 1,000,000, it is the number of promotions of the keyspace."`
+	Generation uint64   `json:"generation" doc:"Rises with every change of the group's members. Divided by 1,000,000, modulo 2^20, it is the number of promotions of the keyspace."`
 	Shards     []Cursor `json:"shards,omitempty" doc:"The shards that the consumer is to read, each with the group's cursor. It is empty after a leave."`
 }
 

@@ -188,7 +188,7 @@ func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.N
 			return nil, replicated.Elsewhere
 		}
 		answer = NotNow{Why: "no group knows this shard"}
-		if r.generation/generations > r.n.known.keyspace(r.home).Generation {
+		if promotionsIn(r.generation) > r.n.known.keyspace(r.home).Generation {
 			answer = NotNow{Why: "no group knows this generation; use the one that join returns"}
 		}
 	case Refused:

@@ -217,8 +217,7 @@ func (m *machine) inherit(s *shard, c *adopt) {
 		if from.Tentative {
 			continue // see inheritGroups
 		}
-		at := s.cursor(from.Group)
-		at.Generation = max(at.Generation, from.Generation)
+		m.regime(s.home).raise(s.cursor(from.Group), from.Generation)
 	}
 }
 
