@@ -55,7 +55,8 @@ type Group struct {
 	armed time.Duration `inspect:"-"` // the duration that the timer was set to; 0 once it has fired
 	pulse any           `inspect:"-"` // the last reply to a heartbeat; see answerHeartbeat
 
-	refused bool // an append was rejected since the timer last fired; see pretend
+	refused  bool     // an append was rejected since the timer last fired; see pretend
+	stranger nodes.ID `inspect:"-"` // the last member of another founding that was logged
 
 	standby  *standby  `inspect:"-"` // not nil while the member waits; see Config.Founding
 	draft    *draft    `inspect:"-"`
@@ -131,7 +132,11 @@ func (g *Group) step(env nodes.Env, from nodes.ID, r Raft) {
 		g.standby.keep(from, r)
 		return
 	}
+	if !g.sameFounding(env, from, r) {
+		return
+	}
 	shared := r.Message
+	g.refuseOutdatedLog(from, shared)
 	if shared.To != g.id {
 		g.mistaken(env, from, shared)
 		return
@@ -189,7 +194,8 @@ func (g *Group) beat(env nodes.Env, m *raftpb.Message) bool {
 func (g *Group) answerHeartbeat(env nodes.Env, m *raftpb.Message) {
 	old, _ := g.pulse.(Raft)
 	if old.Message == nil || old.Message.To != m.From || old.Message.Term != m.Term || old.Message.Context != nil || m.Context != nil {
-		g.pulse = Raft{Group: g.cfg.Name, Message: &raftpb.Message{Type: raftpb.MsgHeartbeatResp, To: m.From, From: g.id, Term: m.Term, Context: m.Context}}
+		reply := &raftpb.Message{Type: raftpb.MsgHeartbeatResp, To: m.From, From: g.id, Term: m.Term, Context: m.Context}
+		g.pulse = Raft{Group: g.cfg.Name, Message: reply, identity: g.identity()}
 	}
 	env.Send(g.logs.peers.node(m.From), g.pulse)
 }
@@ -317,7 +323,7 @@ func (g *Group) send(env nodes.Env, m *raftpb.Message) {
 		f.beaten = false
 	}
 	g.yield(m)
-	out := Raft{Group: g.cfg.Name, Message: m}
+	out := Raft{Group: g.cfg.Name, Message: m, identity: g.identity()}
 	if beforeSync(m.Type) {
 		g.lastSent++
 		out.Seq = g.lastSent

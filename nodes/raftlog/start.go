@@ -17,6 +17,10 @@ func (g *Group) start(env nodes.Env) (sync bool) {
 	b, entries, machine, err := g.disk.recover()
 	switch boot := env.Boot(); {
 	case err == nil:
+		if g.logs.peers.node(b.id) != env.ID() {
+			g.refuse("the list of nodes is fixed for the life of a cluster: this node's log has it at position %d, "+
+				"but the topology at position %d", b.id&(1<<placeBits-1), g.logs.peers.first(env.ID()))
+		}
 		if b.index > 0 {
 			g.machine.Restore(b.index, machine)
 		}
@@ -67,6 +71,7 @@ func (g *Group) load(env nodes.Env, b base, entries []raftpb.Entry, machine []by
 		}
 	}
 	g.open()
+	g.pickToken(env)
 	g.follow(env)
 }
 

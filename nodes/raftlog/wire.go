@@ -9,6 +9,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/bulkjson"
+	"faultlab/nodes/internal/founding"
 )
 
 // Bodies returns a zero value of each message body and event, for [nodes.System].
@@ -23,6 +24,8 @@ type Raft struct {
 	Seq uint64
 	// Offer, unless it is nil, replaces the data of a snapshot in Message.
 	Offer *Offer
+
+	identity founding.Identity // as far as the sender knows it
 }
 
 // String shows a message as raft's own tests do, with ids instead of names.
@@ -53,12 +56,13 @@ type raftJSON struct {
 	Seq     uint64 `json:"seq,omitempty"`
 	Offer   *Offer `json:"offer,omitempty"`
 	// Offered replaces Message if there is an Offer. An earlier release would otherwise install an empty snapshot.
-	Offered []byte `json:"offered,omitempty"`
+	Offered  []byte            `json:"offered,omitempty"`
+	Identity founding.Identity `json:"founding,omitempty"`
 }
 
 // MarshalJSON implements json.Marshaler.
 func (r Raft) MarshalJSON() ([]byte, error) {
-	j := raftJSON{Group: r.Group, Seq: r.Seq, Offer: r.Offer}
+	j := raftJSON{Group: r.Group, Seq: r.Seq, Offer: r.Offer, Identity: r.identity}
 	if r.Message != nil {
 		var err error
 		if j.Message, err = r.Message.Marshal(); err != nil {
@@ -84,7 +88,7 @@ func (r *Raft) UnmarshalJSON(data []byte) error {
 	if err := m.Unmarshal(j.Message); err != nil {
 		return fmt.Errorf("raftlog: decode a message of group %s: %w", j.Group, err)
 	}
-	*r = Raft{Group: j.Group, Message: m, Seq: j.Seq, Offer: j.Offer}
+	*r = Raft{Group: j.Group, Message: m, Seq: j.Seq, Offer: j.Offer, identity: j.Identity}
 	return nil
 }
 

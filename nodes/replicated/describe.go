@@ -39,7 +39,7 @@ func (x describer) describe(v any) (d nodes.Description, ok bool) {
 func (x describer) decode(v any) (d nodes.Description, ok bool) {
 	r, isRecord := v.(nodes.LogRecord)
 	if isRecord && r.Log == nodelog.Name {
-		return nodes.Description{Type: "node.record", Text: "the fixed knobs, and the groups that have started", Routine: true}, true
+		return nodes.Description{Type: "node.record", Text: "the cluster's nodes, fixed knobs and started groups", Routine: true}, true
 	}
 	if isRecord && x.d.Describe != nil {
 		if d = x.d.Describe(r); d.Type != "" {

@@ -1,6 +1,8 @@
 package replicated
 
 import (
+	"time"
+
 	"faultlab/nodes"
 	"faultlab/nodes/internal/founding"
 	"faultlab/nodes/raftlog"
@@ -153,6 +155,9 @@ func (m *member) Leading(env nodes.Env, leading bool, term uint64) {
 	}
 	if m.firstLed == 0 && env.Boot() != nodes.New {
 		m.firstLed = term
+	}
+	if m.index == 0 { // no leader has applied a request yet
+		env.After(time.Millisecond, announceTimer)
 	}
 	m.lead = &Lead{Node: m.n, m: m, waiting: map[string][]*Waiter{}, memory: Sessions[[]byte]{}}
 	if s, ok := m.state.(leadingState); ok {

@@ -20,6 +20,10 @@ type operatedCluster struct {
 	knobs    map[nodes.ID]map[string]int64 // for the next boot of each node
 	running  map[nodes.ID]*replicated.Node // of the last boot
 	system   nodes.System                  // for the next boots
+	lists    map[nodes.ID][]nodes.Member   // for the next boot of each node, if it is not the topology's list
+	folders  map[nodes.ID]string           // the data folder for the next boot of each node
+	prepare  map[nodes.ID]func(nodes.Disk) // changes a node's folders once, before its next boot
+	toldNew  bool                          // the first boot of each node is announced as new
 
 	rejoins int
 	seats   map[string]raftlog.Seats // the last change of each group
@@ -33,6 +37,7 @@ func operate(t *testing.T, seed uint64, s nodes.System, topology nodes.Topology)
 	c := &operatedCluster{
 		t: t, topology: topology, system: s,
 		knobs: map[nodes.ID]map[string]int64{}, running: map[nodes.ID]*replicated.Node{},
+		lists: map[nodes.ID][]nodes.Member{}, folders: map[nodes.ID]string{}, prepare: map[nodes.ID]func(nodes.Disk){},
 		seats: map[string]raftlog.Seats{}, leaders: map[raftlog.Leads]nodes.ID{}, acked: map[string][]int64{},
 	}
 	s.New = func(bug string) nodes.Node { return &operatedNode{Node: c.system.New(bug), c: c} }
@@ -45,38 +50,52 @@ func operate(t *testing.T, seed uint64, s nodes.System, topology nodes.Topology)
 
 type operatedNode struct {
 	nodes.Node
-	c        *operatedCluster
-	topology nodes.Topology
+	c   *operatedCluster
+	env operatedEnv
 }
 
 func (n *operatedNode) Start(env nodes.Env) {
-	n.topology = env.Topology()
-	n.topology.Knobs = n.c.knobs[env.ID()]
-	n.c.running[env.ID()] = n.Node.(*replicated.Node)
-	n.Node.Start(operatedEnv{env, n.topology})
+	c, id := n.c, env.ID()
+	n.env = operatedEnv{Env: env, topology: env.Topology(), folder: c.folders[id], boot: env.Boot()}
+	n.env.topology.Knobs = c.knobs[id]
+	if list := c.lists[id]; list != nil {
+		n.env.topology.Members = list
+	}
+	if env.Boot() != nodes.Restart && !c.toldNew {
+		n.env.boot = nodes.Empty
+	}
+	if prepare := c.prepare[id]; prepare != nil {
+		delete(c.prepare, id)
+		prepare(env.Disk())
+	}
+	c.running[id] = n.Node.(*replicated.Node)
+	n.Node.Start(n.env)
 }
 
-func (n *operatedNode) Receive(env nodes.Env, m nodes.Message) {
-	n.Node.Receive(operatedEnv{env, n.topology}, m)
-}
+func (n *operatedNode) Receive(_ nodes.Env, m nodes.Message) { n.Node.Receive(n.env, m) }
 
-func (n *operatedNode) Wake(env nodes.Env, timer string) {
-	n.Node.Wake(operatedEnv{env, n.topology}, timer)
-}
+func (n *operatedNode) Wake(_ nodes.Env, timer string) { n.Node.Wake(n.env, timer) }
 
 type operatedEnv struct {
 	nodes.Env
 	topology nodes.Topology
+	folder   string
+	boot     nodes.Boot
 }
 
 func (e operatedEnv) Topology() nodes.Topology { return e.topology }
 
-func (e operatedEnv) Boot() nodes.Boot {
-	if e.Env.Boot() == nodes.Restart {
-		return nodes.Restart
-	}
-	return nodes.Empty
+func (e operatedEnv) Boot() nodes.Boot { return e.boot }
+
+func (e operatedEnv) Disk() nodes.Disk { return folder{e.Env.Disk(), e.folder} }
+
+// A folder is the part of a disk whose logs have a prefix.
+type folder struct {
+	nodes.Disk
+	prefix string
 }
+
+func (f folder) Log(name string) nodes.Log { return f.Disk.Log(f.prefix + name) }
 
 func (c *operatedCluster) Event(at time.Duration, id nodes.ID, event any) {
 	switch e := event.(type) {

@@ -8,48 +8,98 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/crashtext"
+	"faultlab/nodes/internal/founding"
 	"faultlab/nodes/internal/nodelog"
 )
 
 // This file stores what a node knows about the cluster as a whole, and refuses a start that contradicts it.
 
-// A nodeRecord is the content of the log [nodelog.Name], as JSON. Knobs and Voters are stored only if the design has a
-// fixed knob, and never change afterwards.
+// A nodeRecord is the content of the log [nodelog.Name], as JSON. Nodes, Knobs and Voters never change once they are stored.
+// Knobs and Voters are stored only if the design has a fixed knob.
 type nodeRecord struct {
+	Nodes   []string              `json:"nodes,omitempty"`   // the topology's members in order, each as id/region
 	Knobs   map[string]int64      `json:"knobs,omitempty"`   // the values of all knobs
 	Voters  map[string][]nodes.ID `json:"voters,omitempty"`  // the initial voters of each group
 	Started []string              `json:"started,omitempty"` // the groups that are known to have started, sorted
+
+	// Foundings holds the known tokens of each group's identity. It is nil only in the record of release 1.4.0.
+	Foundings map[string]founding.Identity `json:"foundings"`
 }
 
 // A recorder holds the node's record.
 type recorder struct {
 	nodeRecord
-	fixed  []nodes.Knob
-	stored bool // the disk has the record, so the node is bound to its values
-	dirty  bool // the record differs from the disk's
+	fixed    []nodes.Knob
+	list     []string // the value for Nodes that this boot's topology gives
+	upgraded bool     // a release without identities was the last to write the disk
+	stored   bool     // the disk has the record, so the node is bound to its values
+	dirty    bool     // the record differs from the disk's
 }
 
-// readRecord loads the record. It stops the node if a fixed knob, or the voters of a group, differ from the record. A
-// disk without a record gets the given values.
+// readRecord loads the record. It stops the node if the list of nodes, a fixed knob, or the voters of a group differ from the
+// record. A disk without a record gets the given values.
 func (n *Node) readRecord(env nodes.Env, groups []Group) {
-	t, r := env.Topology(), &n.record
+	r := &n.record
+	var damage error
+	if env.Boot() != nodes.New {
+		// A damaged log may still return an earlier record, whose facts remain true.
+		var data []byte
+		data, _, _, damage = env.Disk().Log(nodelog.Name).Read()
+		r.stored = json.Unmarshal(data, &r.nodeRecord) == nil
+	}
+	r.dirty = damage != nil || r.Foundings == nil
+	if r.Foundings == nil {
+		r.upgraded = env.Boot() == nodes.Restart && damage == nil
+		r.Foundings = map[string]founding.Identity{}
+	}
+	r.checkKnobs(env.Topology(), n.d.knobs(), groups)
+	for _, m := range env.Topology().Members {
+		r.list = append(r.list, fmt.Sprintf("%s/%s", m.ID, m.Region))
+	}
+	if env.Boot() != nodes.Restart {
+		r.bindList()
+	}
+	if r.Nodes != nil && !slices.Equal(r.Nodes, r.list) {
+		refuse("%s: this node's disk has %v, but the node was started with %v", listIsFixed, r.Nodes, r.list)
+	}
+}
+
+const listIsFixed = "the list of nodes is fixed for the life of a cluster, also its order"
+
+// bindList records this boot's list of nodes, unless the record has one. A used disk without a list waits until a majority of
+// the nodes has the same list, so that one start with a wrong list does not make the node refuse the right one.
+func (r *recorder) bindList() {
+	if r.Nodes == nil {
+		r.Nodes, r.dirty = r.list, true
+	}
+}
+
+// checkVoters stops the node if a group's log names a voter that the topology does not allow in the group. A Raft id is a
+// position in the topology, so this check covers most other lists on a disk that has not recorded its list.
+func (n *Node) checkVoters() {
+	for _, m := range n.members {
+		seats := n.place(m.Name).seats
+		if voters := m.log.Voters(); slices.ContainsFunc(voters, func(id nodes.ID) bool { return !slices.Contains(seats, id) }) {
+			refuse("%s: with the given list, this node's log of %s has the voters %v, but the group consists of %v",
+				listIsFixed, m.Name, voters, seats)
+		}
+	}
+}
+
+// checkKnobs stops the node if the design has a fixed knob, and such a knob or the voters of a group differ from the record.
+func (r *recorder) checkKnobs(t nodes.Topology, knobs []nodes.Knob, groups []Group) {
 	given := nodeRecord{Knobs: map[string]int64{}, Voters: map[string][]nodes.ID{}}
-	for _, k := range n.d.knobs() {
+	for _, k := range knobs {
 		given.Knobs[k.Name] = int64(k.Duration(t))
 		if k.Fixed {
 			r.fixed = append(r.fixed, k)
 		}
 	}
-	for _, g := range groups {
-		given.Voters[g.Name] = g.Voters
-	}
-	if env.Boot() != nodes.New {
-		// A damaged log may still return an earlier record, whose facts remain true.
-		data, _, _, damage := env.Disk().Log(nodelog.Name).Read()
-		r.stored, r.dirty = json.Unmarshal(data, &r.nodeRecord) == nil, damage != nil
-	}
 	if r.fixed == nil {
 		return
+	}
+	for _, g := range groups {
+		given.Voters[g.Name] = g.Voters
 	}
 	if r.Knobs == nil {
 		r.Knobs, r.Voters = given.Knobs, given.Voters
@@ -92,10 +142,25 @@ func (r *recorder) noteStarted(groups ...string) {
 	}
 }
 
-// saveRecord writes the record if it has changed. A node with an empty disk writes nothing until it has a place in the
-// cluster, so that it can start again with other values after its peers have refused it.
+// noteFounding stores what is known of a group's identity.
+func (r *recorder) noteFounding(group string, identity founding.Identity) {
+	if r.Foundings[group] != identity {
+		r.Foundings[group] = identity
+		r.dirty = true
+	}
+}
+
+// saveRecord adds the members' knowledge to the record, and writes the record if it has changed. A node with an empty disk
+// writes nothing until it has a place in the cluster, so that it can start again with other values after its peers have
+// refused it.
 func (n *Node) saveRecord(env nodes.Env) {
 	r := &n.record
+	for _, m := range n.members {
+		r.noteFounding(m.Name, m.founding.Identity)
+		if m.founding.Started() {
+			r.noteStarted(m.Name)
+		}
+	}
 	entered := slices.ContainsFunc(n.members, func(m *member) bool { return !m.founding.Waiting() })
 	inCluster := r.stored || entered || len(r.Started) > 0 || env.Boot() == nodes.New
 	if !r.dirty || !inCluster {

@@ -8,7 +8,7 @@
 //   - gateway.go: forwarding to a leader, and retries
 //   - route.go: requests whose group is not fixed
 //   - member.go: a member of a group
-//   - rollcall.go, record.go: detecting a lost disk, and refusing another value of a fixed knob
+//   - rollcall.go, record.go, strangers.go: detecting a lost disk, and refusing a node of another cluster
 //   - lead.go: the state that only the leader has
 //   - sessions.go, duplicates.go: at-most-once execution
 //   - snapshot.go: snapshots

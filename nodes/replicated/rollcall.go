@@ -1,11 +1,12 @@
 package replicated
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/founding"
 )
 
 // This file implements the roll call, in which a booting node asks all other nodes what they know about the cluster.
@@ -26,12 +27,11 @@ import (
 // One case cannot be told from a new cluster: a majority of a group's voters has no trace of the group, and no node that
 // has one is reachable.
 //
-// The messages also carry the fixed knobs. Nodes whose values differ do not count each other's answers, and drop each
-// other's messages. A node stops if it has not yet stored its values and the other node has, or if a majority of all nodes
-// has other values.
+// The messages also show whether two nodes belong to one cluster: see strangers.go.
 
 const (
 	rollTimer      = "replicated/roll"
+	announceTimer  = "replicated/announce"
 	roundInterval  = 250 * time.Millisecond // between calls, while a member waits and shortly after a boot
 	idleInterval   = 2 * time.Second        // between later calls
 	foundingRounds = 8                      // well above the time in which a running node reconnects and answers
@@ -43,6 +43,9 @@ type rollCall struct {
 	Started []string         `json:"started,omitempty"` // the groups that the sender knows to have started
 	Fixed   map[string]int64 `json:"fixed,omitempty"`   // the sender's fixed knobs
 	Stored  bool             `json:"stored,omitempty"`  // the sender's disk has recorded them
+	List    uint32           `json:"list,omitempty"`    // a checksum of the sender's list of nodes; 0 from release 1.4.0
+
+	Foundings map[string]founding.Identity `json:"foundings,omitempty"` // of the groups that have held an election
 }
 
 // A rollAnswer is the reply to a [rollCall].
@@ -54,11 +57,11 @@ type rollAnswer struct {
 
 // A roll holds the state of the roll call.
 type roll struct {
-	boot     uint64 // 0 if this node has not called in this boot
-	rounds   int
-	answered map[nodes.ID]bool     // the nodes with equal fixed knobs that have answered
-	callers  map[nodes.ID]caller   // the last boot of each node that this node has heard of
-	differs  map[nodes.ID]rollCall // the last call of each node with other fixed knobs
+	boot      uint64 // a random number that identifies this boot
+	rounds    int
+	answered  map[nodes.ID]bool     // the nodes of this cluster that have answered
+	callers   map[nodes.ID]caller   // the last boot of each node that this node has heard of
+	strangers map[nodes.ID]stranger // the nodes whose last call did not fit this cluster
 }
 
 // A caller records which groups were known to have started when this node first heard of another node's boot.
@@ -68,18 +71,30 @@ type caller struct {
 }
 
 func newRoll() roll {
-	return roll{answered: map[nodes.ID]bool{}, callers: map[nodes.ID]caller{}, differs: map[nodes.ID]rollCall{}}
+	return roll{answered: map[nodes.ID]bool{}, callers: map[nodes.ID]caller{}, strangers: map[nodes.ID]stranger{}}
 }
 
-// startRoll starts the roll call, unless the runtime guarantees a new cluster or the node has nothing to find out.
+// startRoll starts the roll call. If the runtime guarantees a new cluster, the node only has to learn of the first
+// elections. Their winners announce them, so the first round waits.
 func (n *Node) startRoll(env nodes.Env) {
-	calls := env.Boot() == nodes.Empty || n.waiting() || n.record.stored || n.record.fixed != nil
-	if calls && env.Boot() != nodes.New {
-		n.roll.boot = env.Rand().Uint64() | 1
-		n.rejoin(env, env.ID(), n.record.Started)
-		n.callRoll(env)
+	if env.Boot() == nodes.New {
+		n.saveRecord(env)
+		env.After(2*roundInterval, rollTimer)
+		return
 	}
-	n.saveRecord(env)
+	n.rejoin(env, env.ID(), n.record.Started)
+	n.callRoll(env)
+}
+
+// announce calls all nodes, when this node has become the first leader of a group. Other nodes thus know of the group about as
+// early as its clients do.
+func (n *Node) announce(env nodes.Env) {
+	call := n.ownCall(env)
+	for _, id := range env.Topology().IDs() {
+		if id != env.ID() {
+			env.Send(id, call)
+		}
+	}
 }
 
 // waiting reports whether a member waits for the roll call.
@@ -87,8 +102,8 @@ func (n *Node) waiting() bool {
 	return slices.ContainsFunc(n.members, func(m *member) bool { return m.founding.Waiting() })
 }
 
-// callRoll runs one round. It calls the nodes that have not answered, and the voters of the groups that are not known to
-// have started. While a member waits, it calls all nodes, because they may have learned more. The roll call ends when no
+// callRoll runs one round. It calls the nodes that have not answered, and the voters of the groups whose election it has not
+// heard of. While a member waits, it calls all nodes, because they may have learned more. The roll call ends when no
 // node is left to call.
 func (n *Node) callRoll(env nodes.Env) {
 	n.roll.rounds++
@@ -100,8 +115,10 @@ func (n *Node) callRoll(env nodes.Env) {
 	n.found(env)
 	call, more := n.ownCall(env), false
 	for _, id := range env.Topology().IDs() {
-		unstarted := func(p *place) bool { return slices.Contains(p.Voters, id) && !slices.Contains(call.Started, p.Name) }
-		if id != env.ID() && (!n.roll.answered[id] || n.waiting() || slices.ContainsFunc(n.places, unstarted)) {
+		unheard := func(p *place) bool { return slices.Contains(p.Voters, id) && call.Foundings[p.Name] == "" }
+		_, stranger := n.roll.strangers[id]
+		silent := stranger || !n.roll.answered[id] && env.Boot() != nodes.New
+		if id != env.ID() && (silent || n.waiting() || slices.ContainsFunc(n.places, unheard)) {
 			env.Send(id, call)
 			more = true
 		}
@@ -116,21 +133,26 @@ func (n *Node) callRoll(env nodes.Env) {
 
 // ownCall brings the node's record up to date, and returns it as a call.
 func (n *Node) ownCall(env nodes.Env) rollCall {
-	for _, m := range n.members {
-		if m.founding.Started() {
-			n.record.noteStarted(m.Name)
+	n.saveRecord(env)
+	call := rollCall{
+		Boot: n.roll.boot, Started: n.record.Started, Stored: n.record.stored, List: n.record.listChecksum(),
+		Fixed: map[string]int64{}, Foundings: map[string]founding.Identity{},
+	}
+	for _, p := range n.places {
+		// A founder's own token alone is not final, because the founder may lose its disk before the first election.
+		identity := n.record.Foundings[p.Name]
+		if identity.Len() >= min(2, len(p.Voters)) && slices.Contains(call.Started, p.Name) {
+			call.Foundings[p.Name] = identity
 		}
 	}
-	n.saveRecord(env)
-	call := rollCall{Boot: n.roll.boot, Started: n.record.Started, Stored: n.record.stored, Fixed: map[string]int64{}}
 	for _, k := range n.record.fixed {
 		call.Fixed[k.Name] = int64(k.Duration(env.Topology()))
 	}
 	return call
 }
 
-// receiveRoll handles a message of the roll call, and drops any other message from a node with other fixed knobs. It
-// reports whether it did either.
+// receiveRoll handles a message of the roll call, and drops any other message from a stranger. It reports whether it did
+// either.
 func (n *Node) receiveRoll(env nodes.Env, m nodes.Message) bool {
 	switch b := m.Body.(type) {
 	case rollCall:
@@ -142,8 +164,7 @@ func (n *Node) receiveRoll(env nodes.Env, m nodes.Message) bool {
 			n.rollAnswered(env, m.From, b)
 		}
 	default:
-		_, differs := n.roll.differs[m.From]
-		return differs
+		return n.fromStranger(m)
 	}
 	return true
 }
@@ -170,46 +191,35 @@ func (n *Node) rollAnswered(env nodes.Env, from nodes.ID, a rollAnswer) {
 	if a.Call != n.roll.boot {
 		return // it describes the cluster before an earlier boot
 	}
-	n.ownCall(env)
+	n.saveRecord(env)
 	n.noteBoot(from, a.Sender.Boot) // the sender's own call may arrive after this node has founded a group
 	if n.hearRoll(env, from, a.Sender) {
 		n.roll.answered[from] = true
+		if 2*(1+len(n.roll.answered)) > len(n.nodes) {
+			n.record.bindList()
+		}
 		n.rejoin(env, from, a.Before)
 		n.found(env)
 	}
 	n.saveRecord(env)
 }
 
-// hearRoll learns from another node's call. It reports whether that node has the same fixed knobs, and stops this node if
-// this node's values must yield.
-func (n *Node) hearRoll(env nodes.Env, from nodes.ID, call rollCall) (agrees bool) {
-	k, differs := n.record.differingKnob(call.Fixed)
-	if !differs {
-		delete(n.roll.differs, from)
-		n.record.noteStarted(call.Started...)
-		return true
+// hearRoll learns from another node's call, unless that node is a stranger. It reports whether the node belongs to this
+// cluster.
+func (n *Node) hearRoll(env nodes.Env, from nodes.ID, call rollCall) (belongs bool) {
+	if n.noteStranger(env, from, call) {
+		return false
 	}
-	why := fmt.Sprintf("%s is fixed for the life of a cluster: node %s has %s, but this node has %s",
-		k.Name, from, k.Format(call.Fixed[k.Name]), k.Format(n.record.Knobs[k.Name]))
-	if _, known := n.roll.differs[from]; !known {
-		env.Logf("%s", why)
-		env.After(roundInterval, rollTimer) // the call may be a delayed one, from a boot before the value was corrected
-	}
-	n.roll.differs[from] = call
-	delete(n.roll.answered, from)
-	against := 0
-	for _, other := range n.roll.differs {
-		if other.Stored || !n.record.stored { // nodes without data never outvote a node with data
-			against++
+	n.record.noteStarted(call.Started...)
+	for _, p := range n.places {
+		own, theirs := n.record.Foundings[p.Name], call.Foundings[p.Name]
+		if m := n.member(p.Name); m != nil {
+			m.founding.Identity = cmp.Or(m.founding.Identity, theirs) // a member with a log learns only from its group
+		} else if _, different := own.Compare(theirs); !different {
+			n.record.noteFounding(p.Name, own.Merge(theirs))
 		}
 	}
-	switch outvoted := 2*against > len(n.nodes); {
-	case outvoted && n.record.stored:
-		refuse("%s; to join, the node needs that value and an empty data folder", why)
-	case outvoted, call.Stored && !n.record.stored:
-		refuse("%s", why)
-	}
-	return false
+	return true
 }
 
 // rejoin makes the waiting members of the started groups rejoin as learners. witness is the node that knew of the start.
@@ -223,7 +233,7 @@ func (n *Node) rejoin(env nodes.Env, witness nodes.ID, started []string) {
 }
 
 // hasFounders reports whether a majority of a group's voters has answered, and most of the nodes that this node has heard
-// from have its fixed knobs.
+// from belong to its cluster.
 func (n *Node) hasFounders(env nodes.Env, m *member) bool {
 	founders := 0
 	for _, id := range m.Voters {
@@ -231,7 +241,7 @@ func (n *Node) hasFounders(env nodes.Env, m *member) bool {
 			founders++
 		}
 	}
-	return 2*founders > len(m.Voters) && len(n.roll.differs) <= len(n.roll.answered)
+	return 2*founders > len(m.Voters) && len(n.roll.strangers) <= len(n.roll.answered)
 }
 
 // found ends the wait of each member whose group no node knew to have started.
@@ -241,14 +251,19 @@ func (n *Node) found(env nodes.Env) {
 		switch leader := m.founding.IgnoredLeader(); {
 		case !m.founding.Waiting():
 		case complete:
-			m.founding.Found(env)
+			n.foundGroup(env, m)
 		case m.foundingRounds <= foundingRounds:
 		case slices.Contains(n.record.Started, m.Name): // the start may predate this boot, and a silent node may have seen it
 			n.rejoin(env, "another node", []string{m.Name})
 		case leader != "" && !n.roll.answered[leader]: // the group has started, and only the answer that says so is missing
 			n.rejoin(env, leader, []string{m.Name})
 		default:
-			m.founding.Found(env)
+			n.foundGroup(env, m)
 		}
 	}
+}
+
+func (n *Node) foundGroup(env nodes.Env, m *member) {
+	n.record.bindList()
+	m.founding.Found(env)
 }

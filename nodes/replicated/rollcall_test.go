@@ -84,6 +84,26 @@ func TestGroupThatLostAllDisksDoesNotStartAgain(t *testing.T) {
 	c.mustNotServe("a1", "A/x")
 }
 
+func TestNodesOfAnAnnouncedClusterLearnOfOtherGroups(t *testing.T) {
+	for _, missesAnnouncement := range []bool{false, true} {
+		c := operate(t, 1, system(nil), topology(2, 3))
+		c.toldNew = true
+		heal := func() {}
+		if missesAnnouncement {
+			heal = c.cut(c.topology.In("A"), c.topology.In("B"))
+		}
+		c.start(c.topology.IDs()...)
+		c.mustAdd("a1", "A/x")
+		c.run(100 * time.Millisecond)
+		if heal(); missesAnnouncement {
+			c.run(time.Second)
+		}
+		c.wipe("a1", "a2", "a3")
+		c.start("a1", "a2", "a3")
+		c.mustNotServe("a1", "A/x")
+	}
+}
+
 // oneGroup returns a system whose only group has the first n nodes as voters.
 func oneGroup(n int) nodes.System {
 	return system(func(d *replicated.Design) {
