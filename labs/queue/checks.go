@@ -108,8 +108,9 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 			ID: "Q26", Name: "planned-promotion", Since: 2, Inside: true,
 			Statement: "A planned failover to another region loses no acknowledged record if one node of the old region " +
 				"stays reachable, however far the new region is behind. If the new region has all records up to the " +
-				"previous failover, it continues the shards which that failover created.",
-			Checker: checker.Func(j.planned),
+				"previous failover, it continues the shards which that failover created. If a failover request " +
+				"gets done, the region serves the keyspace, and no acknowledged record was left out unless lossy is set.",
+			Checker: checker.All{checker.Func(j.planned), checker.Func(j.promotionsDone)},
 		}, {
 			ID: "Q35", Name: "sends-stay-whole", Since: 4,
 			Statement: "The records of one send stay together: neither a shard's mirror nor a shard truncated by a " +

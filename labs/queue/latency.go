@@ -282,7 +282,9 @@ func (j *judge) eachKind(h *history.History) (result history.Result) {
 			home = keyspaceOf(in)
 		case q.Poll:
 			home, wait = in.Home, in.WaitMs
-		case q.Read, q.Describe, q.Report:
+		case q.Read, q.Describe:
+		case q.Report: // a round trip to the directory's leader, and one to its quorum
+			wait = int(2 * j.roundTrip.Milliseconds())
 		default:
 			continue
 		}

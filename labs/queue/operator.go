@@ -17,7 +17,6 @@ const (
 	raceAfter  = 4 * time.Second         // into the recovery phase: two regions race for one keyspace, or one forces a promotion
 	eveOf      = 500 * time.Millisecond  // this long before a forced promotion, the keyspace is split and flooded
 	lentFor    = 2500 * time.Millisecond // how long a region keeps a keyspace after a forced promotion
-	heardBy    = 300 * time.Millisecond  // after a promotion without faults, until all regions know of it
 	looksMost  = 8                       // requests after which an operator stops looking for a mirror to corrupt
 	logEvery   = 200                     // in the safety phase, one in this many of an operator's requests is for a snapshot
 	repairedBy = 8 * time.Second         // after a record was corrupted, its mirror has been compared and repaired
@@ -159,7 +158,7 @@ func (o *operator) next(w *workload, c *labs.Client) any {
 		return q.SnapshotNow{Group: fmt.Sprint(c.Region, 1+c.Rand.IntN(w.perRegion))}
 	case w.eve(c.Region):
 		return o.half(c.Region)
-	case w.toGiveBack(c.Region): // a cut-off region believes that it still serves its keyspace, so this has no effect
+	case w.toGiveBack(c.Region):
 		return q.Promote{Home: c.Region, To: c.Region}
 	case o.returning(w): // the next leader must honour the freeze too
 		if o.turn++; o.turn%2 == 0 { // and one group may report a shard before another reports its parent's seal
@@ -269,13 +268,13 @@ func (o *operator) done(w *workload, c *labs.Client, op *history.Op) {
 	case q.PromoteNow:
 		if op.Outcome == history.OK && in.Home == o.takes {
 			w.moved[in.Home], o.took, o.since, o.takes = true, in.Home, op.Return, ""
-			w.taken, w.lent = op.Return, op.Return+lentFor
+			w.lent = op.Return + lentFor
 		}
 	case q.Promote:
 		done := op.Outcome == history.OK
 		switch {
 		case in.Home == c.Region && in.To == c.Region:
-			if done && w.phase == history.Recovery && op.Call > w.taken+heardBy {
+			if done && w.phase == history.Recovery {
 				delete(w.moved, in.Home)
 				if in.Home == w.seized && w.lent > 0 {
 					o.todo = append(o.todo, o.afterwards(w, c)...)
@@ -283,7 +282,6 @@ func (o *operator) done(w *workload, c *labs.Client, op *history.Op) {
 			}
 		case done && in.Home == o.takes:
 			w.moved[in.Home], o.took, o.since, o.takes = true, in.Home, op.Return, ""
-			w.taken = op.Return
 		case o.asks > takeoverBy && w.phase == history.Safety:
 			o.takes = ""
 		}

@@ -11,7 +11,7 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// This file judges that a planned promotion leaves no tail (Q26).
+// This file judges that a planned promotion leaves no tail, and that the reply to a promotion is true (Q26).
 
 // planned judges Q26. If the serving region was reachable, all records that it acknowledged must be on the lineage, however
 // far the mirrors were behind. At any time, a promoted region that has the whole previous lineage must continue it.
@@ -69,6 +69,79 @@ func (j *judge) planned(h *history.History) history.Result {
 	}
 	return lost.Or(history.Passed("%s continued the shards of the previous failover, and planned failovers kept %s",
 		judging.Count(followed, "failover"), judging.Count(sent, "send")))
+}
+
+// promotionsDone judges, for Q26, the reply Done to a promotion. The region must have served the keyspace at some time during
+// the request. Without Lossy, the promotion that made it serve must have kept every acknowledged record.
+func (j *judge) promotionsDone(h *history.History) history.Result {
+	f := j.facts(h)
+	leftOut := f.leftOut()
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		in, is := op.In.(q.Promote)
+		if forced, now := op.In.(q.PromoteNow); now {
+			in, is = q.Promote(forced), true
+		}
+		out, done := op.Out.(q.Done)
+		if !is || !done {
+			continue
+		}
+		serving := f.servingDuring(in, op)
+		if serving == nil {
+			region, _ := f.served(in.Home, op.Call)
+			return refute(h, []int{i}, "to move keyspace %s to region %s got done, but region %s served it",
+				in.Home, in.To, region)
+		}
+		kept := func(g keyspaceGeneration) bool { _, lost := leftOut[g]; return !lost }
+		if !out.Lossy && !slices.ContainsFunc(serving, kept) {
+			send := leftOut[serving[0]]
+			return refute(h, []int{send, i}, "to move keyspace %s to region %s got done without lossy, but left out %s",
+				in.Home, in.To, cite(&h.Ops[send]))
+		}
+	}
+	return history.Skipped("no reply to a failover request was wrong")
+}
+
+// A keyspaceGeneration names a keyspace after a number of promotions.
+type keyspaceGeneration struct {
+	home   string
+	number uint64
+}
+
+// servingDuring returns the generations in which the requested region served the keyspace during an operation. Nodes report
+// a promotion after it has committed, and a gateway reports it before it replies.
+func (f *facts) servingDuring(in q.Promote, op *history.Op) (all []keyspaceGeneration) {
+	if region, _ := f.served(in.Home, op.Call); region == in.To {
+		all = append(all, keyspaceGeneration{in.Home, f.generation(in.Home, op.Call)})
+	}
+	for _, p := range f.promotions[in.Home] {
+		if p.Region == in.To && op.Call < p.at && p.earliest <= op.Return+gatewayWait { // an event may arrive after the reply
+			all = append(all, keyspaceGeneration{in.Home, p.Generation})
+		}
+	}
+	return all
+}
+
+// leftOut returns, for each generation whose promotion left out acknowledged sends, the index of one such send.
+func (f *facts) leftOut() map[keyspaceGeneration]int {
+	ends, sends := map[keyspaceGeneration]map[q.Shard]uint64{}, map[keyspaceGeneration]int{}
+	for home, list := range f.promotions {
+		for _, p := range list {
+			ends[keyspaceGeneration{home, p.Generation}] = p.ends
+		}
+	}
+	for i := range f.h.Ops {
+		out, ok := f.h.Ops[i].Out.(q.SendOK)
+		if !ok {
+			continue
+		}
+		in := f.h.Ops[i].In.(q.Send)
+		next := keyspaceGeneration{in.Home, generationOf(out.Shard) + 1}
+		if declared := ends[next]; declared != nil && declared[out.Shard] < out.Seq+uint64(len(in.Values))-1 {
+			sends[next] = i
+		}
+	}
+	return sends
 }
 
 // reachable reports whether a keyspace's promotion with index i was planned, and whether one node of the old region could

@@ -19,7 +19,7 @@ func FuzzRequests(f *testing.F) {
 
 func damages(request any) bool {
 	switch request.(type) {
-	case q.Flip, q.PromoteNow:
+	case q.Flip, q.PromoteNow, q.RemoveRegion:
 		return true
 	}
 	return false

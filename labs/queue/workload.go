@@ -49,7 +49,6 @@ type workload struct {
 	raced       string              // a keyspace that both other regions race for in the recovery phase; "" in half of the runs
 	seized      string              // a keyspace that the next region takes by a forced promotion in the recovery phase
 	promoting   time.Duration       // when a request for a promotion last returned
-	taken       time.Duration       // when a promotion last succeeded
 	lent        time.Duration       // until when the seized keyspace is kept
 	flooded     int                 // large sends so far to the keyspace that is about to be seized
 	lastInvalid int                 // index of the last invalid request

@@ -18,7 +18,8 @@ type Taken struct {
 // Elsewhere is the reply to a request for keys or a shard that the group does not hold. The request had no effect. Known lists
 // the locations that the group knows for them, and may be empty.
 type Elsewhere struct {
-	Known []Location `json:"known,omitempty"`
+	Known  []Location `json:"known,omitempty"`
+	Frozen bool       `json:"frozen,omitempty"` // the group accepts no sends until a promotion is decided
 }
 
 // Locate asks for the live shard that covers the first hash of a range.

@@ -55,6 +55,7 @@ const (
 	reserveKind                        // a consumer group has joined, so shards keep their records
 	releaseKind                        // that group has left without reading
 	rewriteKind                        // replace the corrupt records of mirrors
+	removalKind                        // retention no longer waits for a region; only in the directory group D
 	kindLimit
 )
 
@@ -91,6 +92,7 @@ var kinds = [...]func() command{
 	reserveKind:     func() command { return new(reserve) },
 	releaseKind:     func() command { return new(release) },
 	rewriteKind:     func() command { return new(rewrite) },
+	removalKind:     func() command { return new(removal) },
 
 	formerTakeoverKind: func() command { return &takeover{former: true} },
 	formerRepairKind:   func() command { return &repair{former: formerRepairKind} },

@@ -67,8 +67,9 @@ func description(v any) (d nodes.Description) {
 		}
 	case Regimes:
 		d.Text = fmt.Sprintf("directory version %d: %s", v.Version, describe.Join(v.Keyspaces, ", ", Keyspace.text))
+		d.Text += describe.If(len(v.Removed) > 0, fmt.Sprint("; removed regions ", v.Removed))
 		d.Routine = true
-	case Progress, Progressed, Locate, Located, Prefix, gauge, gauged, promotionPing, promotionPong:
+	case Progress, Progressed, Locate, Located, Prefix, gauge, gauged, promotionPing, promotionPong, readDirectory:
 		d.Routine = true
 	case Sealed:
 		d = onShard(v.Shard, "%s ends at offset %d, and continues in %v", v.Shard, v.Seq, v.Children)

@@ -82,7 +82,7 @@ func TestOnlyAShardWithoutConsumerGroupsDropsRecordsForItsSize(t *testing.T) {
 			s.cursor("g")
 		}
 		m.put(silent{}, &Send{Home: "A", Key: "cat", Producer: "p", Number: 1, Values: make([]string, 2*maxLines)})
-		lead := &leader{Group: m.Group, m: m, mirrors: newMirrors(l, m.Group)}
+		lead := &leader{Group: m.Group, m: m, n: new(node), mirrors: newMirrors(l, m.Group)}
 		lead.copies["B1"] = []Cursor{{s.Shard, s.end()}}
 		copied, _ := lead.copiedAll(0)
 		(&age{Copied: copied}).apply(silent{}, m)

@@ -38,6 +38,10 @@ func (*node) Start(nodes.Env) {}
 
 // Receive handles a message.
 func (n *node) Receive(env nodes.Env, m nodes.Message) {
+	if n.isRemoved(n.region) && readsMirrors(m.Body) {
+		env.Send(m.From, removedRefusal(n.region))
+		return
+	}
 	switch b := m.Body.(type) {
 	case Regimes:
 		if _, member := env.Topology().Member(m.From); member {
@@ -68,6 +72,8 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 		n.describe(env, m.From, b)
 	case Lead:
 		n.manage(env, m.From, b.Group, replicated.HandOver{Group: b.Group, Node: b.Node})
+	case RemoveRegion:
+		n.manage(env, m.From, Directory, b)
 	case SnapshotNow:
 		n.manage(env, m.From, b.Group, b)
 	default:

@@ -158,17 +158,17 @@ func TestPlannedPromotionCompletesOverSlowLinks(t *testing.T) {
 	f := newFailover(t, 0)
 	heal := f.degrade(f.top.In("A"), f.top.In("C"), nodes.Quality{Delay: 800 * time.Millisecond})
 	f.run(5 * time.Second)
-	until[Done](f.world, "C", time.Minute, Promote{"A", "C"})
+	until[Done](f.world, "B", time.Minute, Promote{"A", "C"}) // region C may be too far from the directory's leader
 	heal()
 	f.finish()
 }
 
-// holdRequestsToDirectory delays the requests of some nodes to the directory until release is called.
+// holdRequestsToDirectory delays the requests of some nodes to the directory, except probes, until release is called.
 func (f *failover) holdRequestsToDirectory(from ...nodes.ID) (release func()) {
 	undo, err := f.c.DegradeSelected(context.Background(), links(from, f.top.IDs()), nodes.Quality{Hold: true},
 		func(_ nodes.Link, body any) bool {
 			r, is := body.(replicated.Relay)
-			return is && r.Group == Directory
+			return is && r.Group == Directory && r.Sort() != "probe_directory"
 		})
 	must(f.t, err)
 	return func() { must(f.t, undo(context.Background())) }
@@ -251,7 +251,7 @@ func TestReplySaysWhetherPromotionMayHaveLeftRecordsOut(t *testing.T) {
 		t.Helper()
 		first := until[Done](f.world, "B", 10*time.Second, request)
 		f.kill(f.top.In("B")...)()
-		if again := expect[Done](f.world, "B", request); first.Lossy != lossy || again != first {
+		if again := until[Done](f.world, "B", 10*time.Second, request); first.Lossy != lossy || again != first {
 			t.Errorf("%#v got %+v, and %+v after a restart", request, first, again)
 		}
 		f.run(5 * time.Second)

@@ -10,7 +10,7 @@
 //   - route.go and atlas.go: find the group for a request
 //   - leader.go: the leader of a group
 //   - machine.go, shard.go, lines.go and producers.go: the replicated state
-//   - retention.go and quota.go: the limits of its size
+//   - retention.go, quota.go and holders.go: the limits of its size
 //   - settings.go: the knobs that affect it
 //   - recognize.go: deduplication state that is derived from records
 //   - fingerprint.go: sends that reuse a number
@@ -29,6 +29,8 @@
 //   - refusal.go: the refusal of a send, which must hold after a promotion
 //   - tail.go: the records that a promotion leaves behind
 //   - reconcile.go: the repair of mirrors
+//   - confirm.go: replies to admin requests, which must hold in the current generation
+//   - removal.go: a region that is lost permanently
 //
 // The state that consumers share is in consumers.go and sink.go. The invariants*.go files check invariants, and
 // invariants_digest.go computes the state's checksum. The log format is in command.go, and each kind of command is declared
@@ -84,13 +86,14 @@ func System() nodes.System {
 			Send{}, Poll{}, Commit{}, Read{}, Describe{}, Split{}, Merge{}, SnapshotNow{}, Locate{}, Finish{}, SealRight{}, Adopt{},
 			Join{}, Leave{}, Deliver{}, Effects{}, Takeover{}, Freeze{}, Survey{}, TailOf{}, Stand{}, PutBack{}, Compare{}, SumsAt{},
 			Progress{}, Flip{}, confirmPassed{}, revoke{}, confirmIssued{}, adoptPart{}, gauge{},
+			readDirectory{}, probeDirectory{}, RemoveRegion{},
 		},
 		Bodies: []any{
 			SendOK{}, Assigned{}, Committed{}, Records{}, Gone{}, Described{}, Delivered{}, Effected{},
 			Lead{}, Promote{}, PromoteNow{}, Reload{}, Report{}, Reported{}, Resend{}, Reconcile{}, Reconciled{},
 			Taken{}, Elsewhere{}, Located{}, Frozen{}, Surveyed{}, TailHeld{}, Stands{}, Compared{}, Sums{}, Progressed{},
 			Pull{}, Pulled{}, Regimes{}, forwardedPromotion{}, tentativeRefusal{}, partsLogged{},
-			gauged{}, promotionPing{}, promotionPong{},
+			gauged{}, promotionPing{}, promotionPong{}, settled{},
 			Prefix{}, Serves{}, Sealed{}, Promoted{}, Learnt{}, Digest{},
 		},
 		// These leaders expose their proposals, including a duplicate that the log then drops.

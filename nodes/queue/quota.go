@@ -24,10 +24,15 @@ const (
 // Bytes returns the approximate memory of the backlog: the retained records and the state of their producers.
 func (m *machine) Bytes() (bytes int) {
 	for _, s := range m.list {
-		bytes += s.Lines.bytes + lineOverhead*s.Lines.len
-		bytes += s.base.settle().bytes + s.producers.settle().bytes + entryOverhead*(s.base.len()+s.producers.len())
+		bytes += s.recordBytes() + s.producerBytes()
 	}
 	return bytes
+}
+
+func (s *shard) recordBytes() int { return s.Lines.bytes + lineOverhead*s.Lines.len }
+
+func (s *shard) producerBytes() int {
+	return s.base.settle().bytes + s.producers.settle().bytes + entryOverhead*(s.base.len()+s.producers.len())
 }
 
 // recountEvery is the number of refused sends for each occasion to check them.

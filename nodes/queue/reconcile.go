@@ -24,8 +24,9 @@ type Compare struct {
 
 // Compared is the reply to Compare. It is sent once the mirrors match in all records that both regions retain.
 type Compared struct {
-	Compared int      `json:"compared"`
-	Repaired []Cursor `json:"repaired,omitempty"`
+	Compared   int      `json:"compared"`
+	Repaired   []Cursor `json:"repaired,omitempty"`
+	Generation uint64   `json:"generation,omitempty"` // of the keyspace
 }
 
 // SumsAt asks the group that serves some shards for their checksums at the given offsets.
@@ -53,11 +54,13 @@ type SumAt struct {
 
 // reconcile sends Compare to all groups of this region, and replies with the combined result.
 func (n *node) reconcile(env nodes.Env, from nodes.ID, home string) {
+	final := n.confirming(env, from, home)
 	n.askAll(env, n.region, Compare{home}, func(env nodes.Env, answers []any) {
 		var r Reconciled
+		first, _ := answers[0].(Compared)
 		for _, answer := range answers {
 			a, ok := answer.(Compared)
-			if !ok {
+			if !ok || a.Generation != first.Generation {
 				env.Send(from, NotYet{Why: "not all groups could compare"})
 				return
 			}
@@ -65,7 +68,7 @@ func (n *node) reconcile(env nodes.Env, from nodes.ID, home string) {
 			r.Repaired = append(r.Repaired, a.Repaired...)
 		}
 		slices.SortFunc(r.Repaired, func(a, b Cursor) int { return a.Shard.compare(b.Shard) })
-		env.Send(from, r)
+		final(env, first.Generation, r)
 	})
 }
 
@@ -152,7 +155,7 @@ func (l *leader) compared(env nodes.Env, home string, answer any) {
 func (l *leader) narrow(env nodes.Env, c *comparison) {
 	c.differ = slices.DeleteFunc(c.differ, func(d *differing) bool { return d.finished(l.m.shards[d.shard]) })
 	if len(c.differ) == 0 {
-		l.compared(env, c.Home, Compared{c.compared, c.repaired})
+		l.compared(env, c.Home, Compared{c.compared, c.repaired, c.Generation})
 		return
 	}
 	q := SumsAt{Home: c.Home, Generation: c.Generation}

@@ -41,9 +41,11 @@ func (m *machine) tentative(no Refused, b *Send) tentativeRefusal {
 // refuse forwards a refusal to the client if all mirrors confirm it, and reports an unknown outcome otherwise.
 func (n *node) refuse(env nodes.Env, client nodes.ID, r tentativeRefusal) {
 	origin := n.layout.Group(r.Group)
+	// A removed region is never promoted again, but it may have served a later generation than that of the refusal.
+	current := n.known.keyspace(r.Question.Shard.Home()).Generation == r.Question.Generation
 	var mirrors []string
 	for _, region := range n.layout.Regions {
-		if region != origin.Region {
+		if region != origin.Region && !(current && n.isRemoved(region)) {
 			mirrors = append(mirrors, name(region, origin.Number))
 		}
 	}

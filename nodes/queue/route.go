@@ -16,7 +16,7 @@ func patience(request any) (silence, whole time.Duration) {
 		return 0, confirmTicks * tick
 	}
 	switch request.(type) {
-	case gauge, Freeze: // a planned promotion must also complete over a slow link
+	case gauge, Freeze, probeDirectory, revoke: // a planned promotion must also end over a slow link
 		return 0, slowTicks * tick
 	}
 	if _, is := request.(Commit); is { // to reject an unknown shard, a gateway may have to find four remote leaders
@@ -34,6 +34,7 @@ const (
 	farTicks    = 8  // a gateway retries after this many ticks without a reply, beyond a poll's wait
 	giveUpTicks = 18 // and gives up after this many, just before the client does
 	slowTicks   = 60 // a promotion waits this long for the reply of a group
+	frozenTicks = 14 // a gateway retries a send to a frozen group this long, so that it can reply before it gives up
 )
 
 // A route finds the group for a request. The group is in region or, if that is "", in the region that serves the keyspace. It
@@ -48,7 +49,8 @@ type route struct {
 	hash   uint16
 	turn   int // groups that did not know the shard
 
-	generation uint64 // of a poll or commit
+	generation uint64    // of a poll or commit
+	arrived    time.Time // of a send
 }
 
 // accept validates and routes a client or admin request about a shard or a keyspace.
@@ -61,6 +63,7 @@ func (n *node) accept(env nodes.Env, from nodes.ID, body any) {
 			return
 		}
 		r.home, r.hash = b.Home, HashOf(b.Key)
+		r.arrived = env.Now()
 	case Poll:
 		r.home, r.shard = b.Shard.Home(), b.Shard
 		r.generation = b.Generation
@@ -114,11 +117,19 @@ func (n *node) tell(env nodes.Env, client nodes.ID, request, answer any) {
 		n.refuse(env, client, r)
 		return
 	}
+	if s, is := answer.(settled); is {
+		n.confirming(env, client, s.Home)(env, s.Generation, s.reply())
+		return
+	}
 	_, none := answer.(NotNow)
 	switch request.(type) {
 	case Split, Merge, SnapshotNow, replicated.HandOver:
 		if none || answer == nil {
 			answer = NotYet{Why: "no leader has answered"}
+		}
+	case RemoveRegion:
+		if none || answer == nil {
+			answer = NotYet{Why: noDirectory}
 		}
 	case Join, Leave:
 		if answer == nil {
@@ -172,6 +183,10 @@ func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.N
 		return b.At, replicated.End
 	case Elsewhere:
 		tried := r.Group()
+		if b.Frozen && env.Now().Sub(r.arrived) >= frozenTicks*tick {
+			answer = NotNow{Why: "group " + tried + " is frozen until the directory completes or revokes a promotion"}
+			break
+		}
 		for _, l := range b.Known {
 			if a := r.n.atlas[l.Shard.Home()]; a != nil {
 				a.learn(l)

@@ -135,7 +135,7 @@ func (l *leader) trimSinks(env nodes.Env) {
 	for _, r := range l.m.regimes {
 		s := l.m.sinks[r.Home]
 		copied := s.names.size
-		for _, p := range l.pulls {
+		for p := range l.awaited {
 			copied = min(copied, l.names[sinkMirror{p.group, r.Home}])
 		}
 		if copied >= s.trimmed()+trimAtLeast {

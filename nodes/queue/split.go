@@ -296,14 +296,14 @@ func (l *leader) split(env nodes.Env, a replicated.Asker, b Split) {
 	case s == nil:
 		l.group.Answer(env, a, l.m.elsewhere(at.home, at.middle()))
 	case s.to > at.middle() && s.exhausted():
-		l.group.Answer(env, a, Refused{Why: noEpochLeft})
+		l.settle(env, a, s, noEpochLeft)
 	case s.to > at.middle() && s.Merging != nil:
 		l.group.Answer(env, a, NotYet{Why: "the shard is to be merged"})
 	case s.to > at.middle():
 		l.group.Keep(a)
 		l.takeCensus(env, s.home, func(env nodes.Env, c census) {
 			if c.total() >= maxOpenShards {
-				l.group.Answer(env, a, Refused{Why: fmt.Sprintf("a keyspace has at most %d open shards", maxOpenShards)})
+				l.refuseSplit(env, a, s)
 				return
 			}
 			l.group.Propose(env, a, l.halves(s, at.middle(), c))
@@ -312,8 +312,35 @@ func (l *leader) split(env nodes.Env, a replicated.Asker, b Split) {
 	case slices.ContainsFunc(s.Parents, func(p Location) bool { return l.m.handing(p.Shard) }):
 		l.group.Answer(env, a, NotYet{Why: "the right half is being handed over"})
 	default:
-		l.group.Answer(env, a, Done{})
+		l.settle(env, a, s, "")
 	}
+}
+
+// refuseSplit refuses a split if the groups' leaders confirm the limit on open shards. A census may count stale replicas.
+func (l *leader) refuseSplit(env nodes.Env, a replicated.Asker, s *shard) {
+	l.n.askAll(env, l.Region, Describe{Home: s.home}, func(env nodes.Env, answers []any) {
+		open := 0
+		for _, answer := range answers {
+			d, _ := answer.(Described)
+			open += countIf(d.Shards, func(s State) bool { return !s.Sealed })
+		}
+		if open < maxOpenShards {
+			l.group.Answer(env, a, NotYet{Why: "the number of open shards is not confirmed"})
+			return
+		}
+		l.settle(env, a, s, fmt.Sprintf("a keyspace has at most %d open shards", maxOpenShards))
+	})
+}
+
+// settle sends the final reply to a Split or Merge, once a quorum has confirmed that the shard that decided it is still live.
+func (l *leader) settle(env nodes.Env, a replicated.Asker, s *shard, refusal string) {
+	decided, home, hash := s.Shard, s.home, s.from
+	l.group.Confirm(env, a, func(nodes.Env) any {
+		if live := l.m.live(home, hash); live == nil || live.Shard != decided {
+			return NotYet{Why: "the shard was sealed meanwhile"}
+		}
+		return settled{home, l.m.regime(home).Generation, refusal}
+	})
 }
 
 func (m *machine) handing(from Shard) bool {
@@ -355,11 +382,11 @@ func (l *leader) merge(env nodes.Env, a replicated.Asker, b Merge) {
 	case s == nil:
 		l.group.Answer(env, a, l.m.elsewhere(left.home, left.to))
 	case s.to > left.to:
-		l.group.Answer(env, a, Done{})
+		l.settle(env, a, s, "")
 	case s.Merging != nil:
 		l.group.Answer(env, a, NotYet{Why: "the left shard is to be merged"})
 	case l.unmergeable[s.Shard]:
-		l.group.Answer(env, a, Refused{Why: noEpochLeft})
+		l.settle(env, a, s, noEpochLeft)
 	default:
 		l.findRight(env, s, false)
 		l.group.Answer(env, a, NotYet{Why: "the right shard is looked for"})

@@ -86,12 +86,13 @@ func (n *node) report(env nodes.Env, from nodes.ID, b Report) {
 	if b.Paged {
 		q = n.pageAfter(b.Home, b.After)
 	}
+	final := n.confirming(env, from, b.Home)
 	n.collect(env, from, q, func(env nodes.Env, page Reported) {
 		if page.More && !b.Paged {
-			env.Send(from, Refused{Why: `the tail is too large for one reply; request it with "paged": true`})
+			final(env, page.Generation, Refused{Why: `the tail is too large for one reply; request it with "paged": true`})
 			return
 		}
-		n.markResent(env, from, b.Home, page, func(env nodes.Env, _ []Record) { env.Send(from, page) })
+		n.markResent(env, from, b.Home, page, func(env nodes.Env, _ []Record) { final(env, page.Generation, page) })
 	})
 }
 
@@ -123,9 +124,10 @@ func (n *node) resend(env nodes.Env, from nodes.ID, home string) {
 				n.resent[home] = resending{at.generation, endOf(page.Tail), reused}
 				env.Send(from, NotYet{Why: "it is being sent again"})
 			case reused:
-				env.Send(from, Refused{Why: "producers have reused the numbers of the remaining records; report lists them"})
+				const why = "producers have reused the numbers of the remaining records; report lists them"
+				n.confirming(env, from, home)(env, at.generation, Refused{Why: why})
 			default:
-				env.Send(from, Done{})
+				n.confirming(env, from, home)(env, at.generation, Done{})
 			}
 		})
 	})

@@ -57,6 +57,8 @@ func (l *Layout) validate(request any) error {
 		return cmp.Or(l.validRegion("home", b.Home), l.validRegion("to", b.To))
 	case PromoteNow:
 		return l.validate(Promote(b))
+	case RemoveRegion:
+		return l.validRegion("region", b.Region)
 	case SnapshotNow:
 		return l.validGroup(b.Group)
 	case Reload:
