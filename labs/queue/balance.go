@@ -389,13 +389,11 @@ func (j *judge) middles(h *history.History) map[border]bool {
 }
 
 // generation returns how often a keyspace had been promoted by the given time.
-func (f *facts) generation(home string, at time.Duration) (n uint64) {
-	for _, p := range f.promotions[home] {
-		if p.at <= at {
-			n = p.Generation
-		}
+func (f *facts) generation(home string, at time.Duration) uint64 {
+	if p := f.latest(home, at); p != nil {
+		return p.Generation
 	}
-	return n
+	return 0
 }
 
 // unowned describes the keyspaces whose open shards do not cover all hashes at the end of the run, or cover some twice.

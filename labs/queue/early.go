@@ -44,7 +44,7 @@ func (m *member) stray(w *workload, c *labs.Client) any {
 	case !d.described:
 		d.described = true
 		m.age++
-		return q.Describe{Home: c.Region}
+		return w.describe(c, c.Region)
 	case d.polls > 0 || d.findChild(w, m.group, c.Region):
 		d.polls++
 		m.age += 2 // the leader holds the poll for about as long as two turns take

@@ -100,8 +100,9 @@ type facts struct {
 	expired    bool                           // sent.expired is set for some record
 	longest    time.Duration                  // the longest latency of a send
 
-	turns    []history.Event // the events in which a leader or a shard changes
-	requests []*history.Op   // to split, merge or resend
+	turns     []history.Event            // the events in which a leader or a shard changes
+	elections map[string][]time.Duration // by Raft group, in the order of time
+	requests  []*history.Op              // to split, merge or resend
 
 	returns           func() []int             // see inOrderOfReturn; callers must not modify it
 	acks              func() map[q.Shard][]ack // see acknowledged
@@ -171,6 +172,7 @@ func newFacts(h *history.History, b *bounds) *facts {
 	f := &facts{
 		bounds: b, h: h, promotions: map[string][]promotion{}, limits: map[q.Shard]uint64{}, seals: map[q.Shard]seal{},
 		names: make(map[id]*sent, len(h.Ops)), shards: map[q.Shard]string{}, reports: map[string]map[string][]report{},
+		elections: map[string][]time.Duration{},
 	}
 	f.acks, f.cursors, f.dealt = sync.OnceValue(f.acknowledged), sync.OnceValue(f.cursorFacts), sync.OnceValue(f.committed)
 	f.issued = sync.OnceValue(f.firstAttempts)
@@ -201,6 +203,8 @@ func (f *facts) events() {
 			f.turns = append(f.turns, *e)
 		}
 		switch b := e.Event.(type) {
+		case raftlog.Leads:
+			f.elections[b.Group] = append(f.elections[b.Group], e.At)
 		case q.Promoted:
 			list := f.promotions[b.Home]
 			region := labs.RegionOf(e.Node)
@@ -587,24 +591,31 @@ func order(s q.Shard, seq uint64) int64 { return int64(s.Epoch)<<40 | int64(seq)
 
 // served returns the region that serves a keyspace at a time, and since when.
 func (f *facts) served(home string, at time.Duration) (region string, since time.Duration) {
-	region = home
-	for _, p := range f.promotions[home] {
-		if p.at <= at {
-			region, since = p.Region, p.at
+	if p := f.latest(home, at); p != nil {
+		return p.Region, p.at
+	}
+	return home, 0
+}
+
+// latest returns a keyspace's newest promotion by the given time, or nil.
+func (f *facts) latest(home string, at time.Duration) *promotion {
+	all := f.promotions[home]
+	for i := len(all) - 1; i >= 0; i-- {
+		if all[i].at <= at {
+			return &all[i]
 		}
 	}
-	return region, since
+	return nil
 }
 
 // knows reports whether a region had learned of a keyspace's latest promotion by the given time. It is true if there was none.
 func (f *facts) knows(region, home string, at time.Duration) bool {
-	for _, p := range slices.Backward(f.promotions[home]) {
-		if p.at <= at {
-			told, ever := p.told[region]
-			return ever && told <= at
-		}
+	p := f.latest(home, at)
+	if p == nil {
+		return true
 	}
-	return true
+	told, ever := p.told[region]
+	return ever && told <= at
 }
 
 // changed reports whether a keyspace may have been promoted between two times.

@@ -123,10 +123,10 @@ func (f *facts) awaitsThaw(send *history.Op) bool {
 // ends returns, overlaps the send.
 func (f *facts) requestedBefore(send *history.Op, ends func(request) time.Duration) bool {
 	home := keyspaceOf(send.In)
-	serving, _ := f.served(home, send.Call)
+	serving, since := f.served(home, send.Call)
 	return slices.ContainsFunc(f.promotionRequests(), func(r request) bool {
 		if r.to == "" { // the nemesis gives a keyspace back
-			if f.generation(home, r.from+f.movesFor()) < f.generation(home, send.Call) { // that was before the last promotion
+			if r.from+f.movesFor() < since { // that was before the last promotion
 				return false
 			}
 			r.to = home

@@ -18,11 +18,24 @@ type reader struct {
 	asks int
 }
 
+// longLineage is the number of shards beyond which clients describe a keyspace less often during the fault phase. A
+// description lists all shards, so the history would otherwise grow with the square of the run's length.
+const longLineage = 100
+
+// describe returns a request for a description, or nil if the client skips it.
+func (w *workload) describe(c *labs.Client, home string) any {
+	n := len(w.shards[view{c.Region, home}])
+	if w.phase == history.Safety && n > longLineage && c.Rand.IntN(n) >= longLineage/2 {
+		return nil
+	}
+	return q.Describe{Home: home}
+}
+
 func (r *reader) next(w *workload, c *labs.Client, rank int) any {
 	home := w.other(c)
 	switch n := c.Rand.IntN(100); {
 	case n < 10:
-		return q.Describe{Home: home}
+		return w.describe(c, home)
 	case n < 20 && rank == 0:
 		return q.Report{Home: c.Region}
 	case n < 50 && rank == 0 && w.resends:
@@ -35,7 +48,7 @@ func (r *reader) next(w *workload, c *labs.Client, rank int) any {
 	}
 	read, ok := r.read(w, view{c.Region, home}).(q.Read)
 	if !ok {
-		return q.Describe{Home: home}
+		return w.describe(c, home)
 	}
 	if !w.foreign && c.Rand.IntN(10) == 0 {
 		read.Max = c.Rand.IntN(3) // no limit, one or two

@@ -11,7 +11,6 @@ import (
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
-	"faultlab/nodes/raftlog"
 )
 
 // This file judges that records are kept for the retention period, and dropped afterwards (Q19, Q29).
@@ -73,6 +72,9 @@ func (f *facts) early(s q.Shard, first uint64, now time.Duration) (age time.Dura
 		return 0, false
 	}
 	sent := list[n-1].at
+	if now-sent >= f.keptLeast() {
+		return now - sent, false
+	}
 	_, gained := timerError(f.h, sent, now)
 	return now - sent, now-sent+gained < f.keptLeast()
 }
@@ -172,13 +174,9 @@ func (b *bounds) recovered(h *history.History, op *history.Op) bool {
 }
 
 // leaders returns how many leaders a group elected after the given time.
-func (f *facts) leaders(group string, since time.Duration) (n int) {
-	for _, turn := range f.turns {
-		if e, ok := turn.Event.(raftlog.Leads); ok && turn.At > since && e.Group == group {
-			n++
-		}
-	}
-	return n
+func (f *facts) leaders(group string, since time.Duration) int {
+	times := f.elections[group]
+	return len(times) - sort.Search(len(times), func(i int) bool { return times[i] > since })
 }
 
 // dropped judges Q29 by the ages that the replicated clock gives. That clock stands still while the group has no leader, and

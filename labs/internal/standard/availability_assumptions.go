@@ -105,8 +105,9 @@ func (o Outage) whyOutside(h *history.History, op *history.Op, fault int) histor
 		until = max(until, op.Call+cmp.Or(o.Requests.Deadline, time.Second))
 	}
 	f, settling := checker.Faults{Active: []history.Window{h.Windows[fault]}}, false
+	ended, begun := op.Call-o.grace(), op.Call-o.Settle
 	for n := range h.Windows {
-		if h.Windows[n].Start > until {
+		if w := &h.Windows[n]; w.Start > until || max(w.End, w.Undone) <= ended && max(w.Start, w.Struck) <= begun {
 			continue
 		}
 		w := h.Windows[n].Felt()
