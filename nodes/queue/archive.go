@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -102,12 +103,25 @@ func (s *shard) activate(producers *producerTable, name string) *producer {
 // restore the producers of a quiet shard between their sends.
 const archiveEvery = 20_000
 
+// justStarted reports whether a shard may still have the producers that it inherited. Each of its descendants would copy
+// them, so they are archived at the next step of the clock.
+func (m *machine) justStarted(s *shard) bool {
+	return s.First == 1 && (s.Lines.len == 0 || m.clock-s.Lines.at(0).At < archiveEvery)
+}
+
 // archiveIdle archives the producers that never expire and have no retained record in the shard. No truncation can change
 // the state of such a producer, so one entry serves for both s.base and s.producers.
-func (m *machine) archiveIdle(s *shard) {
+//
+// An inherited producer has the time of the shard's start, and so usually has the shard's first record. The entries of
+// earlier releases do not tell the two apart, so a lineage of short-lived shards archives nothing under them.
+func (m *machine) archiveIdle(s *shard, former bool) {
+	if s.generation() == 0 || s.producers.len() == 0 {
+		return
+	}
+	oldest, senders := s.oldestSenders()
 	var idle []*archived
 	for p := range s.producers.all {
-		if p.Since != nil && (s.Lines.len == 0 || p.At < s.Lines.at(0).At) {
+		if p.Since != nil && (p.At < oldest || p.At == oldest && !senders[p.Name] && !former) {
 			idle = append(idle, p.archived())
 		}
 	}
@@ -120,6 +134,22 @@ func (m *machine) archiveIdle(s *shard) {
 		s.base.remove(e.name)
 		s.producers.remove(e.name)
 	}
+}
+
+// oldestSenders returns the time of the first retained record, and the producers of the records with that time. The time is
+// the maximum int64 if there is no record.
+func (s *shard) oldestSenders() (at int64, names map[string]bool) {
+	if s.Lines.len == 0 {
+		return math.MaxInt64, nil
+	}
+	at, names = s.Lines.at(0).At, map[string]bool{}
+	for l := range s.Lines.all {
+		if l.At > at {
+			break
+		}
+		names[l.Producer] = true
+	}
+	return at, names
 }
 
 // inheritProducers adds the producers of a parent to a shard. active holds the parent's shard.producers, sorted by name.

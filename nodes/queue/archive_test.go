@@ -50,7 +50,7 @@ func TestArchivedProducersGetTheSameAnswers(t *testing.T) {
 			for _, s := range m.lives {
 				s.drop(max(s.end(), 3) - 2)
 				if m == archiving {
-					m.archiveIdle(s)
+					m.archiveIdle(s, false)
 				}
 				if step%120 == 0 {
 					s.cut(s.end())
@@ -121,5 +121,29 @@ func TestAdoptOfEarlierReleasesIsDecoded(t *testing.T) {
 	})
 	if c := decode(entry).(*adopt); c.Child != child || !slices.Equal(encode(c), entry) {
 		t.Errorf("the command is %+v", c)
+	}
+}
+
+// Each shard of the lineage gets its first record within one step of the clock, and ends before it drops a record.
+func TestShortLivedShardsArchiveTheProducersThatTheyInherit(t *testing.T) {
+	const promotions = 10
+	for former, want := range map[bool]int{false: 1, true: promotions} {
+		m := groupOf()
+		for generation := range uint64(promotions) {
+			var declared []Stretch
+			for _, s := range m.list {
+				declared = append(declared, Stretch{Location{s.Shard, m.Number}, s.Parents, s.end()})
+			}
+			m.Do(silent{}, &learnt{Keyspace: Keyspace{"A", generation + 1, "A", declared}})
+			m.Do(silent{}, &put{Send{"A", "cat", fmt.Sprint("p", generation), 1, []string{"v"}}})
+			m.Do(silent{}, decode(encode(&age{Ms: 5000, former: former})))
+		}
+		if got := m.lives[0].producers.len(); got != want {
+			t.Errorf("former: %v; the last shard has %d unarchived producers, want %d", former, got, want)
+		}
+		want := m.taken(SendOK{m.list[1].Shard, 1})
+		if got := m.Do(silent{}, &put{Send{"A", "cat", "p0", 1, []string{"v"}}}); got != want {
+			t.Errorf("former: %v; a retry of the first send got %v, want %v", former, got, want)
+		}
 	}
 }

@@ -29,7 +29,7 @@ const (
 	handedKind                         // another group has adopted a child
 	startMergeKind                     // a shard becomes the left parent of a merge
 	cancelMergeKind                    // that merge is cancelled
-	ageKind                            // advance the clock and drop old data
+	formerAgeKind                      // ageKind of earlier releases, which archives fewer producers
 	snapshotKind                       // every member takes a snapshot
 	formerTakeoverKind                 // takeoverKind in the encoding of earlier releases
 	formerLearntKind                   // learntKind of earlier releases, which rebuilds all producers
@@ -56,6 +56,7 @@ const (
 	releaseKind                        // that group has left without reading
 	rewriteKind                        // replace the corrupt records of mirrors
 	removalKind                        // retention no longer waits for a region; only in the directory group D
+	ageKind                            // advance the clock and drop old data
 	kindLimit
 )
 
@@ -96,6 +97,7 @@ var kinds = [...]func() command{
 
 	formerTakeoverKind: func() command { return &takeover{former: true} },
 	formerRepairKind:   func() command { return &repair{former: formerRepairKind} },
+	formerAgeKind:      func() command { return &age{former: true} },
 	formerLearntKind:   func() command { return &learnt{former: formerLearntKind} },
 }
 

@@ -3,6 +3,7 @@ package queue
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -64,12 +65,23 @@ type Standing struct {
 // readable returns the shards that a consumer group may read now: the unfinished ones whose parents it has finished. An unknown
 // parent counts as unfinished.
 func readable(all []Standing) []Cursor {
-	unread := func(p Location) bool {
-		return !slices.ContainsFunc(all, func(s Standing) bool { return s.Over && s.Shard == p.Shard })
+	over := map[Shard]bool{} // of the unfinished shards' parents, which are few even if the lineage is long
+	oldest := uint64(math.MaxUint64)
+	for i := range all {
+		if !all[i].Over {
+			for _, p := range all[i].Parents {
+				oldest = min(oldest, p.Shard.Epoch)
+			}
+		}
+	}
+	for i := range all {
+		if s := &all[i]; s.Over && s.Shard.Epoch >= oldest {
+			over[s.Shard] = true
+		}
 	}
 	var list []Cursor
-	for _, s := range all {
-		if !s.Over && !slices.ContainsFunc(s.Parents, unread) {
+	for i := range all {
+		if s := &all[i]; !s.Over && !slices.ContainsFunc(s.Parents, func(p Location) bool { return !over[p.Shard] }) {
 			list = append(list, Cursor{Shard: s.Shard, Seq: s.Seq})
 		}
 	}
@@ -93,7 +105,7 @@ type Progress struct {
 
 // Progressed is the reply to Progress.
 type Progressed struct {
-	Standing []Standing `json:"standing,omitempty"`
+	Standing []Standing `json:"standing,omitempty"` // in the order of the shards
 }
 
 // progress returns the reply to q.
@@ -216,10 +228,9 @@ func (l *leader) assigned(c *coordination, m *membership, member string) Assigne
 	for _, s := range m.of(member) {
 		at := Cursor{Shard: s}
 		for number := range l.m.layout.perRegion {
-			for _, st := range c.progress[number+1] {
-				if st.Shard == s {
-					at.Seq = st.Seq
-				}
+			all := c.progress[number+1]
+			if i, has := slices.BinarySearchFunc(all, s, func(st Standing, s Shard) int { return st.Shard.compare(s) }); has {
+				at.Seq = all[i].Seq
 			}
 		}
 		a.Shards = append(a.Shards, at)

@@ -12,7 +12,10 @@ import (
 // the rest. A violation is always a bug in this package, never the effect of a fault, so it panics with the invariant and the
 // observed state. The machine is not checked while a known bug is enabled: the lab must find that bug from the client history.
 
-const checkEvery = 64 // entries
+const (
+	checkEvery = 64 // entries
+	manyShards = 64 // the most dormant shards that one check covers
+)
 
 // broken panics unless a known bug is enabled.
 func (m *machine) broken(format string, values ...any) {
@@ -59,7 +62,11 @@ func (m *machine) check() {
 		panic(fmt.Sprintf("%s: the shard list has %d entries, but the shard map has %d",
 			m.Name, len(m.list), len(m.shards)))
 	}
+	share := uint64(1 + len(m.list)/manyShards)
 	for i, s := range m.list {
+		if (pack.Mix(m.index)+uint64(i))%share > 0 && s.dormant() {
+			continue
+		}
 		if i > 0 && m.list[i-1].compare(s.Shard) >= 0 {
 			panic(fmt.Sprintf("%s: the shard list is out of order: %v is before %v", m.Name, m.list[i-1].Shard, s.Shard))
 		}

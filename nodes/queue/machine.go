@@ -24,6 +24,7 @@ type machine struct {
 	shards    map[Shard]*shard
 	list      []*shard     // the same, parents before children
 	lives     []*shard     // the shards that accept sends
+	active    []*shard     // the shards that were not dormant when a shard last started or ended
 	handovers []*handover  // children that another group has yet to adopt
 	arriving  []*adoptPart // the first parts of handovers from other groups
 
@@ -89,10 +90,13 @@ func (m *machine) add(s *shard) {
 	m.sort()
 }
 
-// sort recomputes which shards accept sends.
+// sort recomputes which shards are active, and which accept sends.
 func (m *machine) sort() {
-	m.lives, m.changed = nil, true
+	m.active, m.lives, m.changed = nil, nil, true
 	for _, s := range m.list {
+		if !s.dormant() {
+			m.active = append(m.active, s)
+		}
 		if !s.Sealed && m.regime(s.home).Region == m.Region {
 			m.lives = append(m.lives, s)
 		}
@@ -222,9 +226,15 @@ func (m *machine) elsewhere(home string, hash uint16) Elsewhere {
 type age struct {
 	Ms     int64
 	Copied []Cursor
+	former bool // an earlier release logged it; see archiveIdle
 }
 
-func (*age) kind() kind { return ageKind }
+func (c *age) kind() kind {
+	if c.former {
+		return formerAgeKind
+	}
+	return ageKind
+}
 
 func (c *age) pack(p *pack.Pack) {
 	p.Signed(&c.Ms)
@@ -240,7 +250,7 @@ func (c *age) apply(env nodes.Env, m *machine) any {
 	archiving := m.clock/archiveEvery < (m.clock+c.Ms)/archiveEvery
 	m.clock += c.Ms
 	m.noteCopied(c.Copied)
-	for _, s := range m.list {
+	for _, s := range m.active {
 		if s.forget(m.clock - m.settings.ProducerExpiryMs) {
 			env.Reached("queue: a producer expired")
 		}
@@ -250,8 +260,8 @@ func (c *age) apply(env nodes.Env, m *machine) any {
 		if s.remembered() > 0 && m.superseded(s) {
 			s.base, s.producers, s.archive = producerTable{}, producerTable{}, archive{}
 		}
-		if archiving {
-			m.archiveIdle(s)
+		if archiving || !c.former && m.justStarted(s) {
+			m.archiveIdle(s, c.former)
 		}
 	}
 	return nil

@@ -67,7 +67,8 @@ func (m *machine) brought(p *Pull, parts int) reply {
 			startShare()
 		}
 		for _, s := range m.list {
-			if s.home == w.Home {
+			unchanged := s.Lines.len == 0 && s.touched <= w.Known && s.generation() < w.Generation // the common case
+			if !unchanged && s.home == w.Home {
 				r.addShard(b, s, w)
 			}
 		}
@@ -77,10 +78,19 @@ func (m *machine) brought(p *Pull, parts int) reply {
 
 // hasRecordsFor reports whether the group serves records that a mirror lacks.
 func (m *machine) hasRecordsFor(w *Wanted) bool {
-	return m.serves(w.Home, w.Generation) && slices.ContainsFunc(w.Shards, func(c Cursor) bool {
-		s := m.shards[c.Shard]
-		return s != nil && s.retains(c.Seq+1)
+	return m.serves(w.Home, w.Generation) && slices.ContainsFunc(m.active, func(s *shard) bool {
+		after, listed := w.end(s)
+		return listed && s.retains(after+1)
 	})
+}
+
+// end returns the end of a shard's mirror. A mirror that is not listed counts as complete.
+func (w *Wanted) end(s *shard) (seq uint64, listed bool) {
+	at, listed := slices.BinarySearchFunc(w.Shards, s.Shard, func(c Cursor, s Shard) int { return c.Shard.compare(s) })
+	if !listed {
+		return s.end(), false
+	}
+	return w.Shards[at].Seq, true
 }
 
 // news reports whether the reply has new data.
@@ -91,11 +101,7 @@ func (r *reply) news() bool {
 // addShard adds a shard's update to b, unless the mirror is up to date. It does so even if no record fits, because the
 // mirror would otherwise seem complete.
 func (r *reply) addShard(b *Brought, s *shard, w *Wanted) {
-	after := s.end()
-	at, listed := slices.BinarySearchFunc(w.Shards, s.Shard, func(c Cursor, s Shard) int { return c.Shard.compare(s) })
-	if listed {
-		after = w.Shards[at].Seq
-	}
+	after, listed := w.end(s)
 	// A mirror lists an empty shard only until it has sealed it. It can have missed the seal, if the shard started
 	// there while a pull was in flight, and no record will bring that news along.
 	unsealed := listed && s.Sealed && s.end() == 0 && s.generation() == w.Generation

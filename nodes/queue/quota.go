@@ -23,7 +23,7 @@ const (
 
 // Bytes returns the approximate memory of the backlog: the retained records and the state of their producers.
 func (m *machine) Bytes() (bytes int) {
-	for _, s := range m.list {
+	for _, s := range m.active {
 		bytes += s.recordBytes() + s.producerBytes()
 	}
 	return bytes
@@ -93,7 +93,7 @@ func (m *machine) consumerBytes() (bytes int) {
 
 // snapshotBytes returns the approximate size of the state's snapshot.
 func (m *machine) snapshotBytes() (bytes int) {
-	for _, s := range m.list {
+	for _, s := range m.active {
 		bytes += s.Lines.bytes + s.base.settle().bytes + s.producers.settle().bytes
 		if !s.Sealed { // a parent shares most of its archive with its children
 			bytes += s.archive.bytes

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"math/bits"
 	"slices"
 	"sort"
 
@@ -20,7 +21,7 @@ const (
 // are higher than the logged ones. A large shard drops the records up to that offset, so the offset stays before those
 // that consumer groups may still need at the given clock. more reports that a shard needs a further step.
 func (l *leader) copiedAll(clock int64) (all []Cursor, more bool) {
-	for _, s := range l.m.list {
+	for _, s := range l.m.active {
 		if s.Lines.len == 0 || l.m.regime(s.home).Region != l.Region {
 			continue
 		}
@@ -49,9 +50,9 @@ func (l *leader) retentionTick(env nodes.Env) {
 	l.sinceMs += tick.Milliseconds()
 	var copied []Cursor
 	switch {
-	case l.sinceMs >= l.m.tuning.ClockStep.Milliseconds():
+	case l.sinceMs >= l.m.tuning.ClockStep.Milliseconds() || l.stepsEarly():
 		copied, l.dropping = l.copiedAll(l.m.clock + l.sinceMs)
-		l.offer(env, &age{l.sinceMs, copied})
+		l.offer(env, &age{Ms: l.sinceMs, Copied: copied})
 		l.sinceMs = 0
 		l.trimSinks(env)
 	case l.dropping && l.m.index > l.droppedAt:
@@ -61,6 +62,20 @@ func (l *leader) retentionTick(env nodes.Env) {
 		return
 	}
 	l.droppedAt = l.m.index
+}
+
+// firstStep is the tick at which a leader that found records or producers first advances the clock.
+const firstStep = 8
+
+// stepsEarly reports whether a new leader advances the clock before clock-step has passed. It does so whenever its time as
+// leader has doubled. The time since the last step is lost with the leadership, so a group with short-lived leaders would
+// otherwise never drop a record.
+func (l *leader) stepsEarly() bool {
+	if l.ticks == firstStep {
+		return l.sinceMs == firstStep*tick.Milliseconds()
+	}
+	doubled := l.ticks > firstStep && bits.OnesCount(uint(l.ticks)) == 1
+	return doubled && l.droppedAt > 0 && l.ticks < inTicks(l.m.tuning.ClockStep)
 }
 
 // limitDrops makes mirrors drop at most one step of the records that their origin has dropped. If more are left, it
@@ -86,7 +101,7 @@ func (c *expire) pack(p *pack.Pack) { pack.List(p, &c.Copied, (*Cursor).pack) }
 
 func (c *expire) apply(_ nodes.Env, m *machine) any {
 	m.noteCopied(c.Copied)
-	for _, s := range m.list {
+	for _, s := range m.active {
 		if m.regime(s.home).Region == m.Region {
 			m.retain(s)
 			m.shorten(s)
@@ -157,5 +172,5 @@ func (m *machine) expiredTo(s *shard, clock int64) uint64 {
 
 // aging reports whether there are records or producers that may expire.
 func (m *machine) aging() bool {
-	return slices.ContainsFunc(m.list, func(s *shard) bool { return s.Lines.len+s.remembered() > 0 })
+	return slices.ContainsFunc(m.active, func(s *shard) bool { return s.Lines.len+s.remembered() > 0 })
 }

@@ -136,3 +136,14 @@ func TestShardWithoutGroupsKeepsTheLoggedNumberOfRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordsExpireAlthoughNoLeaderLastsForAClockStep(t *testing.T) {
+	w := tunedWorld(t, map[string]int64{"retention": int64(10 * time.Second)})
+	shard := expect[SendOK](w, "A", anonymous("cat", 1, "v")).Shard
+	expect[Committed](w, "A", Commit{Group: "g", Shard: shard, Seq: 1})
+	for turn := range 15 {
+		until[Done](w, "A", 3*time.Second, Lead{"A1", w.top.In("A")[(turn+1)%3]})
+		w.run(2 * time.Second)
+	}
+	expect[Gone](w, "A", Read{Shard: shard})
+}

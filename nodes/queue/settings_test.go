@@ -41,7 +41,7 @@ func TestSmallerWindowAppliesToAllProducers(t *testing.T) {
 		}
 	}
 	fill(s, "archived")
-	m.archiveIdle(s)
+	m.archiveIdle(s, false)
 	fill(s, "active")
 	smaller := m.settings
 	smaller.DedupWindow = 8

@@ -87,6 +87,9 @@ type run struct {
 
 func (s *shard) end() uint64 { return s.First + uint64(s.Lines.len) - 1 }
 
+// dormant reports whether a shard is sealed, and has neither records nor producers. Most shards of a long lineage are.
+func (s *shard) dormant() bool { return s.Sealed && s.Lines.len+s.base.len()+s.remembered() == 0 }
+
 // retains reports whether the shard has the record at an offset.
 func (s *shard) retains(seq uint64) bool { return s.First <= seq && seq <= s.end() }
 
