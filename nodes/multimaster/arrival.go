@@ -53,13 +53,14 @@ func (g *group) receipt(p *rangePart) any {
 
 // askOffer accepts a move that has already started, or that fits in this node's quota.
 func (g *group) askOffer(env nodes.Env, a replicated.Asker, o Offer) {
-	if used := g.n.total((*group).Bytes); o.Bytes > g.n.quota-used && g.arrival(o.Range) == nil {
-		why := fmt.Sprintf("%s: node %s holds %d bytes and range %s has %d, but quota-bytes is %d",
-			replicated.QuotaExceeded, env.ID(), used, o.Range, o.Bytes, g.n.quota)
-		g.lead.Answer(env, a, replicated.NotNow{Why: why})
-		return
-	}
-	g.lead.Confirm(env, a, func(nodes.Env) any { return Ready{o.Group, o.Range, o.Epoch} })
+	g.lead.Confirm(env, a, func(env nodes.Env) any {
+		if used := g.n.total((*group).Bytes); o.Bytes > g.n.quota-used && g.arrival(o.Range) == nil {
+			why := fmt.Sprintf("%s: node %s holds %d bytes and range %s has %d, but quota-bytes is %d",
+				replicated.QuotaExceeded, env.ID(), used, o.Range, o.Bytes, g.n.quota)
+			return replicated.NotNow{Why: why}
+		}
+		return Ready{o.Group, o.Range, o.Epoch}
+	})
 }
 
 // askReceive proposes the parts of a range in their order, whatever the order in which they arrive.

@@ -282,6 +282,11 @@ func (l *leader) onOffered(env nodes.Env, to string, answer any) {
 		mv.ready = false
 		l.sendWindow(env, mv)
 	case exceedsQuota(answer):
-		l.group.lead.Reply(env, l.wait(moving+to), func(*replicated.Waiter) any { return answer })
+		lead := l.group.lead
+		lead.Read(env, func(env nodes.Env, leads bool) { // a later leader may have moved the range there
+			if leads && l.machine.lead == l {
+				lead.Reply(env, l.wait(moving+to), func(*replicated.Waiter) any { return answer })
+			}
+		})
 	}
 }

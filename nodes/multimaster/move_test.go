@@ -227,3 +227,19 @@ func TestPartFromDeposedLeaderKeepsMark(t *testing.T) {
 		t.Errorf("after %d parts, the mark is %d", a.stored.Parts, a.data.mark)
 	}
 }
+
+// A later leader may have moved the range.
+func TestLeaderWithoutQuorumDoesNotConfirmTheOwnerOfARange(t *testing.T) {
+	w := newWorld(t, "")
+	w.expect("a1", MoveRange{"A1", "A1"}, Done{})
+	must(t, w.c.Pause(t.Context(), "a2"))
+	must(t, w.c.Pause(t.Context(), "a3"))
+	w.expect("a1", MoveRange{"A1", "A1"}, NotYet{})
+}
+
+func TestMoveToOwnerIsNotDoneWhileAnEarlierMoveTakesTheRangeAway(t *testing.T) {
+	w := newWorld(t, "")
+	w.query("a1", MoveRange{"A1", "B1"})
+	w.until(func() bool { return w.store("a1").machine("A1").lead.offered })
+	w.expect("a1", MoveRange{"A1", "A1"}, NotYet{})
+}

@@ -10,7 +10,7 @@ import (
 // This file has the admin requests for a Raft group. Any node accepts them, but a [Snapshot] request applies only to
 // the member that receives it. A request states the desired result, so it can be repeated until the result is reached.
 // The reply is [Done], or [NotYet] while the change is incomplete. A request whose result cannot be reached gets
-// [Refused] before any step is taken.
+// [Refused] before any step is taken. Done and Refused never rest on the state of a deposed leader.
 
 // HandOver requests a leadership transfer to a member.
 type HandOver struct {
@@ -102,15 +102,31 @@ func (p *place) noSeat(id nodes.ID) Refused {
 	return Refused{fmt.Sprintf("%.80s has no seat in %s", id, p.Name)}
 }
 
+// administer takes a step of an admin request at the leader, and replies. A step must have no effect unless it returns
+// [NotYet]. Any other reply is final, so the step is repeated once a quorum has confirmed the leadership.
+func (m *member) administer(env nodes.Env, a Asker, step func(nodes.Env) any) {
+	if reply, unfinished := step(env).(NotYet); unfinished {
+		m.lead.Answer(env, a, reply)
+		return
+	}
+	m.lead.Confirm(env, a, step)
+}
+
+// handOver handles a leadership transfer at the leader.
+func (m *member) handOver(env nodes.Env, a Asker, to nodes.ID) {
+	if p := m.n.place(m.Name); !slices.Contains(p.seats, to) {
+		m.lead.Answer(env, a, p.noSeat(to))
+		return
+	}
+	m.administer(env, a, func(env nodes.Env) any { return m.hand(env, to) })
+}
+
 // hand transfers the leadership, and returns the reply to the request.
 func (m *member) hand(env nodes.Env, to nodes.ID) any {
-	p := m.n.place(m.Name)
 	changing := m.lead.seating == m.log.Seated() || m.log.Rejoining(to)
 	switch {
 	case to == env.ID():
 		return Done{}
-	case !slices.Contains(p.seats, to):
-		return p.noSeat(to)
 	case !changing && !slices.Contains(m.log.Voters(), to):
 		return Refused{fmt.Sprintf("%s is not a voter of %s", to, m.Name)}
 	case !m.log.CanLead(to):
@@ -123,14 +139,11 @@ func (m *member) hand(env nodes.Env, to nodes.ID) any {
 
 // reseat handles a membership change at the leader.
 func (m *member) reseat(env nodes.Env, a Asker, b Reseat) {
-	switch refusal := m.checkNodes(b); {
-	case refusal != nil:
+	if refusal := m.checkNodes(b); refusal != nil {
 		m.lead.Answer(env, a, refusal)
-	case b.After > m.log.Applied(): // a newer leader may have issued it
-		m.lead.Confirm(env, a, func(env nodes.Env) any { return m.seat(env, b) })
-	default:
-		m.lead.Answer(env, a, m.seat(env, b))
+		return
 	}
+	m.administer(env, a, func(env nodes.Env) any { return m.seat(env, b) })
 }
 
 // checkNodes returns the refusal of a membership change that is impossible whatever the members are, or nil.

@@ -121,3 +121,22 @@ func TestReadDuringChangeToOneVoterDoesNotBlockLaterReads(t *testing.T) {
 		t.Error("a read got no result")
 	}
 }
+
+// A leader that is cut off still believes that it leads, and that the members are unchanged.
+func TestLeaderWithoutQuorumGivesNoFinalAdminReply(t *testing.T) {
+	for _, request := range []any{
+		replicated.HandOver{Group: "A", Node: "a1"},
+		replicated.HandOver{Group: "A", Node: "a4"},
+		replicated.Reseat{Group: "A", In: []nodes.ID{"a3"}},
+		replicated.Reseat{Group: "A", Out: []nodes.ID{"a4"}},
+		replicated.Reseat{Group: "A", Out: []nodes.ID{"a1", "a2", "a3"}},
+	} {
+		w := beginOn(t, system(nil), "", 4)
+		w.must(w.c.Pause(t.Context(), "a2"))
+		w.must(w.c.Pause(t.Context(), "a3"))
+		switch reply := w.ask("a1", request); reply.(type) {
+		case replicated.Done, replicated.Refused:
+			t.Errorf("%+v got %#v", request, reply)
+		}
+	}
+}

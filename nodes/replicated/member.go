@@ -54,7 +54,7 @@ func (n *Node) asked(env nodes.Env, a Asker, ask Relay) {
 	}
 	switch body := n.words.open(ask.Body).(type) {
 	case HandOver:
-		m.lead.Answer(env, a, m.hand(env, body.Node))
+		m.handOver(env, a, body.Node)
 	case Reseat:
 		m.reseat(env, a, body)
 	default:

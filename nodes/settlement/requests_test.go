@@ -283,3 +283,16 @@ func TestLargestPaymentsFillAnAccountAndAreThenVoided(t *testing.T) {
 		}
 	}
 }
+
+// A later leader may have opened the window.
+func TestLeaderWithoutQuorumDoesNotSayThatAWindowIsNotOpen(t *testing.T) {
+	w := worldWith(t, nil)
+	request := CloseWindow{Region: "EU", Window: 2}
+	expect[NotYet](w, "l1", request)
+	for _, id := range []nodes.ID{"l2", "l3", "l4"} {
+		must(t, w.c.Pause(t.Context(), id))
+	}
+	if reply, stale := w.ask("l1", request).(NotYet); stale {
+		t.Errorf("got %+v", reply)
+	}
+}

@@ -98,10 +98,16 @@ func (l *leader) closeWindow(env nodes.Env, a replicated.Asker, c CloseWindow) {
 		c.Window = l.window
 	}
 	switch s, done := l.settled[c.Window]; {
-	case done:
+	case done: // a settlement is final, so even a deposed leader is right
 		l.group.Answer(env, a, WindowClosed{l.Region, c.Window, s.Nets, s.Order})
 	case c.Window > l.window:
-		l.group.Answer(env, a, NotYet{Why: "the window is not open yet"})
+		l.group.Confirm(env, a, func(env nodes.Env) any {
+			if c.Window > l.window {
+				return NotYet{Why: "the window is not open yet"}
+			}
+			l.closeWindow(env, a, c)
+			return nil
+		})
 	default:
 		l.group.Wait(windowName(l.Region, c.Window), a, c)
 		l.beginClose(env, c.Window)
