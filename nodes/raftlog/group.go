@@ -58,6 +58,8 @@ type Group struct {
 	refused  bool     // an append was rejected since the timer last fired; see pretend
 	stranger nodes.ID `inspect:"-"` // the last member of another founding that was logged
 
+	unannounced bool `inspect:"-"` // announceVote has yet to log its line
+
 	standby  *standby  `inspect:"-"` // not nil while the member waits; see Config.Founding
 	draft    *draft    `inspect:"-"`
 	download *download `inspect:"-"`
@@ -74,6 +76,9 @@ type follower struct {
 	sent     uint64 // the last index that was sent to it
 	beaten   bool   // it has answered a heartbeat since; the next append may probe for missing entries
 	answered int    // the tick at which it last answered a heartbeat
+
+	report report `inspect:"-"` // its latest
+	goal   uint64 `inspect:"-"` // of a learner: the commit index at most an election timeout ago, or 0
 }
 
 // follower returns the record of a member, and creates it if necessary.
@@ -122,6 +127,7 @@ func (g *Group) open() {
 		panic(fmt.Sprintf("raftlog: group %s: %v", g.cfg.Name, err))
 	}
 	g.rn = rn
+	g.unannounced = returned(g.id) && g.report().Lacks
 	g.checkMembers()
 }
 
@@ -175,6 +181,7 @@ func (g *Group) step(env nodes.Env, from nodes.ID, r Raft) {
 		f := g.follower(m.From)
 		f.beaten, f.answered = true, g.ticks
 	}
+	g.noteReport(m.From, r.report)
 	_ = g.rn.Step(m) // an error only means that the message is obsolete, as any message may be
 	g.logs.touch(g)
 }
@@ -193,9 +200,11 @@ func (g *Group) beat(env nodes.Env, m *raftpb.Message) bool {
 // answerHeartbeat sends raft's reply to a heartbeat of the current term. It reuses the last reply if that is the same.
 func (g *Group) answerHeartbeat(env nodes.Env, m *raftpb.Message) {
 	old, _ := g.pulse.(Raft)
-	if old.Message == nil || old.Message.To != m.From || old.Message.Term != m.Term || old.Message.Context != nil || m.Context != nil {
+	report := g.report()
+	same := old.Message != nil && old.Message.To == m.From && old.Message.Term == m.Term && old.report == report
+	if !same || old.Message.Context != nil || m.Context != nil {
 		reply := &raftpb.Message{Type: raftpb.MsgHeartbeatResp, To: m.From, From: g.id, Term: m.Term, Context: m.Context}
-		g.pulse = Raft{Group: g.cfg.Name, Message: reply, identity: g.identity()}
+		g.pulse = Raft{Group: g.cfg.Name, Message: reply, identity: g.identity(), report: report}
 	}
 	env.Send(g.logs.peers.node(m.From), g.pulse)
 }
@@ -274,6 +283,7 @@ func (g *Group) write(env nodes.Env) (sync bool) {
 // publish is the second half of handling a raft.Ready, after [Group.write]. It does the work whose effects may become
 // visible only after the writes are durable.
 func (g *Group) publish(env nodes.Env) {
+	defer g.announceVote(env)
 	if !g.ready {
 		return
 	}
@@ -289,7 +299,7 @@ func (g *Group) publish(env nodes.Env) {
 	}
 	if !raft.IsEmptySnap(rd.Snapshot) {
 		g.applied = rd.Snapshot.Metadata.Index
-		g.setMembers(env, rd.Snapshot.Metadata.ConfState, g.applied)
+		g.setMembers(rd.Snapshot.Metadata.ConfState, g.applied)
 		g.machine.Restore(g.applied, rd.Snapshot.Data)
 		g.notifyWaiters(env)
 	}
@@ -327,6 +337,9 @@ func (g *Group) send(env nodes.Env, m *raftpb.Message) {
 	if beforeSync(m.Type) {
 		g.lastSent++
 		out.Seq = g.lastSent
+	}
+	if m.Type == raftpb.MsgAppResp || m.Type == raftpb.MsgHeartbeatResp {
+		out.report = g.report()
 	}
 	if m.Type == raftpb.MsgSnap {
 		g.sendSnapshot(env, out)

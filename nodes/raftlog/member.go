@@ -145,7 +145,7 @@ func (g *Group) reconfigure(env nodes.Env, e *raftpb.Entry) {
 		panic(fmt.Sprintf("raftlog: group %s: entry %d: %v", g.cfg.Name, e.Index, err))
 	}
 	g.changed = true
-	g.setMembers(env, *g.rn.ApplyConfChange(change), e.Index)
+	g.setMembers(*g.rn.ApplyConfChange(change), e.Index)
 	g.followers = slices.DeleteFunc(g.followers, func(f follower) bool { // raft probes a new or returning member again
 		return slices.ContainsFunc(change.Changes, func(c raftpb.ConfChangeSingle) bool { return c.NodeID == f.id && c.Type != raftpb.ConfChangeAddNode })
 	})
@@ -155,9 +155,9 @@ func (g *Group) reconfigure(env nodes.Env, e *raftpb.Entry) {
 }
 
 // setMembers records the members as of an applied entry or an installed snapshot.
-func (g *Group) setMembers(env nodes.Env, conf raftpb.ConfState, index uint64) {
+func (g *Group) setMembers(conf raftpb.ConfState, index uint64) {
 	if returned(g.id) && !slices.Contains(g.conf.Voters, g.id) && slices.Contains(conf.Voters, g.id) {
-		env.Logf("%s: this node is a voter again", g.cfg.Name)
+		g.unannounced = true
 	}
 	g.conf, g.seated = conf, index
 	g.checkMembers()
@@ -199,12 +199,18 @@ func (g *Group) join(node nodes.ID, id uint64) {
 	}
 }
 
-// CaughtUp reports whether a member lacks at most Config.CatchUpEntries committed entries. It returns false unless this
-// member is the leader.
+// CaughtUp reports whether a member lacks at most Config.CatchUpEntries committed entries. A learner may lack more
+// if it keeps up with the log, but its [Machine] must be complete. CaughtUp returns false unless this member is the leader.
 func (g *Group) CaughtUp(node nodes.ID) (near bool) {
 	if g.leader {
-		g.rn.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
-			near = near || g.logs.peers.node(id) == node && g.near(p)
+		g.rn.WithProgress(func(id uint64, typ raft.ProgressType, p tracker.Progress) {
+			switch {
+			case near || g.logs.peers.node(id) != node:
+			case typ == raft.ProgressTypeLearner:
+				near = g.promotable(id, p)
+			default:
+				near = g.near(p)
+			}
 		})
 	}
 	return near
@@ -214,15 +220,22 @@ func (g *Group) near(p tracker.Progress) bool {
 	return p.State == tracker.StateReplicate && p.Match+uint64(g.cfg.CatchUpEntries) >= g.hard.Commit
 }
 
-// promoteReturned makes a member that came back without its disk a voter again, once it has caught up.
+// promoteReturned makes a member that came back without its disk a voter again, once it is promotable. It also renews
+// the learners' goals. A leader calls it at each tick.
 func (g *Group) promoteReturned() {
 	if len(g.conf.Learners) == 0 {
 		return
 	}
 	ready := raft.None
 	g.rn.WithProgress(func(id uint64, typ raft.ProgressType, p tracker.Progress) {
-		if typ == raft.ProgressTypeLearner && returned(id) && g.near(p) {
+		if typ != raft.ProgressTypeLearner {
+			return
+		}
+		if returned(id) && g.promotable(id, p) {
 			ready = id
+		}
+		if g.ticks%max(1, int(g.cfg.Election/g.cfg.Tick)) == 0 {
+			g.follower(id).goal = g.hard.Commit
 		}
 	})
 	if ready != raft.None {

@@ -26,6 +26,7 @@ type Raft struct {
 	Offer *Offer
 
 	identity founding.Identity // as far as the sender knows it
+	report   report            // in a reply to an append or a heartbeat
 }
 
 // String shows a message as raft's own tests do, with ids instead of names.
@@ -58,11 +59,12 @@ type raftJSON struct {
 	// Offered replaces Message if there is an Offer. An earlier release would otherwise install an empty snapshot.
 	Offered  []byte            `json:"offered,omitempty"`
 	Identity founding.Identity `json:"founding,omitempty"`
+	report
 }
 
 // MarshalJSON implements json.Marshaler.
 func (r Raft) MarshalJSON() ([]byte, error) {
-	j := raftJSON{Group: r.Group, Seq: r.Seq, Offer: r.Offer, Identity: r.identity}
+	j := raftJSON{Group: r.Group, Seq: r.Seq, Offer: r.Offer, Identity: r.identity, report: r.report}
 	if r.Message != nil {
 		var err error
 		if j.Message, err = r.Message.Marshal(); err != nil {
@@ -88,7 +90,7 @@ func (r *Raft) UnmarshalJSON(data []byte) error {
 	if err := m.Unmarshal(j.Message); err != nil {
 		return fmt.Errorf("raftlog: decode a message of group %s: %w", j.Group, err)
 	}
-	*r = Raft{Group: j.Group, Message: m, Seq: j.Seq, Offer: j.Offer, identity: j.Identity}
+	*r = Raft{Group: j.Group, Message: m, Seq: j.Seq, Offer: j.Offer, identity: j.Identity, report: j.report}
 	return nil
 }
 

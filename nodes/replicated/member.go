@@ -165,6 +165,19 @@ func (m *member) Leading(env nodes.Env, leading bool, term uint64) {
 	}
 }
 
+// A copyingMember is a member whose state has the method Complete, which it passes on to package raftlog.
+type copyingMember struct{ *member }
+
+func (m copyingMember) Complete() bool { return m.state.(copyingState).Complete() }
+
+// machine returns the member with the optional methods that its state supports.
+func (m *member) machine() raftlog.Machine {
+	if _, copies := m.state.(copyingState); copies {
+		return copyingMember{m}
+	}
+	return m
+}
+
 // busy reports whether the replica has pending work that may need the tick timer.
 func (m *member) busy() bool { return m.stopped != nil || m.lead.busy() }
 

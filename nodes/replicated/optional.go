@@ -17,6 +17,9 @@ type checksummedState interface{ Sum() uint64 }
 // An indexedState is a [State] that receives the log index before an entry is applied or a snapshot is loaded.
 type indexedState interface{ At(index uint64) }
 
+// A copyingState is a [State] with data outside its snapshots, which it copies from other members.
+type copyingState interface{ Complete() bool }
+
 // A leadingState is a [State] with leader-only logic. Lead is called when the member starts to lead.
 type leadingState interface {
 	Lead(nodes.Env, *Lead) Leader

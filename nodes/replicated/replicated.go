@@ -114,6 +114,8 @@ type Group struct {
 //   - Bytes() int returns the approximate size of the data that counts towards the quota: see [Node.OverQuota].
 //   - At(index uint64) receives the index of each entry before the entry is applied, and the last index of a snapshot before
 //     the snapshot is loaded.
+//   - Complete() bool reports whether the state has the data that its snapshots leave out. A learner gets no vote until
+//     then. It is called for each reply to the leader, so it must be fast.
 //   - Lead(env nodes.Env, l *Lead) Leader creates the leader-only logic when the member starts to lead: see [Leader].
 type State interface {
 	// Do executes a request, in log order, and returns the reply. Its effect must depend only on the state and the request.

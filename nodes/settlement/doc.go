@@ -118,7 +118,8 @@
 //
 // A replica reads its entries back from disk and compares their hashes with its tree: all of them at boot, and one segment per
 // scrub-interval. Damaged entries are reported, never served, and fetched from other replicas. A fetched segment is accepted
-// only if it matches the tree. A replica that lost its disk recovers its entries in the same way.
+// only if it matches the tree. A replica that lost its disk recovers its entries in the same way, and votes again only
+// once it has them.
 //
 // # Files
 //

@@ -30,9 +30,12 @@ type ledger struct {
 	ill      bool           // damage to the consensus log has been reported
 
 	// Segment numbers at which searches continue, so that no search reads all segments.
-	intact   uint64 `inspect:"-"` // no segment below is lost
+	intact   uint64 `inspect:"-"` // no segment below is lost, except holes
 	indexed  uint64 `inspect:"-"` // no segment from the base up to this one is lost or bare
 	stripped uint64 `inspect:"-"` // every segment below is bare or lost
+
+	peers []nodes.ID `inspect:"-"` // the other replicas, as of the last call of mend
+	holes []*segment `inspect:"-"` // lost segments that all peers lack too, in the order of their next requests
 
 	signing    bool                 `inspect:"-"` // writeBlocks has left blocks for its next call
 	verifying  bool                 `inspect:"-"` // the consensus log is being read in the background
@@ -60,6 +63,9 @@ type segment struct {
 	bare   bool     // it holds leaf hashes in place of entries
 	asked  int      // Fetch requests sent for it
 	told   bool     // Halted has been emitted for it
+
+	lacking []nodes.ID `inspect:"-"` // the peers that have replied that they lack it too
+	hole    bool       `inspect:"-"` // all peers lack it
 
 	postings []posting `inspect:"-"` // the index
 	bytes    int       `inspect:"-"` // of the indexed entries

@@ -10,6 +10,9 @@ import (
 
 // This file fetches lost segments from other replicas. A peer answers a Fetch with one window of parts, and keeps no
 // state. All replicas have the same entries, so any peer can continue a transfer that a fault has interrupted.
+//
+// A segment becomes a hole once every peer has replied that it lacks the segment too. A hole holds up neither other
+// repairs nor the replica's vote. A peer that does not reply may have the only copy, so timeouts never make a hole.
 
 // fetchesInFlight is the number of a shard's segments that a replica fetches at a time.
 const fetchesInFlight = 4
@@ -39,13 +42,32 @@ func (d *download) gap() (offset uint64) {
 	return offset
 }
 
-// nextLost returns the first fetchesInFlight lost segments.
+// Complete reports whether this replica has all entries of its tree, except holes. A learner gets no vote until then.
+func (l *ledger) Complete() bool {
+	s := l.firstLost()
+	return s == nil || s.number*SegmentSize >= l.tree.size
+}
+
+// repairable reports whether a segment is lost, and is not a hole.
+func (s *segment) repairable() bool { return s.lost && !s.hole }
+
+// firstLost returns the first repairable segment, or nil.
+func (l *ledger) firstLost() *segment {
+	for ; l.intact < uint64(len(l.segments)); l.intact++ {
+		if s := l.segments[l.intact]; s.repairable() {
+			return s
+		}
+	}
+	return nil
+}
+
+// nextLost returns the first fetchesInFlight repairable segments.
 func (l *ledger) nextLost() (lost []*segment) {
-	for l.intact < uint64(len(l.segments)) && !l.segments[l.intact].lost {
-		l.intact++
+	if l.firstLost() == nil {
+		return nil
 	}
 	for _, s := range l.segments[l.intact:] {
-		if s.lost {
+		if s.repairable() {
 			lost = append(lost, s)
 		}
 		if len(lost) == fetchesInFlight {
@@ -60,8 +82,24 @@ func (l *ledger) expected(s *segment) uint64 {
 	return min(l.tree.size-s.number*SegmentSize, SegmentSize)
 }
 
-// mend requests the shard's first lost segment from the next peer. The node calls it once per scrub interval.
+// lags reports whether this replica has yet to apply the first entry of a segment, or its compaction.
+func (l *ledger) lags(segment uint64) bool {
+	if segment >= (l.tree.size+SegmentSize-1)/SegmentSize {
+		return true
+	}
+	s := l.segment(segment)
+	return s.lost && s.bare && segment >= l.base/SegmentSize
+}
+
+// mend requests the shard's first lost segment, and one hole, from their next peers. The node calls it once per scrub
+// interval.
 func (l *ledger) mend(env nodes.Env, all []nodes.ID) {
+	l.peers = slices.DeleteFunc(slices.Clone(all), func(id nodes.ID) bool { return id == env.ID() })
+	l.holes = slices.DeleteFunc(l.holes, func(s *segment) bool { return !s.hole })
+	if len(l.holes) > 0 { // a peer may have got the entries since, for example from a backup
+		l.askNext(env, l.holes[0])
+		l.holes = append(l.holes[1:], l.holes[0])
+	}
 	lost := l.nextLost()
 	if len(lost) == 0 || l.mendAlone(env, lost[0]) {
 		return
@@ -72,21 +110,56 @@ func (l *ledger) mend(env nodes.Env, all []nodes.ID) {
 		}
 	}
 	s := lost[0]
-	peers := slices.DeleteFunc(slices.Clone(all), func(id nodes.ID) bool { return id == env.ID() })
-	if len(peers) == 0 {
+	if len(l.peers) == 0 {
 		return
 	}
 	unanswered := s.asked
 	if s.download != nil {
 		unanswered -= s.download.asked
 	}
-	if unanswered >= 2*len(peers) && !s.told {
+	if unanswered >= 2*len(l.peers) && !s.told {
+		env.Logf("%s: no replica has sent segment %d; this node waits for %v", l.shard, s.number, l.mayHave(s))
+		l.halt(env, s)
+	}
+	l.askNext(env, s)
+}
+
+func (l *ledger) askNext(env nodes.Env, s *segment) {
+	s.asked++
+	l.request(env, s, l.peers[(s.asked+int(s.number))%len(l.peers)])
+}
+
+// halt emits Halted for a segment, once.
+func (l *ledger) halt(env nodes.Env, s *segment) {
+	if !s.told {
 		s.told = true
 		env.Reached("settlement: a replica halted, since nobody has what it lacks")
 		env.Emit(Halted{l.shard, s.number})
 	}
-	s.asked++
-	l.request(env, s, peers[(s.asked+int(s.number))%len(peers)])
+}
+
+// mayHave returns the peers that have not replied that they lack a segment.
+func (l *ledger) mayHave(s *segment) []nodes.ID {
+	return slices.DeleteFunc(slices.Clone(l.peers), func(id nodes.ID) bool { return slices.Contains(s.lacking, id) })
+}
+
+// noteLacking records that a peer lacks a lost segment too, and asks another peer. After the last one, the segment is
+// a hole.
+func (l *ledger) noteLacking(env nodes.Env, s *segment, peer nodes.ID) {
+	if l.lags(s.number) || !slices.Contains(l.mayHave(s), peer) || l.mendAlone(env, s) {
+		return
+	}
+	s.lacking = append(s.lacking, peer)
+	if others := l.mayHave(s); len(others) > 0 {
+		l.request(env, s, others[0])
+		return
+	}
+	s.hole = true
+	l.holes = append(l.holes, s)
+	first := s.number * SegmentSize
+	env.Logf("%s: entries %d to %d are missing on every replica", l.shard, first, first+l.expected(s)-1)
+	l.halt(env, s)
+	l.requestNext(env, peer)
 }
 
 // mendAlone repairs a segment that was lost before its first entry was written, and reports whether it did.
@@ -111,11 +184,15 @@ func (l *ledger) request(env nodes.Env, s *segment, peer nodes.ID) {
 	env.Send(peer, Fetch{l.shard, s.number, offset, l.partBytes})
 }
 
-// fetch replies to a replica that lacks a segment. The reply is empty if this replica lacks it too.
+// fetch replies to a replica that lacks a segment. The reply is empty if this replica lacks it too. A replica that lags
+// does not reply, because it may have the segment soon.
 func (l *ledger) fetch(env nodes.Env, b Fetch, from nodes.ID) {
+	if l.lags(b.Segment) {
+		return
+	}
 	f := Fetched{Shard: l.shard, Segment: b.Segment}
 	first := b.Segment * SegmentSize
-	if b.Segment < uint64(len(l.segments)) && !l.segments[b.Segment].lost {
+	if !l.segments[b.Segment].lost {
 		if l.segments[b.Segment].bare || first < l.base {
 			f.Leaves = l.tree.leaves(first, first+SegmentSize)
 		} else {
@@ -148,14 +225,14 @@ func (f *Fetched) end() uint64 { return f.Offset + uint64(len(f.Entries)+len(f.L
 // fetched stores a part of a lost segment. After a repair, it requests the next lost segments from the same peer.
 func (l *ledger) fetched(env nodes.Env, f Fetched, from nodes.ID) {
 	count := max(f.Count, f.end())
-	if f.end() == f.Offset || count > SegmentSize {
-		return // the next scrub asks the next peer
-	}
-	if f.Segment >= uint64(len(l.segments)) || !l.segments[f.Segment].lost {
+	if count > SegmentSize || f.Segment >= uint64(len(l.segments)) || !l.segments[f.Segment].lost {
 		return
 	}
 	s, bare := l.segments[f.Segment], len(f.Entries) == 0
 	switch {
+	case f.end() == f.Offset:
+		l.noteLacking(env, s, from)
+		return
 	case bare && (s.number+1)*SegmentSize > l.base:
 		return // this replica has yet to apply that compaction
 	case count+uint64(len(s.held)) < l.expected(s):
@@ -186,12 +263,16 @@ func (l *ledger) fetched(env nodes.Env, f Fetched, from nodes.ID) {
 		f.Entries = d.entries[:count]
 	}
 	l.repair(env, s, f, from)
-	if s.lost {
-		return
+	if !s.lost {
+		l.requestNext(env, from)
 	}
+}
+
+// requestNext requests those of the first lost segments that are not awaited yet.
+func (l *ledger) requestNext(env nodes.Env, peer nodes.ID) {
 	for _, next := range l.nextLost() {
 		if !l.mendAlone(env, next) && (next.download == nil || !next.download.awaited) {
-			l.request(env, next, from)
+			l.request(env, next, peer)
 		}
 	}
 }

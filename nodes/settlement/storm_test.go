@@ -257,7 +257,7 @@ func TestTheSameSeedGivesTheSameLogs(t *testing.T) {
 	for range 2 {
 		w := newWorld(t, "", 4)
 		defer w.c.Close()
-		w.storm(6 * time.Second)
+		w.storm(12 * time.Second)
 		if first == nil {
 			first = w
 			continue

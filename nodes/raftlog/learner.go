@@ -1,0 +1,66 @@
+package raftlog
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/tracker"
+
+	"faultlab/nodes"
+)
+
+// This file decides when a learner becomes a voter: its log must keep up with the leader's, and its machine must have
+// the data that snapshots leave out. The learner reports the latter in its replies to appends and heartbeats.
+
+// A copyingMachine is a [Machine] that copies some of its data from other members after Restore. Complete
+// reports whether it has that data. It is called for each reply to the leader, so it must be fast.
+type copyingMachine interface{ Complete() bool }
+
+// A report says whether a member's machine lacks data. The index orders reports, because a machine that was complete
+// lacks data again after a snapshot. The zero value is no report, as from an earlier release.
+type report struct {
+	Applied uint64 `json:"applied,omitempty"`
+	Lacks   bool   `json:"lacks,omitempty"`
+}
+
+// report returns the report for a reply to the leader.
+func (g *Group) report() report {
+	m, copies := g.machine.(copyingMachine)
+	switch {
+	case !copies:
+	case !raft.IsEmptySnap(g.rd.Snapshot): // the reply precedes Restore
+		return report{Applied: g.rd.Snapshot.Metadata.Index, Lacks: true}
+	case !m.Complete():
+		return report{Applied: g.applied, Lacks: true}
+	case !slices.Contains(g.conf.Voters, g.id):
+		return report{Applied: g.applied}
+	}
+	return report{}
+}
+
+// noteReport records a member's report at the leader.
+func (g *Group) noteReport(from uint64, r report) {
+	if !g.leader || r == (report{}) {
+		return
+	}
+	if f := g.follower(from); r.Applied >= f.report.Applied {
+		f.report = r
+	}
+}
+
+// promotable reports whether a learner may become a voter. In a busy group, a distant learner always lacks more than
+// Config.CatchUpEntries. It then suffices to reach a recent commit index (Ongaro's thesis, section 4.2.1).
+func (g *Group) promotable(id uint64, p tracker.Progress) bool {
+	f := g.follower(id)
+	keepsUp := p.State == tracker.StateReplicate && f.goal > 0 && p.Match >= f.goal
+	return !f.report.Lacks && (keepsUp || g.near(p))
+}
+
+// announceVote logs that a member that lost its disk is a voter again. Operators then replace the next disk, so the
+// line waits for the machine's data too: a leader may have ignored the reports, or sent another snapshot since.
+func (g *Group) announceVote(env nodes.Env) {
+	if g.unannounced && slices.Contains(g.conf.Voters, g.id) && !g.report().Lacks {
+		g.unannounced = false
+		env.Logf("%s: this node is a voter again", g.cfg.Name)
+	}
+}
