@@ -21,6 +21,7 @@ func (g *Group) start(env nodes.Env) (sync bool) {
 			g.refuse("the list of nodes is fixed for the life of a cluster: this node's log has it at position %d, "+
 				"but the topology at position %d", b.id&(1<<placeBits-1), g.logs.peers.first(env.ID()))
 		}
+		g.identifyOldLog(env, b.hard.Term)
 		if b.index > 0 {
 			g.machine.Restore(b.index, machine)
 		}
@@ -43,6 +44,7 @@ func (g *Group) start(env nodes.Env) (sync bool) {
 // found creates the log of an initial member. If campaign is true, the first voter campaigns immediately.
 func (g *Group) found(env nodes.Env, campaign bool) {
 	b, machine := g.founding(env.ID())
+	g.identifyNewLog(env, b.hard.Term == foundingTerm)
 	g.disk.create(b, machine)
 	g.load(env, b, nil, machine)
 	if campaign && g.cfg.Voters[0] == env.ID() {
@@ -53,6 +55,7 @@ func (g *Group) found(env nodes.Env, campaign bool) {
 // rejoin creates the log of a member that takes a new Raft id. See [peers].
 func (g *Group) rejoin(env nodes.Env) {
 	b := base{id: g.logs.peers.fresh(env.ID(), env.Rand().Uint32())}
+	g.identifyNewLog(env, false)
 	g.disk.create(b, nil)
 	env.Reached("raft: rejoining without a disk")
 	g.load(env, b, nil, nil)
@@ -71,7 +74,6 @@ func (g *Group) load(env nodes.Env, b base, entries []raftpb.Entry, machine []by
 		}
 	}
 	g.open()
-	g.pickToken(env)
 	g.follow(env)
 }
 

@@ -150,10 +150,17 @@ func (r *recorder) noteFounding(group string, identity founding.Identity) {
 	}
 }
 
-// saveRecord adds the members' knowledge to the record, and writes the record if it has changed. A node with an empty disk
-// writes nothing until it has a place in the cluster, so that it can start again with other values after its peers have
-// refused it.
+// saveRecord updates the record, and writes it if it has changed. A node with an empty disk writes nothing until it has a
+// place in the cluster, so that it can start again with other values after its peers have refused it.
 func (n *Node) saveRecord(env nodes.Env) {
+	entered := slices.ContainsFunc(n.members, func(m *member) bool { return !m.founding.Waiting() })
+	if n.record.stored || entered || len(n.record.Started) > 0 || env.Boot() == nodes.New {
+		n.writeRecord(env)
+	}
+}
+
+// writeRecord adds the members' knowledge to the record, and writes the record if it has changed.
+func (n *Node) writeRecord(env nodes.Env) {
 	r := &n.record
 	for _, m := range n.members {
 		r.noteFounding(m.Name, m.founding.Identity)
@@ -161,9 +168,7 @@ func (n *Node) saveRecord(env nodes.Env) {
 			r.noteStarted(m.Name)
 		}
 	}
-	entered := slices.ContainsFunc(n.members, func(m *member) bool { return !m.founding.Waiting() })
-	inCluster := r.stored || entered || len(r.Started) > 0 || env.Boot() == nodes.New
-	if !r.dirty || !inCluster {
+	if !r.dirty {
 		return
 	}
 	data, err := json.Marshal(r.nodeRecord)

@@ -214,7 +214,7 @@ func (n *Node) hearRoll(env nodes.Env, from nodes.ID, call rollCall) (belongs bo
 	for _, p := range n.places {
 		own, theirs := n.record.Foundings[p.Name], call.Foundings[p.Name]
 		if m := n.member(p.Name); m != nil {
-			m.founding.Identity = cmp.Or(m.founding.Identity, theirs) // a member with a log learns only from its group
+			m.founding.Identity = cmp.Or(m.founding.Identity, theirs) // otherwise a member learns only from its group
 		} else if _, different := own.Compare(theirs); !different {
 			n.record.noteFounding(p.Name, own.Merge(theirs))
 		}

@@ -51,18 +51,20 @@ func (n *Node) strangerOf(env nodes.Env, from nodes.ID, call rollCall) (s strang
 	return s, s.why != ""
 }
 
-// ofAnotherCluster reports whether two nodes know different foundings of a group, and agree on no group. A group in which
-// one of them has a seat does not count against them. Such a group may have started again within one cluster, and package
-// raftlog separates its members.
-func (n *Node) ofAnotherCluster(self, from nodes.ID, call rollCall) (other bool) {
+// ofAnotherCluster reports whether two nodes agree on the founding of no group, and each differs on a group in which it has no
+// seat. A node's own groups do not count. They may have started again within one cluster, and package raftlog separates their
+// members.
+func (n *Node) ofAnotherCluster(self, from nodes.ID, call rollCall) bool {
+	var beyondSelf, beyondCaller bool
 	for _, p := range n.places {
 		same, different := n.record.Foundings[p.Name].Compare(call.Foundings[p.Name])
 		if same {
 			return false
 		}
-		other = other || different && !slices.Contains(p.seats, self) && !slices.Contains(p.seats, from)
+		beyondSelf = beyondSelf || different && !slices.Contains(p.seats, self)
+		beyondCaller = beyondCaller || different && !slices.Contains(p.seats, from)
 	}
-	return other
+	return beyondSelf && beyondCaller
 }
 
 // noteStranger reports whether a call comes from a stranger. It stops this node if this node must yield.

@@ -98,6 +98,49 @@ func TestRegionWithFoldersOfAnotherClusterIsRefused(t *testing.T) {
 	c.mustKeep("b1", "A/x")
 }
 
+func TestHalfAClusterWithOtherFoldersExchangesNoRequests(t *testing.T) {
+	c := used(t, 2)
+	c.useFolder("new-", c.topology.IDs()...)
+	c.start(c.topology.IDs()...)
+	c.mustAdd("a1", "A/x")
+	c.run(time.Second)
+	c.useFolder("", "a1", "a2", "a3")
+	c.start("a1", "a2", "a3")
+	c.mustNotServe("b1", "A/x")
+}
+
+func TestEmptyMemberFollowsItsLeaderAfterHearingOfAnEarlierFounding(t *testing.T) {
+	c := used(t, 2)
+	c.useFolder("new-", "a1", "a2")
+	c.start("a1", "a2")
+	c.mustAdd("a1", "A/x")
+	c.stop("a1", "a2")
+	c.wipe("a3")
+	c.start("a3", "b1", "b2", "b3")
+	c.run(time.Second)
+	c.start("a1", "a2")
+	c.run(5 * time.Second)
+	c.stop("a1")
+	c.mustKeep("a3", "A/x")
+}
+
+func TestPowerLossInTheFirstBootDoesNotMakeAFounderAStranger(t *testing.T) {
+	for i := range 120 {
+		c := operate(t, uint64(i), system(nil), topology(1, 3))
+		c.toldNew = i%2 == 0
+		_, err := c.Damage(t.Context(), "a2", nodes.Damage{Form: nodes.SlowFsync, Delay: 20 * time.Millisecond})
+		c.must(err)
+		c.start("a1", "a2", "a3")
+		c.run(time.Duration(i) * 500 * time.Microsecond)
+		c.must(c.PowerLoss(t.Context(), []nodes.ID{"a2"}))
+		c.run(2 * time.Second)
+		c.start("a2")
+		c.run(2 * time.Second)
+		c.stop("a1")
+		c.mustAdd("a2", "A/x")
+	}
+}
+
 func TestBackupOfAFollowerIsRefused(t *testing.T) {
 	for text, since := range map[string]func(c *operatedCluster){
 		"but its log ends at entry": func(*operatedCluster) {},

@@ -15,7 +15,7 @@ type Control struct {
 	Upgraded bool
 	// Random is the number for the member's own token, if the member needs one in this boot.
 	Random uint32
-	// Save writes Identity to the disk, and syncs it. The owner also saves Identity after Logs.Start and after Found.
+	// Save writes Identity to the disk, and syncs it. The owner also saves Identity after Logs.Start.
 	Save func(nodes.Env)
 
 	// Waiting reports whether the member waits for Found or Rejoin.

@@ -33,8 +33,8 @@ func Token(position uint16, random uint32) Identity {
 // Len returns the number of tokens, including Legacy.
 func (a Identity) Len() int { return len(a) / tokenDigits }
 
-// Has reports whether the identity has a token for the position of the given token.
-func (a Identity) Has(token Identity) bool { return a.at(token) != "" }
+// has reports whether the identity has a token for the position of the given token.
+func (a Identity) has(token Identity) bool { return a.at(token) != "" }
 
 // at returns the identity's token for the position of the given token, or "".
 func (a Identity) at(token Identity) Identity {
@@ -58,17 +58,17 @@ func (a Identity) Compare(b Identity) (same, different bool) {
 			return false, true
 		}
 	}
-	if a.Has(Legacy) {
+	if a.has(Legacy) {
 		a, b = b, a
 	}
 	// Founders that have held an election without a legacy member belong to a later founding than any legacy member.
-	return same, !same && b.Has(Legacy) && !a.Has(Legacy) && a.Len() > 1
+	return same, !same && b.has(Legacy) && !a.has(Legacy) && a.Len() > 1
 }
 
 // Merge returns the tokens of both identities, which must not belong to different foundings.
 func (a Identity) Merge(b Identity) Identity {
 	for ; len(b) >= tokenDigits; b = b[tokenDigits:] {
-		if a.Has(b) {
+		if a.has(b) {
 			continue
 		}
 		i := 0
