@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/synctime"
 )
 
 // ErrDamaged is wrapped by errors about a log whose synced data cannot be read.
@@ -37,6 +38,8 @@ type disk struct {
 	wanted      bool   // another fsync must start
 	barrier     uint64 // messages sent now wait for this fsync
 	results     chan error
+	meter       synctime.Meter
+	created     time.Time // the origin of the meter's clock
 
 	opened  []*log   // the logs whose files are open
 	uses    uint64   // counts the uses of files
@@ -77,6 +80,7 @@ type generation struct {
 func openDisk(dir string, faults DiskFaults) (*disk, error) {
 	d := &disk{
 		dir: dir, limit: func() {}, logs: map[string]*log{}, faults: faults, results: make(chan error, 1),
+		created: time.Now(),
 	}
 	if faults.IOError {
 		return nil, fmt.Errorf("host: disk: read %s: %w", dir, syscall.EIO)
@@ -246,6 +250,9 @@ func (d *disk) Sync() {
 	d.sync()
 }
 
+// SyncTime implements [synctime.Reporter].
+func (d *disk) SyncTime() time.Duration { return d.meter.Recent(time.Since(d.created), d.running) }
+
 func (d *disk) sync() {
 	if len(d.dirty) == 0 {
 		d.barrier = d.begun
@@ -312,6 +319,7 @@ type job struct {
 func (d *disk) begin() {
 	d.wanted, d.running = false, true
 	d.begun++
+	d.meter.Start(time.Since(d.created))
 	next := marks{}
 	j := job{dir: d.dir, fail: d.faults.FailSync, slow: time.Duration(d.faults.Slow)}
 	for _, l := range d.dirty {
@@ -396,6 +404,7 @@ func (g generation) remove() error {
 // complete ends the running fsync.
 func (d *disk) complete(err error) {
 	d.running = false
+	d.meter.End(time.Since(d.created))
 	d.fail("fsync", err)
 	if d.err == nil {
 		d.done = d.begun

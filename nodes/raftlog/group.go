@@ -65,6 +65,7 @@ type Group struct {
 	download *download `inspect:"-"`
 
 	watch  `inspect:"-"` // when to campaign
+	lags   `inspect:"-"` // how slow the disks are
 	growth `inspect:"-"` // when to take a snapshot
 	shadow `inspect:"-"`
 }
@@ -167,7 +168,8 @@ func (g *Group) step(env nodes.Env, from nodes.ID, r Raft) {
 		g.fetchFromLeader(env, from, m, *r.Offer)
 		return
 	}
-	if grantsPreVote(&m) && m.From == g.rival {
+	g.noteLag(m.From, r.lag)
+	if g.ignores(env, &m) {
 		return
 	}
 	if m.Type == raftpb.MsgHeartbeat && g.beat(env, &m) {
@@ -200,11 +202,11 @@ func (g *Group) beat(env nodes.Env, m *raftpb.Message) bool {
 // answerHeartbeat sends raft's reply to a heartbeat of the current term. It reuses the last reply if that is the same.
 func (g *Group) answerHeartbeat(env nodes.Env, m *raftpb.Message) {
 	old, _ := g.pulse.(Raft)
-	report := g.report()
+	report, lag := g.report(), ownLag(env)
 	same := old.Message != nil && old.Message.To == m.From && old.Message.Term == m.Term && old.report == report
-	if !same || old.Message.Context != nil || m.Context != nil {
+	if !same || old.lag != lag || old.Message.Context != nil || m.Context != nil {
 		reply := &raftpb.Message{Type: raftpb.MsgHeartbeatResp, To: m.From, From: g.id, Term: m.Term, Context: m.Context}
-		g.pulse = Raft{Group: g.cfg.Name, Message: reply, identity: g.identity(), report: report}
+		g.pulse = Raft{Group: g.cfg.Name, Message: reply, identity: g.identity(), report: report, lag: lag}
 	}
 	env.Send(g.logs.peers.node(m.From), g.pulse)
 }
@@ -256,8 +258,8 @@ func (g *Group) write(env nodes.Env) (sync bool) {
 		}
 	}
 	if !raft.IsEmptyHardState(rd.HardState) {
-		if rd.HardState.Vote != g.hard.Vote && rd.HardState.Vote != g.id && rd.HardState.Vote != raft.None {
-			g.heard = true // give the candidate that got the vote time to win
+		if vote := rd.HardState.Vote; vote != raft.None && (vote != g.hard.Vote || rd.HardState.Term != g.hard.Term) {
+			g.voted(vote)
 		}
 		g.hard = rd.HardState
 	}
@@ -337,6 +339,8 @@ func (g *Group) send(env nodes.Env, m *raftpb.Message) {
 	if beforeSync(m.Type) {
 		g.lastSent++
 		out.Seq = g.lastSent
+	} else {
+		out.lag = ownLag(env)
 	}
 	if m.Type == raftpb.MsgAppResp || m.Type == raftpb.MsgHeartbeatResp {
 		out.report = g.report()

@@ -14,6 +14,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
+	"faultlab/nodes/internal/synctime"
 	"faultlab/nodes/raftlog"
 )
 
@@ -150,7 +151,17 @@ func (h *host) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-func (h *host) Wake(env nodes.Env, timer string) { h.logs.Wake(h.env(env), timer) }
+// otherWrite is a timer at which a host syncs a write, as another group on the same node would.
+const otherWrite = "other write"
+
+func (h *host) Wake(env nodes.Env, timer string) {
+	if timer == otherWrite {
+		env.Disk().Log("other").Append([]byte{1})
+		env.Disk().Sync()
+		return
+	}
+	h.logs.Wake(h.env(env), timer)
+}
 
 // env is the node's Env, with a new disk for each that it has lost, and an eye on the order of its calls.
 func (h *host) env(env nodes.Env) nodes.Env {
@@ -198,6 +209,8 @@ func (d strictDisk) Sync() {
 	d.s.host.unsynced = false
 	d.Disk.Sync()
 }
+
+func (d strictDisk) SyncTime() time.Duration { return synctime.Of(d.Disk) }
 
 func (d strictDisk) Log(name string) nodes.Log {
 	log := strictLog{d.Disk.Log(name), d.s}

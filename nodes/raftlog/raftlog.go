@@ -5,6 +5,7 @@
 // It is built on the RawNode of go.etcd.io/raft/v3, with PreVote, CheckQuorum and ReadIndex. It adds the parts that the
 // library leaves to its user:
 //   - elections driven by Env timers (the library takes its own timeouts from crypto/rand, so only leaders are ticked);
+//   - timeouts that grow while fsyncs are slow;
 //   - a disk format, snapshots and compaction;
 //   - the transfer of a snapshot in parts;
 //   - one disk sync for all groups of a node;

@@ -3,6 +3,7 @@ package raftlog
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -27,6 +28,7 @@ type Raft struct {
 
 	identity founding.Identity // as far as the sender knows it
 	report   report            // in a reply to an append or a heartbeat
+	lag      time.Duration     // how long the fsyncs of a follower or candidate take, if they are slow; see lag.go
 }
 
 // String shows a message as raft's own tests do, with ids instead of names.
@@ -59,12 +61,14 @@ type raftJSON struct {
 	// Offered replaces Message if there is an Offer. An earlier release would otherwise install an empty snapshot.
 	Offered  []byte            `json:"offered,omitempty"`
 	Identity founding.Identity `json:"founding,omitempty"`
+	LagMS    int64             `json:"lag_ms,omitempty"`
 	report
 }
 
 // MarshalJSON implements json.Marshaler.
 func (r Raft) MarshalJSON() ([]byte, error) {
 	j := raftJSON{Group: r.Group, Seq: r.Seq, Offer: r.Offer, Identity: r.identity, report: r.report}
+	j.LagMS = r.lag.Milliseconds()
 	if r.Message != nil {
 		var err error
 		if j.Message, err = r.Message.Marshal(); err != nil {
@@ -91,6 +95,7 @@ func (r *Raft) UnmarshalJSON(data []byte) error {
 		return fmt.Errorf("raftlog: decode a message of group %s: %w", j.Group, err)
 	}
 	*r = Raft{Group: j.Group, Message: m, Seq: j.Seq, Offer: j.Offer, identity: j.Identity, report: j.report}
+	r.lag = time.Duration(j.LagMS) * time.Millisecond
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/synctime"
 )
 
 // fsyncTime is the duration of an fsync. An fsync covers the writes made before it started.
@@ -36,6 +37,7 @@ type disk struct {
 
 	failing []nodes.DamageForm // the active faults that make an fsync fail; see damage.go
 	slow    time.Duration      // added to every fsync
+	meter   synctime.Meter
 
 	droppedAt int64 // when dropOldNotes last visited the logs
 }
@@ -106,8 +108,14 @@ func (d *disk) Unsynced(name string) bool {
 	return l != nil && l.dirty && l.after == d.syncs && d.m.acting()
 }
 
+// SyncTime implements [synctime.Reporter].
+func (d *disk) SyncTime() time.Duration {
+	return d.meter.Recent(time.Duration(d.m.c.now), d.begun != d.done)
+}
+
 func (d *disk) begin() {
 	d.begun++
+	d.meter.Start(time.Duration(d.m.c.now))
 	if d.m.c.tracer != nil {
 		d.traceBegin()
 	}
@@ -129,6 +137,7 @@ func (d *disk) complete(failures uint32) {
 		return
 	}
 	d.done = d.begun
+	d.meter.End(time.Duration(d.m.c.now))
 	d.m.wiped = false
 	if d.m.c.tracer != nil {
 		d.traceSynced()
