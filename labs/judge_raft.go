@@ -133,16 +133,25 @@ const freeFailedElections, electionsPerFailure = 3, 20
 // the last heartbeat. This bound holds for all settings of the two knobs.
 var survivablePause = time.Duration(replicated.ElectionTimeout.Min - replicated.Heartbeat.Max)
 
+// longestAdaptedFsync is the longest fsync delay to which nodes/raftlog fully adapts its timeouts.
+const longestAdaptedFsync = 2 * time.Second
+
 // LedTerms checks that few terms pass without a leader, using the events that nodes emit when they win an election. Such a term
-// comes from competing candidates, and leaves the group unavailable for one more election. Terms are not counted while messages
-// are delayed or lost, because then failed elections are unavoidable. A long fsync delay shortly before a victory has the
-// same effect: a node's messages wait for its fsync, and the node then grants the pre-votes of several candidates at once.
+// comes from competing candidates, and leaves the group unavailable for one more election. Some faults make failed
+// elections unavoidable, and excuse them:
 //
-// The end of a pause excuses one term. The resumed node delivers old heartbeats and pre-votes, which can make a candidate
-// lose after it has won its pre-vote.
+//   - While messages are delayed or lost, any number of elections may fail.
+//   - The end of a pause excuses one term. The resumed node delivers old heartbeats and pre-votes, which can make a
+//     candidate lose after it has won its pre-vote.
+//   - A crash during an election excuses one term; see interruptedElections.
+//   - A slow disk excuses one term, or more if it stalls; see slowDiskElections.
 //
-// A crash during an election also excuses one term; see interruptedElections.
-func LedTerms(h *history.History) (result history.Result) {
+// LedTerms does not know the groups' members, so it accepts a delay or a pause at any node. The check of [Steady] accepts
+// only those at a group's own voters.
+func LedTerms(h *history.History) history.Result { return ledTerms(h, nil) }
+
+// ledTerms implements [LedTerms]. founders holds the original voters of the groups for which they are known.
+func ledTerms(h *history.History, founders map[string][]nodes.ID) (result history.Result) {
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
 	type victory struct {
@@ -163,25 +172,30 @@ func LedTerms(h *history.History) (result history.Result) {
 	slices.SortStableFunc(victories, func(a, b victory) int { return cmp.Compare(a.Term, b.Term) })
 	last := map[string]victory{} // by group
 	led, lost := len(victories), 0
+	excused := 0
 	for _, v := range victories {
 		if before := last[v.Group]; before.Term > 0 && v.Term > before.Term+1 {
 			from := min(before.at, v.at)
 			interrupted := interruptedElections(h, string(before.Node), candidates[v.Group], from, v.at)
 			failed := int(v.Term - before.Term - 1)
-			unexcused := unexcusedElections(h, failed-interrupted, from, v.at)
+			unexcused := unexcusedElections(h, votersOf(h, v.Group, founders[v.Group]), failed-interrupted, from, v.at)
 			lost += unexcused
-			tally.Cases(judging.UndisturbedElection, failed-unexcused)
+			excused += failed - unexcused
 		}
 		last[v.Group] = v
+	}
+	tally.Cases(judging.UndisturbedElection, excused)
+	counts := fmt.Sprintf("%s succeeded and %d failed", judging.Count(led, "leader election"), lost+excused)
+	if excused > 0 {
+		counts += fmt.Sprintf(", of which faults excuse %d", excused)
 	}
 	switch {
 	case led == 0:
 		return history.Doubted("no node reported an election")
 	case lost > freeFailedElections+led/electionsPerFailure:
-		return history.Refuted(nil, "%s failed and %d succeeded, although no message was delayed or lost; the limit is %d",
-			judging.Count(lost, "election"), led, freeFailedElections+led/electionsPerFailure)
+		return history.Refuted(nil, "%s; at most %d may fail without an excuse", counts, freeFailedElections+led/electionsPerFailure)
 	}
-	return history.Passed("%s succeeded and %d failed", judging.Count(led, "leader election"), lost)
+	return history.Passed("%s", counts)
 }
 
 // interruptedElections returns how many crashes hit a group's candidates between two victories, after the first victory's
@@ -211,24 +225,77 @@ func interruptedElections(h *history.History, leader string, candidates []string
 	return crashes
 }
 
+// votersOf returns the nodes that vote in a group at some time of the run. It returns nil if founders is empty.
+func votersOf(h *history.History, group string, founders []nodes.ID) []string {
+	if len(founders) == 0 {
+		return nil
+	}
+	voters := names(founders)
+	for i := range h.Events {
+		if b, is := h.Events[i].Event.(raftlog.Seats); is && b.Group == group {
+			voters = append(voters, names(b.Voters)...)
+		}
+	}
+	slices.Sort(voters)
+	return slices.Compact(voters)
+}
+
+// hitsAny reports whether a fault affects one of the nodes, or a link between two of them. It returns true if the nodes or
+// the fault's targets are unknown.
+func hitsAny(w history.Window, ids []string) bool {
+	among := func(id string) bool { return ids == nil || slices.Contains(ids, id) }
+	if len(w.Hurts) > 0 {
+		return slices.ContainsFunc(w.Hurts, func(l history.Link) bool { return among(l.From) && among(l.To) })
+	}
+	targets := slices.Concat(w.Nodes, w.Down)
+	return len(targets) == 0 || slices.ContainsFunc(targets, among)
+}
+
 // unexcusedElections returns how many of the failed elections between two victories count for [LedTerms].
-func unexcusedElections(h *history.History, failed int, from, to time.Duration) int {
+func unexcusedElections(h *history.History, voters []string, failed int, from, to time.Duration) int {
 	recently := to - judging.Recovery
 	if soften.Disturbed(h, recently, to) {
 		return 0
 	}
 	for _, w := range h.Windows {
+		end := max(w.End, w.Surely().End+w.FsyncDelay) // End already includes a long delay
 		switch {
-		case w.Start > to || w.End+w.FsyncDelay < from:
-		case w.Took && w.FsyncDelay > survivablePause && recently <= w.End+w.FsyncDelay:
-			return 0
+		case w.Start > to || end < from || !hitsAny(w, voters):
 		case (judging.Degrades | judging.Reorders).Has(w.Kind):
 			return 0
-		case judging.Pauses.Has(w.Kind) && w.Took && recently <= w.End && w.Surely().End <= to:
+		case !w.Took || end < recently:
+		case w.FsyncDelay > 0:
+			failed -= slowDiskElections(totalFsyncDelay(h, w), min(end, to)-max(w.Start, from))
+		case judging.Pauses.Has(w.Kind) && w.Surely().End <= to:
 			failed--
 		}
 	}
 	return max(0, failed)
+}
+
+// slowDiskElections returns how many elections may fail because fsyncs have the given delay for a period.
+//
+// A voter with an idle disk does not know that the disk is slow until it has stored a vote, so one candidate may time out.
+// Beyond longestAdaptedFsync, every candidate may time out. The slow voter still sets the pace: each of its fsyncs releases
+// pre-votes for at most two terms, the one that it has stored and the next.
+func slowDiskElections(delay, period time.Duration) int {
+	switch {
+	case delay <= survivablePause:
+		return 0
+	case delay <= longestAdaptedFsync:
+		return 1
+	}
+	return 1 + 2*int(period/delay)
+}
+
+// totalFsyncDelay returns the sum of the fsync delays of w and of the faults that overlap with it on some disk.
+func totalFsyncDelay(h *history.History, w history.Window) (sum time.Duration) {
+	for _, other := range h.Windows {
+		if other.Took && other.Start <= w.End && w.Start <= other.End && hitsAny(other, w.Nodes) {
+			sum += other.FsyncDelay
+		}
+	}
+	return sum
 }
 
 // backWithin is how long after its restart a node that lost its disk may remain a voter without its groups noticing.
@@ -372,12 +439,12 @@ func Steady(groups []replicated.Group, ids [4]string) []Guarantee {
 	return []Guarantee{
 		{
 			ID: ids[0], Name: "elections-succeed", Tier: TierImplementation,
-			Statement: "Each Raft term has at most one leader. A run has at most 3 failed elections, plus 1 per 20 successful ones. " +
-				"Elections during message delay, message loss or an fsync delay above 200 ms are not counted, " +
-				"nor is one after each pause, nor one for each crash in a group that has no leader.",
+			Statement: "Each Raft term has at most one leader. A term without a leader, between two terms with one, is a failed election. " +
+				"A run has at most 3 failed elections, plus 1 per 20 successful ones. " +
+				"Those that the assumption undisturbed-election excuses are reported, but do not count.",
 			Under: SafetyFaults, Inside: true,
 			Assumptions: exempt.Assuming(judging.UndisturbedElection),
-			Checker:     checker.Func(elections),
+			Checker:     checker.Func(func(h *history.History) history.Result { return elections(h, voters) }),
 		}, {
 			ID: ids[1], Name: "votes-are-kept", Tier: TierImplementation,
 			Statement: "A node that lost its disk does not vote until it has caught up. A node that only crashed or lost power keeps its vote.",
@@ -401,10 +468,10 @@ func Steady(groups []replicated.Group, ids [4]string) []Guarantee {
 }
 
 // elections checks that each term has one leader. It also counts failed elections.
-func elections(h *history.History) history.Result {
+func elections(h *history.History, founders map[string][]nodes.ID) history.Result {
 	one := OneLeader(h)
 	if one.Verdict == history.Pass {
-		return LedTerms(h)
+		return ledTerms(h, founders)
 	}
 	return one
 }

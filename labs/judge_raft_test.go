@@ -1,6 +1,7 @@
 package labs_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -117,27 +118,61 @@ func TestElectionsThatFailWhileMessagesAreDelayedAreNotCounted(t *testing.T) {
 }
 
 func TestOnlyALongAndRecentFsyncDelayExcusesFailedElections(t *testing.T) {
+	const s = time.Second
+	slow := func(delay, end time.Duration) history.Window {
+		return history.Window{Kind: "disk", Start: s, End: end, FsyncDelay: delay, Took: true}
+	}
+	missed, lingering := slow(s, time.Minute), slow(30*s, 40*s)
+	missed.Took = false
+	lingering.Healing = 10 * s
 	for _, c := range []struct {
-		name       string
-		delay, end time.Duration
-		took       bool
-		want       history.Verdict
+		name    string
+		faults  []history.Window
+		excused int
 	}{
-		{"a long delay", 201 * time.Millisecond, time.Minute, true, history.Pass},
-		{"a short delay", 200 * time.Millisecond, time.Minute, true, history.Fail},
-		{"a fault without effect", time.Second, time.Minute, false, history.Fail},
-		{"a delay long before the elections", time.Second, 20 * time.Second, true, history.Fail},
-		{"an fsync that outlasts the fault", 39 * time.Second, 20 * time.Second, true, history.Pass},
+		{"a short delay", []history.Window{slow(200*time.Millisecond, time.Minute)}, 0},
+		{"a long delay", []history.Window{slow(201*time.Millisecond, time.Minute)}, 1},
+		{"the longest delay that timeouts adapt to", []history.Window{slow(2*s, time.Minute)}, 1},
+		{"a stall", []history.Window{slow(20*s, time.Minute)}, 5},
+		{"two delays that add up to a long one", []history.Window{slow(s/5, time.Minute), slow(s/5, time.Minute)}, 2},
+		{"a fault without effect", []history.Window{missed}, 0},
+		{"a delay long before the elections", []history.Window{slow(s, 20*s)}, 0},
+		{"an fsync that outlasts the fault", []history.Window{slow(39*s, 20*s)}, 3},
+		{"a window that includes its last fsync", []history.Window{lingering}, 0},
 	} {
 		h := &history.History{
-			Windows: []history.Window{{Kind: "disk", Start: time.Second, End: c.end, FsyncDelay: c.delay, Took: c.took}},
+			Windows: c.faults,
 			Events: []history.Event{
-				{At: 10 * time.Second, Event: raftlog.Leads{Group: "g", Term: 2}},
-				{At: time.Minute, Event: raftlog.Leads{Group: "g", Term: 7}},
+				{At: 10 * s, Event: raftlog.Leads{Group: "g", Term: 2}},
+				{At: time.Minute, Event: raftlog.Leads{Group: "g", Term: 23}},
 			},
 		}
-		if r := labs.LedTerms(h); r.Verdict != c.want {
-			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
+		want := "and 20 failed;"
+		if c.excused > 0 {
+			want = fmt.Sprintf("and 20 failed, of which faults excuse %d;", c.excused)
+		}
+		if r := labs.LedTerms(h); r.Verdict != history.Fail || !strings.Contains(r.Reason, want) {
+			t.Errorf("%s: %v: %s; want %d excused", c.name, r.Verdict, r.Reason, c.excused)
+		}
+	}
+}
+
+func TestOnlyFaultsAtAGroupsVotersExcuseFailedElections(t *testing.T) {
+	for node, want := range map[string]history.Verdict{"a3": history.Pass, "added": history.Pass, "b1": history.Fail} {
+		for _, w := range []history.Window{
+			{Kind: "disk", Nodes: []string{node}, FsyncDelay: time.Second},
+			{Kind: "pause", Down: []string{node}},
+			{Kind: "slow", Nodes: []string{"a1"}, Hurts: []history.Link{{From: "a1", To: node}}},
+		} {
+			w.Start, w.End, w.Took = time.Second, 3*time.Second, true
+			h := &history.History{Windows: []history.Window{w}, Events: []history.Event{
+				{Event: raftlog.Leads{Group: "A", Term: 2}},
+				{Event: raftlog.Seats{Group: "A", Voters: []nodes.ID{"a1", "a2", "a3", "added"}}},
+				{At: 4 * time.Second, Event: raftlog.Leads{Group: "A", Term: 7}},
+			}}
+			if r := steady("leads", h); r.Verdict != want {
+				t.Errorf("%s at %s: %v: %s", w.Kind, node, r.Verdict, r.Reason)
+			}
 		}
 	}
 }

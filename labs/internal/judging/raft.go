@@ -56,9 +56,11 @@ func (d AdminDeadline) Check(h *history.History) history.Result {
 // UndisturbedElection is the assumption of the limit on failed elections.
 var UndisturbedElection = history.Assumption{
 	Name: "undisturbed-election", Unit: "failed election",
-	Text: "No message was delayed, lost or reordered since the group's last successful election. " +
-		"No fsync was delayed by more than 200 ms shortly before the group's next successful election. " +
-		"Each pause, and each crash while the group has no leader, excuses one failed election.",
+	Text: "No fault hit the group's voters between two successful elections. " +
+		"Delayed, lost or reordered messages among them excuse all failures. " +
+		"Each crash of a past or future leader excuses one, if the group has no leader. " +
+		"A pause, or an fsync delay above 200 ms, excuses one if it lasts into the 10 s before the second success. " +
+		"Such a delay above 2 s excuses two more per delayed fsync. Overlapping delays add up.",
 }
 
 // StableGroup is the assumption of [KeepUp].
