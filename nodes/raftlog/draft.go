@@ -84,6 +84,7 @@ func (g *Group) commitDraft(env nodes.Env) {
 		g.saved = d.offer
 	} else {
 		var machine bytes.Buffer
+		machine.Grow(g.saved.Size + g.saved.Size/8) // the state is usually about as large as in the last snapshot
 		d.write(&machine)
 		g.keep(d.base, g.disk.snapshot(d.base, d.upTo, machine.Bytes()))
 	}

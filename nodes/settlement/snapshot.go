@@ -85,11 +85,12 @@ func (m *machine) Save([]replicated.Session) []byte {
 }
 
 // Freeze returns a function that writes the current result of Save, while the machine goes on changing. The function
-// also checks the accounts and the expiry queue, because Holds skips a large state.
+// also checks the accounts and the expiry queue, if the state is so large that Holds skips it.
 func (m *machine) Freeze([]replicated.Session) func(io.Writer) {
 	frozen, tree, checksSaved := m.clone(), m.tree.save(), m.checksSaved()
+	unchecked := !m.checkDue(0)
 	return func(w io.Writer) {
-		if frozen.bug == "" {
+		if unchecked && frozen.bug == "" {
 			frozen.checkAccounts()
 			frozen.checkRetiring()
 		}
