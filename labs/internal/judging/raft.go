@@ -56,11 +56,12 @@ func (d AdminDeadline) Check(h *history.History) history.Result {
 // UndisturbedElection is the assumption of the limit on failed elections.
 var UndisturbedElection = history.Assumption{
 	Name: "undisturbed-election", Unit: "failed election",
-	Text: "No fault hit the group's voters between two successful elections. " +
+	Text: "Between two successful elections, the group's voters met none of these faults. " +
 		"Delayed, lost or reordered messages among them excuse all failures. " +
 		"Each crash of a past or future leader excuses one, if the group has no leader. " +
-		"A pause, or an fsync delay above 200 ms, excuses one if it lasts into the 10 s before the second success. " +
-		"Such a delay above 2 s excuses two more per delayed fsync. Overlapping delays add up.",
+		"A pause that ends in the 10 s before the second success excuses one. " +
+		"So does an fsync delay above 200 ms that lasts into that time; above 2 s, it excuses two more per delayed fsync. " +
+		"Overlapping fsync delays add up.",
 }
 
 // StableGroup is the assumption of [KeepUp].
