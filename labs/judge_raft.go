@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"time"
 
 	"faultlab/checker"
@@ -385,35 +386,55 @@ func faultCrashes(windows []history.Window) (all []faultCrash) {
 	return all
 }
 
+// A reign starts when a node becomes a group's leader.
+type reign struct {
+	at     time.Duration
+	newest raftlog.Leads // the leader with the highest term so far
+}
+
+// reignsOf returns the reigns of each group, in the order of time.
+func reignsOf(h *history.History) map[string][]reign {
+	reigns := map[string][]reign{}
+	for i := range h.Events {
+		if b, is := h.Events[i].Event.(raftlog.Leads); is {
+			reigns[b.Group] = append(reigns[b.Group], reign{h.Events[i].At, b})
+		}
+	}
+	for _, all := range reigns {
+		slices.SortStableFunc(all, func(a, b reign) int { return cmp.Compare(a.at, b.at) })
+		for i := 1; i < len(all); i++ {
+			if all[i].newest.Term <= all[i-1].newest.Term {
+				all[i].newest = all[i-1].newest
+			}
+		}
+	}
+	return reigns
+}
+
 func succeeded(h *history.History, within time.Duration) (result history.Result) {
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
 	const back = 10 * time.Second // for a wiped or removed node to become a voter again
-	judged := 0
+	judged, reigns := 0, reignsOf(h)
+	groups := slices.Sorted(maps.Keys(reigns))
 	for _, c := range faultCrashes(h.Windows) {
 		deadline := soften.Deadline(h, c.latest, within)
 		alone := len(h.Windows[c.fault].Down) == 1 && deadline < h.End
-		for k, o := range h.Windows {
-			end := o.End
-			if judging.Unseats.Has(o.Kind) {
-				end += back
-			}
-			harmless := !o.Took || !(judging.Any &^ (judging.Administers | judging.Repeats | judging.HitsClients)).Has(o.Kind)
-			alone = alone && (k == c.fault || harmless || o.Start > deadline || end < c.earliest)
-		}
-		before, after := map[string]raftlog.Leads{}, map[string]bool{}
-		for _, e := range h.Events {
-			if b, is := e.Event.(raftlog.Leads); is && e.At >= c.earliest && e.At <= deadline {
-				after[b.Group] = true
-			} else if is && e.At < c.earliest && b.Term > before[b.Group].Term {
-				before[b.Group] = b
-			}
-		}
-		for _, group := range slices.Sorted(maps.Keys(before)) {
-			if string(before[group].Node) != c.node || tally.Case(judging.IsolatedCrash, !alone) {
+		for k := 0; alone && k < len(h.Windows); k++ {
+			o := &h.Windows[k]
+			if k == c.fault || !o.Took || o.Start > deadline || o.End+back < c.earliest {
 				continue
 			}
-			if judged++; !after[group] {
+			harmless := !(judging.Any &^ (judging.Administers | judging.Repeats | judging.HitsClients)).Has(o.Kind)
+			alone = harmless || o.End < c.earliest && !judging.Unseats.Has(o.Kind)
+		}
+		for _, group := range groups {
+			all := reigns[group]
+			next := sort.Search(len(all), func(i int) bool { return all[i].at >= c.earliest })
+			if next == 0 || string(all[next-1].newest.Node) != c.node || tally.Case(judging.IsolatedCrash, !alone) {
+				continue
+			}
+			if judged++; next == len(all) || all[next].at > deadline {
 				return history.Refuted(nil, "%s, the leader of group %s, crashed at %s; the group had no leader %s later, although no other fault was active",
 					c.node, group, judging.Seconds(c.earliest), judging.Seconds(within))
 			}

@@ -232,7 +232,8 @@ func (f *facts) afterSeals(seals map[q.Shard]seal) history.Result {
 			},
 		},
 		Scope: func(_ *history.History, f checker.Faults) (string, bool) {
-			return "", len(f.All()) > 0 && !slices.ContainsFunc(f.All(), func(w history.Window) bool { return w.Kind != split })
+			isFault := func(w history.Window) bool { return w.Kind != split }
+			return "", !f.None() && !slices.ContainsFunc(f.Active, isFault) && !slices.ContainsFunc(f.Recent, isFault)
 		},
 		Per:      func(op *history.Op) string { return "key " + op.In.(q.Send).Key },
 		PerMille: 950, Gap: splitWithin, Least: 2 * time.Second,
