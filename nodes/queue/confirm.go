@@ -10,7 +10,9 @@ import (
 const noDirectory = "a quorum of the directory " + Directory + " has not answered"
 
 // readDirectory is a linearizable read of the directory. The reply is Regimes.
-type readDirectory struct{}
+type readDirectory struct {
+	Patient bool `json:"patient,omitempty"` // the directory's leader is broadcasting, so a late reply is likely
+}
 
 // A settled carries the final reply to a Split or Merge to a gateway, with the generation in which that reply holds.
 type settled struct {
@@ -26,19 +28,6 @@ func (s settled) reply() any {
 	return Done{}
 }
 
-// readDirectory learns the committed directory, and passes it to then. It passes nil if no quorum answers.
-func (n *node) readDirectory(env nodes.Env, then func(nodes.Env, *Regimes)) {
-	n.groups.Ask(env, Directory, readDirectory{}, func(env nodes.Env, answer any) {
-		d, ok := answer.(Regimes)
-		if !ok {
-			then(env, nil)
-			return
-		}
-		n.learn(env, d)
-		then(env, &d)
-	})
-}
-
 // A finalReply sends a reply that holds in one generation of a keyspace. It sends NotYet instead, unless the directory
 // confirms that generation.
 type finalReply func(env nodes.Env, generation uint64, reply any)
@@ -50,8 +39,12 @@ func (n *node) confirming(env nodes.Env, client nodes.ID, home string) finalRepl
 		read      bool
 		send      func(nodes.Env)
 	)
-	n.readDirectory(env, func(env nodes.Env, d *Regimes) {
-		committed = d
+	request := readDirectory{Patient: env.Now().Sub(n.told) < 2*tellTicks*tick}
+	n.groups.Ask(env, Directory, request, func(env nodes.Env, answer any) {
+		if d, ok := answer.(Regimes); ok {
+			n.learn(env, d)
+			committed = &d
+		}
 		read = true
 		if send != nil {
 			send(env)

@@ -19,7 +19,10 @@ func TestRegionThatMissedPromotionGivesNoFinalReply(t *testing.T) {
 	for _, request := range []any{
 		Promote{"A", "A"}, PromoteNow{"A", "A"}, Split{whole}, merge, Report{Home: "A"}, Resend{"A"}, Reconcile{"A"},
 	} {
-		expect[NotYet](w, "A", request)
+		reply := w.await("A", request)
+		if _, pending := reply.(NotYet); !pending {
+			t.Errorf("%T got %#v", request, reply)
+		}
 	}
 	must(t, heal(t.Context()))
 	until[Done](w, "A", 10*time.Second, Promote{"A", "A"})
@@ -71,5 +74,56 @@ func TestSendToFrozenGroupNamesTheFreeze(t *testing.T) {
 		if no := until[NotNow](f.world, region, 3*time.Second, numbered(1)); !strings.Contains(no.Why, "is frozen") {
 			t.Errorf("the send in region %s got %q", region, no.Why)
 		}
+	}
+}
+
+// await sends a request to the first node of a region, and waits up to 5 s for the reply.
+func (w *world) await(region string, request any) (reply any) {
+	ended := false
+	w.c.Call(client(region), w.top.In(region)[0], request, 5*time.Second, func(b any, _ bool) { reply, ended = b, true })
+	for !ended {
+		w.run(10 * time.Millisecond)
+	}
+	return reply
+}
+
+// patiently repeats await for up to 20 s, until the reply is a T.
+func patiently[T any](f *failover, region string, request any) {
+	f.t.Helper()
+	var last any
+	for end := f.c.Now() + 20*time.Second; f.c.Now() < end; f.run(100 * time.Millisecond) {
+		last = f.await(region, request)
+		if _, is := last.(T); is {
+			return
+		}
+	}
+	f.t.Errorf("in region %s, %T got %#v", region, request, last)
+}
+
+func TestFinalRepliesArriveOverSlowLinks(t *testing.T) {
+	for _, delay := range []time.Duration{300 * time.Millisecond, 500 * time.Millisecond} {
+		f := &failover{world: newWorld(t, "", 1)}
+		until[Done](f.world, "A", 5*time.Second, Lead{Directory, "a1"})
+		f.degrade(f.top.In("A"), append(f.top.In("B"), f.top.In("C")...), nodes.Quality{Delay: delay})
+		f.degrade(f.top.In("B"), f.top.In("C"), nodes.Quality{Delay: delay})
+		f.run(5 * time.Second)
+		patiently[Done](f, "C", Split{First("C")[0].Range})
+		patiently[Reported](f, "C", Report{Home: "C"})
+		patiently[Done](f, "C", Promote{"B", "C"})
+		patiently[Done](f, "C", RemoveRegion{"B"})
+	}
+}
+
+func TestRepeatedRequestDoesNotUndoLaterPromotion(t *testing.T) {
+	f := &failover{world: newWorld(t, "", 1)}
+	until[Done](f.world, "B", 10*time.Second, PromoteNow{"A", "B"})
+	f.run(time.Second)
+	release := f.holdRequestsToDirectory("b2")
+	f.c.Call(client("B"), "b2", PromoteNow{"A", "B"}, time.Second, func(any, bool) {})
+	until[Done](f.world, "C", time.Second, PromoteNow{"A", "C"})
+	release()
+	f.run(5 * time.Second)
+	if p, undone := f.promoted["A3"]; undone {
+		t.Errorf("the earlier request promoted region %s again", p.Region)
 	}
 }

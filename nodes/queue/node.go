@@ -1,6 +1,8 @@
 package queue
 
 import (
+	"time"
+
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
@@ -14,6 +16,7 @@ type node struct {
 	layout *Layout
 	atlas  map[string]*atlas // by keyspace
 	known  Regimes           // this node's copy of the directory
+	told   time.Time         // when this node last received a broadcast of the directory
 	moves  []*move
 	behind map[candidacy]uint64 // the last progress of each pending promotion; see move.behind
 	resent map[string]resending // by keyspace
@@ -46,6 +49,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	case Regimes:
 		if _, member := env.Topology().Member(m.From); member {
 			n.groups.Heard(Directory, m.From) // so that a promotion does not try a leader in the lost region
+			n.told = env.Now()
 			n.learn(env, b)
 		}
 	case Promote:

@@ -158,7 +158,7 @@ func TestPlannedPromotionCompletesOverSlowLinks(t *testing.T) {
 	f := newFailover(t, 0)
 	heal := f.degrade(f.top.In("A"), f.top.In("C"), nodes.Quality{Delay: 800 * time.Millisecond})
 	f.run(5 * time.Second)
-	until[Done](f.world, "B", time.Minute, Promote{"A", "C"}) // region C may be too far from the directory's leader
+	patiently[Done](f, "C", Promote{"A", "C"})
 	heal()
 	f.finish()
 }

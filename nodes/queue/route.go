@@ -15,9 +15,13 @@ func patience(request any) (silence, whole time.Duration) {
 	if _, is := request.(confirmPassed); is {
 		return 0, confirmTicks * tick
 	}
-	switch request.(type) {
-	case gauge, Freeze, probeDirectory, revoke: // a planned promotion must also end over a slow link
+	switch b := request.(type) {
+	case gauge, Freeze, probeDirectory, revoke, RemoveRegion: // a failover must also end over a slow link
 		return 0, slowTicks * tick
+	case readDirectory:
+		if b.Patient {
+			return 0, slowTicks * tick
+		}
 	}
 	if _, is := request.(Commit); is { // to reject an unknown shard, a gateway may have to find four remote leaders
 		return 0, (giveUpTicks + farTicks) * tick
