@@ -351,6 +351,12 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 			at(s.op("A", q.Promote{Home: "A", To: "A"}, q.Done{}), 7*time.Second, history.Safety)
 		}},
 		{"Q26", "a promotion that left records out is done without lossy", history.Fail, func(s *story) {
+			s.h.Edition = lossySince
+			promotedWithout(s, 8, "a1", "a2", "a3")
+			at(s.op("B", q.Promote{Home: "A", To: "B"}, q.Done{}), 19*time.Second, history.Safety)
+		}},
+		{"Q26", "a promotion left records out before replies had lossy", history.NotJudged, func(s *story) {
+			s.h.Edition = lossySince - 1
 			promotedWithout(s, 8, "a1", "a2", "a3")
 			at(s.op("B", q.Promote{Home: "A", To: "B"}, q.Done{}), 19*time.Second, history.Safety)
 		}},

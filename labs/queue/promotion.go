@@ -71,6 +71,9 @@ func (j *judge) planned(h *history.History) history.Result {
 		judging.Count(followed, "failover"), judging.Count(sent, "send")))
 }
 
+// lossySince is the first edition in which all nodes set Done.Lossy.
+const lossySince = 7
+
 // promotionsDone judges, for Q26, the reply Done to a promotion. The region must have served the keyspace at some time during
 // the request. Without Lossy, the promotion that made it serve must have kept every acknowledged record.
 func (j *judge) promotionsDone(h *history.History) history.Result {
@@ -93,7 +96,7 @@ func (j *judge) promotionsDone(h *history.History) history.Result {
 				in.Home, in.To, region)
 		}
 		kept := func(g keyspaceGeneration) bool { _, lost := leftOut[g]; return !lost }
-		if !out.Lossy && !slices.ContainsFunc(serving, kept) {
+		if h.Edition >= lossySince && !out.Lossy && !slices.ContainsFunc(serving, kept) {
 			send := leftOut[serving[0]]
 			return refute(h, []int{send, i}, "to move keyspace %s to region %s got done without lossy, but left out %s",
 				in.Home, in.To, cite(&h.Ops[send]))
