@@ -218,7 +218,7 @@ func (p *payer) done(w *workload, op *history.Op) {
 	}
 	if _, waits := p.owed.(mended); waits {
 		out, _ := op.Out.(s.Scrubbed)
-		passing = out.Missing > 0
+		passing = passing || out.Missing > 0
 	}
 	if op.Outcome != history.Unknown && !passing {
 		p.owed = nil

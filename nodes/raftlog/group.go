@@ -48,6 +48,7 @@ type Group struct {
 	followers []follower // tracked since this member won the election
 	ticks     int        // since it won the election
 	joining   uint64     `inspect:"-"` // the index that must be applied before join proposes again
+	settling  uint64     `inspect:"-"` // the index that must be applied before a promotion is announced; see settle
 
 	lastSent uint64 `inspect:"-"` // the last [Raft.Seq] that this member used
 	newest   stamp  `inspect:"-"` // of the messages that leaders have sent to this member in this boot
@@ -128,7 +129,7 @@ func (g *Group) open() {
 		panic(fmt.Sprintf("raftlog: group %s: %v", g.cfg.Name, err))
 	}
 	g.rn = rn
-	g.unannounced = returned(g.id) && g.report().Lacks
+	g.unannounced = returned(g.id) // the previous boot may have ended before the line
 	g.checkMembers()
 }
 
@@ -171,6 +172,9 @@ func (g *Group) step(env nodes.Env, from nodes.ID, r Raft) {
 	g.noteLag(m.From, r.lag)
 	if g.ignores(env, &m) {
 		return
+	}
+	if m.Type == raftpb.MsgHeartbeat && !r.unsettled {
+		g.announceVote(env)
 	}
 	if m.Type == raftpb.MsgHeartbeat && g.beat(env, &m) {
 		return
@@ -285,7 +289,6 @@ func (g *Group) write(env nodes.Env) (sync bool) {
 // publish is the second half of handling a raft.Ready, after [Group.write]. It does the work whose effects may become
 // visible only after the writes are durable.
 func (g *Group) publish(env nodes.Env) {
-	defer g.announceVote(env)
 	if !g.ready {
 		return
 	}
@@ -342,6 +345,7 @@ func (g *Group) send(env nodes.Env, m *raftpb.Message) {
 	} else {
 		out.lag = ownLag(env)
 	}
+	out.unsettled = m.Type == raftpb.MsgHeartbeat && g.unsettled(m.To)
 	if m.Type == raftpb.MsgAppResp || m.Type == raftpb.MsgHeartbeatResp {
 		out.report = g.report()
 	}
@@ -359,7 +363,7 @@ func (g *Group) roles(env nodes.Env, s *raft.SoftState) {
 	switch leader := s.RaftState == raft.StateLeader; {
 	case leader:
 		g.leader, g.followers, g.ticks = true, nil, 0
-		g.joining = 0
+		g.joining, g.settling = 0, 0
 		env.Reached("raft: new leader")
 		env.Emit(Leads{Group: g.cfg.Name, Node: env.ID(), Term: g.hard.Term})
 		g.arm(env, g.cfg.Tick)

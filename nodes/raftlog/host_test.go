@@ -283,6 +283,7 @@ type cluster struct {
 	lost    map[nodes.ID]int // disks that a node has lost
 	damaged map[nodes.ID]bool
 	story   []string // everything that happened, for comparing two runs
+	lines   []string // that the nodes logged
 	entries map[uint64]string
 
 	fileLogs bool // nodes that boot get a slowFileLog
@@ -348,7 +349,9 @@ func (c *cluster) Reached(id nodes.ID, probe string) {
 	c.probes[probe]++
 }
 
-func (c *cluster) Log(time.Duration, nodes.ID, string) {}
+func (c *cluster) Log(_ time.Duration, id nodes.ID, line string) {
+	c.lines = append(c.lines, string(id)+" "+line)
+}
 
 // run lets time pass.
 func (c *cluster) run(d time.Duration) {

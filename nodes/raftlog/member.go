@@ -149,16 +149,20 @@ func (g *Group) reconfigure(env nodes.Env, e *raftpb.Entry) {
 	g.followers = slices.DeleteFunc(g.followers, func(f follower) bool { // raft probes a new or returning member again
 		return slices.ContainsFunc(change.Changes, func(c raftpb.ConfChangeSingle) bool { return c.NodeID == f.id && c.Type != raftpb.ConfChangeAddNode })
 	})
+	if g.leader && slices.ContainsFunc(change.Changes, promotesReturned) {
+		g.settle()
+	}
 	env.Reached("raft: members changed")
 	g.logMembers(env)
 	env.Emit(Seats{Group: g.cfg.Name, Index: e.Index, Voters: g.Voters(), Learners: g.Learners()})
 }
 
+func promotesReturned(c raftpb.ConfChangeSingle) bool {
+	return c.Type == raftpb.ConfChangeAddNode && returned(c.NodeID)
+}
+
 // setMembers records the members as of an applied entry or an installed snapshot.
 func (g *Group) setMembers(conf raftpb.ConfState, index uint64) {
-	if returned(g.id) && !slices.Contains(g.conf.Voters, g.id) && slices.Contains(conf.Voters, g.id) {
-		g.unannounced = true
-	}
 	g.conf, g.seated = conf, index
 	g.checkMembers()
 }

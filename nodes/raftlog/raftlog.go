@@ -102,6 +102,13 @@ func (c *Config) quorumTicks() int { return max(10, int((c.QuorumTimeout+c.Tick-
 //
 // write is called later, possibly in another goroutine, and writes the bytes that Snapshot would have returned at the
 // time of Freeze. saved is called once those bytes have replaced the log. If write is nil, Snapshot is used.
+//
+// A Machine that copies data from other members after Restore should also have the method
+//
+//	Complete() bool
+//
+// It reports whether the Machine has that data on disk. A learner gets no vote until then. Complete is called for each
+// reply to the leader, so it must be fast.
 type Machine interface {
 	// Apply executes a committed entry. Entries are applied in order and once per boot; after a restart they are applied
 	// again from the last snapshot on. The effect on the state must depend only on the state, index and data. Apply may keep

@@ -29,6 +29,8 @@ type Raft struct {
 	identity founding.Identity // as far as the sender knows it
 	report   report            // in a reply to an append or a heartbeat
 	lag      time.Duration     // how long the fsyncs of a follower or candidate take, if they are slow; see lag.go
+
+	unsettled bool // in a heartbeat; see [Group.unsettled]
 }
 
 // String shows a message as raft's own tests do, with ids instead of names.
@@ -59,9 +61,10 @@ type raftJSON struct {
 	Seq     uint64 `json:"seq,omitempty"`
 	Offer   *Offer `json:"offer,omitempty"`
 	// Offered replaces Message if there is an Offer. An earlier release would otherwise install an empty snapshot.
-	Offered  []byte            `json:"offered,omitempty"`
-	Identity founding.Identity `json:"founding,omitempty"`
-	LagMS    int64             `json:"lag_ms,omitempty"`
+	Offered   []byte            `json:"offered,omitempty"`
+	Identity  founding.Identity `json:"founding,omitempty"`
+	LagMS     int64             `json:"lag_ms,omitempty"`
+	Unsettled bool              `json:"unsettled,omitempty"`
 	report
 }
 
@@ -69,6 +72,7 @@ type raftJSON struct {
 func (r Raft) MarshalJSON() ([]byte, error) {
 	j := raftJSON{Group: r.Group, Seq: r.Seq, Offer: r.Offer, Identity: r.identity, report: r.report}
 	j.LagMS = r.lag.Milliseconds()
+	j.Unsettled = r.unsettled
 	if r.Message != nil {
 		var err error
 		if j.Message, err = r.Message.Marshal(); err != nil {
@@ -96,6 +100,7 @@ func (r *Raft) UnmarshalJSON(data []byte) error {
 	}
 	*r = Raft{Group: j.Group, Message: m, Seq: j.Seq, Offer: j.Offer, identity: j.Identity, report: j.report}
 	r.lag = time.Duration(j.LagMS) * time.Millisecond
+	r.unsettled = j.Unsettled
 	return nil
 }
 

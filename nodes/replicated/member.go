@@ -168,7 +168,8 @@ func (m *member) Leading(env nodes.Env, leading bool, term uint64) {
 // A copyingMember is a member whose state has the method Complete, which it passes on to package raftlog.
 type copyingMember struct{ *member }
 
-func (m copyingMember) Complete() bool { return m.state.(copyingState).Complete() }
+// Complete returns false for a stopped replica, whose state is empty and therefore lacks nothing.
+func (m copyingMember) Complete() bool { return m.stopped == nil && m.state.(copyingState).Complete() }
 
 // machine returns the member with the optional methods that its state supports.
 func (m *member) machine() raftlog.Machine {

@@ -283,7 +283,8 @@ type Plant struct {
 	Amount   int64  `json:"amount" doc:"The amount, which is not 0."`
 }
 
-// Scrub asks a node to read all its entries back from disk now, and to compare them with its tree. The reply is Scrubbed.
+// Scrub asks a node to read all its entries back from disk now, and to compare them with its tree. The reply is Scrubbed,
+// or NotYet while the node lacks the tree of one of its shards.
 type Scrub struct{}
 
 // Scrubbed reports the result of a scrub. Damaged counts the segments that this scrub newly found damaged. Missing counts the

@@ -147,9 +147,13 @@ func (n *node) replicaFor(env nodes.Env, client nodes.ID, shard string) *machine
 	case !slices.Contains(n.layout.Shard(shard).Voters, env.ID()):
 		env.Send(client, Refused{Why: fmt.Sprintf("this node has no replica: use one of %v", n.layout.Shard(shard).replicas)})
 	default:
-		env.Send(client, NotYet{Why: "this node is restoring its replica of " + shard})
+		env.Send(client, notRestored(shard))
 	}
 	return nil
+}
+
+func notRestored(shard string) NotYet {
+	return NotYet{Why: "this node is restoring its replica of " + shard}
 }
 
 // scrub verifies one segment, taking the shards in turn, and requests lost segments. It also continues work that was

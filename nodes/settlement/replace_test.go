@@ -1,6 +1,7 @@
 package settlement
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -66,6 +67,24 @@ func (r *replacer) await(id nodes.ID, line string) {
 	}
 }
 
+func (r *replacer) awaitPromotion() {
+	r.t.Helper()
+	for end := r.c.Now() + 20*time.Second; len(r.seats.Voters) < 6; r.run(time.Millisecond) {
+		if r.c.Now() > end {
+			r.t.Fatalf("the members are %+v", r.seats)
+		}
+	}
+}
+
+// leader returns the leader of EU1.
+func (r *replacer) leader() nodes.ID { return r.c.Node("l6").(*replicated.Node).Leader("EU1") }
+
+func (r *replacer) cut(from, to nodes.ID) (heal func(context.Context) error) {
+	heal, err := r.c.Degrade(r.t.Context(), []nodes.Link{{From: from, To: to}}, nodes.Quality{Cut: true})
+	must(r.t, err)
+	return heal
+}
+
 // destroy makes some replicas lose a segment.
 func (r *replacer) destroy(segment uint64, ids ...nodes.ID) {
 	for _, id := range ids {
@@ -90,11 +109,7 @@ func TestReplacingEachDiskAtTheSignalLosesNoEntry(t *testing.T) {
 func TestSignalWaitsForEntriesThatANewVoterLacks(t *testing.T) {
 	r := newReplacer(t)
 	r.wipe("l4")
-	for end := r.c.Now() + 20*time.Second; len(r.seats.Voters) < 6; r.run(time.Millisecond) {
-		if r.c.Now() > end {
-			t.Fatalf("the members are %+v", r.seats)
-		}
-	}
+	r.awaitPromotion()
 	r.destroy(1, "l4")
 	r.await("l4", voterAgain)
 	if missing := r.shard("l4").missing(); missing > 0 {
@@ -158,4 +173,27 @@ func TestLaggingReplicaDoesNotDenyHavingASegment(t *testing.T) {
 	if len(disk.sent) > 0 {
 		t.Errorf("it sent %+v", disk.sent)
 	}
+}
+
+func TestScrubDoesNotReportAnEmptyDiskAsComplete(t *testing.T) {
+	r := newReplacer(t)
+	r.cut(r.leader(), "l4")
+	r.wipe("l4")
+	expect[NotYet](r.world, "l4", Scrub{})
+}
+
+// A reply to the leader waits for the fsync of the entries. A log line alone would not.
+func TestSignalWaitsUntilTheLeaderKnowsThatTheEntriesAreStored(t *testing.T) {
+	r := newReplacer(t)
+	r.wipe("l4")
+	r.awaitPromotion()
+	r.destroy(1, "l4")
+	r.run(100 * time.Millisecond)
+	heal := r.cut("l4", r.leader())
+	r.run(3 * time.Second)
+	if missing := r.shard("l4").missing(); missing > 0 || slices.Contains(r.lines["l4"], voterAgain) {
+		t.Fatalf("l4 lacks %d entries, and has logged %q", missing, r.lines["l4"])
+	}
+	must(t, heal(t.Context()))
+	r.await("l4", voterAgain)
 }

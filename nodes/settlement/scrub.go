@@ -267,6 +267,8 @@ type fullScrub struct {
 	clients []nodes.ID
 	shard   int // the position in the layout
 	segment int
+
+	restoring string // a shard of which this node had no tree, so that it could not count the missing entries
 }
 
 // scrubNow starts to verify all of this node's segments and blocks. The requests that arrive during a pass share the
@@ -285,8 +287,12 @@ func (n *node) scrubNow(env nodes.Env, client nodes.ID) {
 // continueScrub takes one step of the oldest Scrub, and replies after the last step.
 func (n *node) continueScrub(env nodes.Env) {
 	if s := n.fullScrubs[0]; n.scrubStep(env, s) {
+		var reply any = s.Scrubbed
+		if s.restoring != "" {
+			reply = notRestored(s.restoring)
+		}
 		for _, client := range s.clients {
-			env.Send(client, s.Scrubbed)
+			env.Send(client, reply)
 		}
 		n.fullScrubs = n.fullScrubs[1:]
 	}
@@ -298,9 +304,13 @@ func (n *node) continueScrub(env nodes.Env) {
 // scrubStep verifies up to segmentsPerCall segments, and reports whether the scrub is complete.
 func (n *node) scrubStep(env nodes.Env, s *fullScrub) bool {
 	for left := segmentsPerCall; s.shard < len(n.layout.Shards); s.shard, s.segment = s.shard+1, 0 {
-		r := n.replica(n.layout.Shards[s.shard].Name)
+		name := n.layout.Shards[s.shard].Name
+		if n.groups.Restoring(name) {
+			s.restoring = name
+		}
+		r := n.replica(name)
 		if r == nil {
-			continue // this node has no replica, or the replica is being restored
+			continue
 		}
 		for ; s.segment < len(r.segments); s.segment++ {
 			if left == 0 {
