@@ -241,13 +241,19 @@ func (w *world) client(name string, end time.Duration) {
 // delayed. Nodes crash, lose power or lose their disks, and bytes flip on the disks of stopped nodes. In the end, all
 // replicas must have the same logs, and the logs must follow the ledger's rules.
 func TestPaymentsAreAtomicExactlyOnceAndReplicatedUnderRandomFaults(t *testing.T) {
-	for _, seed := range []uint64{1, 3, 4, 5, 6} {
+	seeds := []uint64{1, 3, 4, 5, 6}
+	judged, expired := 0, 0
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := newWorld(t, "", seed)
 			defer w.c.Close()
 			w.storm(20 * time.Second)
-			w.judge()
+			expired += w.judge()[Expired]
+			judged++
 		})
+	}
+	if judged == len(seeds) && expired == 0 { // the faults of one seed may delay no payment for long enough
+		t.Error("no payment expired in any seed: expiry was not tested")
 	}
 }
 
@@ -391,8 +397,8 @@ func (w *world) logs() map[string][]*Entry {
 	return all
 }
 
-// judge checks the invariants of the final state on all replicas.
-func (w *world) judge() {
+// judge checks the invariants of the final state on all replicas. It returns the number of payments in each state.
+func (w *world) judge() map[State]int {
 	t := w.t
 	t.Helper()
 	logs := w.logs()
@@ -598,9 +604,10 @@ func (w *world) judge() {
 	if !compacted && len(reversed) == 0 || len(quotes) == 0 || len(w.closed) == 0 {
 		t.Errorf("%d reversals, %d quotes, %d windows: nothing was tested", len(reversed), len(quotes), len(w.closed))
 	}
-	if states[Posted] < 30 || states[Expired] == 0 {
+	if states[Posted] < 30 {
 		t.Errorf("%v: nothing was tested", states)
 	}
+	return states
 }
 
 // statements compares the replicas' account statements with the sums of the log.
