@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"slices"
 	"time"
 
 	"go.etcd.io/raft/v3"
@@ -19,7 +20,7 @@ import (
 
 const (
 	minLag = 20 * time.Millisecond // the configured timeouts allow for shorter fsyncs
-	// maxPeerLag limits a reported lag, because the report of a member that has since failed is never corrected.
+	// maxPeerLag limits a reported lag, because the member may have failed since.
 	maxPeerLag = 2 * time.Second
 )
 
@@ -40,9 +41,13 @@ func ownLag(env nodes.Env) time.Duration {
 	return 0
 }
 
-// noteLag records the lag that a member has reported.
+// noteLag records the lag that a voter has reported. During an election the highest report counts: the messages that waited
+// for one fsync arrive in any order, and the earliest of them was written before that fsync proved slow.
 func (g *Group) noteLag(member uint64, lag time.Duration) {
-	if lag <= 0 {
+	if !g.leader {
+		lag = max(lag, g.reported[member])
+	}
+	if lag <= 0 || slices.Contains(g.conf.Learners, member) {
 		delete(g.reported, member)
 		return
 	}
@@ -66,6 +71,13 @@ func (g *Group) roundTripLag(env nodes.Env) time.Duration {
 // tick advances a leader's clock. While disks are slow, it replaces some of raft's ticks by heartbeats alone, which extends
 // Config.QuorumTimeout by roundTripLag.
 func (g *Group) tick(env nodes.Env) {
+	for i := range g.followers {
+		f := &g.followers[i]
+		overdue := time.Duration(g.ticks-f.answered-g.cfg.quorumTicks()) * g.cfg.Tick
+		if overdue > 2*g.reported[f.id] {
+			delete(g.reported, f.id) // its disk does not explain its silence
+		}
+	}
 	if g.stretched < g.roundTripLag(env)/time.Duration(g.cfg.quorumTicks()) {
 		g.stretched += g.cfg.Tick
 		_ = g.rn.Step(raftpb.Message{Type: raftpb.MsgBeat, From: raft.LocalAppendThread}) // raft requires a local sender

@@ -99,3 +99,38 @@ func TestTimeoutsRecoverAfterStalledDisks(t *testing.T) {
 		}
 	}
 }
+
+// The voter's first reply predates its knowledge of the slow disk. It is released with later replies, and may arrive last.
+func TestIdleSlowVoterCostsAtMostOneElection(t *testing.T) {
+	for seed := range uint64(20) {
+		c := start(t, seed, 3, 3, nil, true)
+		old := c.leader("n1")
+		c.run(time.Second)
+		c.slowDown([]nodes.ID{"n3"}, 1900*time.Millisecond)
+		c.kill(old)
+		c.leader()
+		if failed := c.leads[1].Term - c.leads[0].Term - 1; failed > 1 {
+			t.Errorf("seed %d: %d elections failed", seed, failed)
+		}
+	}
+}
+
+func TestLeaderWithoutQuorumDoesNotWaitForAFailedSlowVoterOrASlowLearner(t *testing.T) {
+	for _, slow := range []nodes.ID{"n3", "n4"} {
+		c := start(t, 1, 4, 3, nil, true)
+		old := c.leader("n1")
+		if answer := c.ask(old, Change{"add learner", "n4"}); answer != (OK{}) {
+			t.Fatal(answer)
+		}
+		c.run(time.Second)
+		c.slowDown([]nodes.ID{slow}, time.Second)
+		c.runBusy(5*time.Second, true)
+		c.kill("n3")
+		c.runBusy(3*time.Second, true)
+		c.kill("n2")
+		c.runBusy(2*election+2*tick, true)
+		if c.hasLeader() {
+			t.Errorf("%s is slow: %s still leads", slow, old)
+		}
+	}
+}
