@@ -245,8 +245,9 @@ func votersOf(h *history.History, group string, founders []nodes.ID) []string {
 // the fault's targets are unknown.
 func hitsAny(w history.Window, ids []string) bool {
 	among := func(id string) bool { return ids == nil || slices.Contains(ids, id) }
-	if len(w.Hurts) > 0 {
-		return slices.ContainsFunc(w.Hurts, func(l history.Link) bool { return among(l.From) && among(l.To) })
+	if links := slices.Concat(w.Cuts, w.Hurts); len(links) > 0 {
+		between := func(l history.Link) bool { return among(l.From) && among(l.To) }
+		return slices.ContainsFunc(links, between) || slices.ContainsFunc(w.Down, among)
 	}
 	targets := slices.Concat(w.Nodes, w.Down)
 	return len(targets) == 0 || slices.ContainsFunc(targets, among)

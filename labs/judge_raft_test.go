@@ -163,6 +163,8 @@ func TestOnlyFaultsAtAGroupsVotersExcuseFailedElections(t *testing.T) {
 			{Kind: "disk", Nodes: []string{node}, FsyncDelay: time.Second},
 			{Kind: "pause", Down: []string{node}},
 			{Kind: "slow", Nodes: []string{"a1"}, Hurts: []history.Link{{From: "a1", To: node}}},
+			{Kind: "custom", Down: []string{node}, Hurts: []history.Link{{From: "b1", To: "b2"}}},
+			{Kind: "custom", Cuts: []history.Link{{From: "a1", To: node}}, Hurts: []history.Link{{From: "b1", To: "b2"}}},
 		} {
 			w.Start, w.End, w.Took = time.Second, 3*time.Second, true
 			h := &history.History{Windows: []history.Window{w}, Events: []history.Event{
