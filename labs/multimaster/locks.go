@@ -80,7 +80,7 @@ func (j *judge) locks(h *history.History) (result history.Result) {
 		}
 		return checker.Lock{}, false
 	}}
-	// While a disk is very slow, its fsyncs extend the limit and the time for a failover. At other times the usual limit holds.
+	// While a disk is very slow, the limit is extended by its fsyncs. At other times the usual limit holds.
 	var diskTime time.Duration
 	for _, w := range h.Windows {
 		diskTime = max(diskTime, releaseFsyncs*w.FsyncDelay)
@@ -88,7 +88,6 @@ func (j *judge) locks(h *history.History) (result history.Result) {
 	if diskTime > j.lock {
 		extended := check
 		extended.Bound += diskTime
-		extended.Grace += diskTime // the pre-vote, the vote and the first commit are three such steps too
 		result = extended.Check(h)
 		check.Steady = func(w history.Window) bool { return steady(w) && releaseFsyncs*w.FsyncDelay <= j.lock }
 	}
