@@ -95,7 +95,8 @@ func TestNodesOfAnAnnouncedClusterLearnOfOtherGroups(t *testing.T) {
 		c.start(c.topology.IDs()...)
 		c.mustAdd("a1", "A/x")
 		c.run(100 * time.Millisecond)
-		if heal(); missesAnnouncement {
+		heal()
+		if missesAnnouncement {
 			c.run(time.Second)
 		}
 		c.wipe("a1", "a2", "a3")
