@@ -115,7 +115,7 @@ func (m *machine) justStarted(s *shard) bool {
 // An inherited producer has the time of the shard's start, and so usually has the shard's first record. The entries of
 // earlier releases do not tell the two apart, so a lineage of short-lived shards archives nothing under them.
 func (m *machine) archiveIdle(s *shard, former bool) {
-	if s.generation() == 0 || s.producers.len() == 0 {
+	if s.producers.len() == 0 {
 		return
 	}
 	oldest, senders := s.oldestSenders()

@@ -67,6 +67,9 @@ func (m *machine) check() {
 		if (pack.Mix(m.index)+uint64(i))%share > 0 && s.dormant() {
 			continue
 		}
+		if !s.dormant() && !slices.Contains(m.active, s) {
+			panic(fmt.Sprintf("%s: shard %v is not dormant, but is not listed as active", m.Name, s.Shard))
+		}
 		if i > 0 && m.list[i-1].compare(s.Shard) >= 0 {
 			panic(fmt.Sprintf("%s: the shard list is out of order: %v is before %v", m.Name, m.list[i-1].Shard, s.Shard))
 		}

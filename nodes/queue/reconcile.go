@@ -350,6 +350,7 @@ func (c *repair) apply(_ nodes.Env, m *machine) any {
 		}
 		s.cut(end)
 		s.Sealed, s.Births, s.Children = false, nil, nil
+		m.sort()
 	}
 	r.known = 0
 	return nil
