@@ -63,7 +63,7 @@ func TestInterruptedMoveResumes(t *testing.T) {
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	// The run has network, process, disk and client faults and membership changes, in turn.
 	faults := []string{"partition", "power-loss", "wipe", "disk", "clog", "membership", "ops", "duplicate-submit", "client-crash", "duplicate"}
-	trial.Repeats(t, labs.Options{Seed: 7, Time: 40 * time.Second, Nemesis: faults}, "raft: rejoining without a disk")
+	trial.Repeats(t, labs.Options{Seed: 8, Time: 40 * time.Second, Nemesis: faults}, "raft: rejoining without a disk")
 }
 
 func TestRunsReachEveryProbe(t *testing.T) {
