@@ -5,7 +5,7 @@
 // They assert nothing about speed and judge no system: their nodes, called witnesses, only report what happened to them.
 //
 // The test of a lab uses a [Trial], which performs the lab's runs. It asserts that known bugs are caught, that the guarantees
-// hold, that runs are deterministic, and that the guide is up to date.
+// hold, that the checks read the replies, that runs are deterministic, and that the guide is up to date.
 package labstest
 
 import (

@@ -12,6 +12,7 @@ import (
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 	"faultlab/nodes/raftlog"
+	"faultlab/nodes/replicated"
 )
 
 // These constants limit how long a range may have no owner while it moves.
@@ -45,6 +46,9 @@ func (j *judge) ordered(h *history.History) history.Result {
 			return history.Refuted([]int{i}, "%s should have been rejected for an unknown group, an impossible step or an "+
 				"outdated or reused sequence number, but node %s acknowledged it", describe(op), op.Node)
 		}
+		if no, refused := op.Out.(replicated.Refused); refused && !j.mayRefuse(h, op) {
+			return history.Refuted([]int{i}, "%s is valid, but node %s refused it: %s", describe(op), op.Node, no.Why)
+		}
 		name := fmt.Sprintf("%T %+v", op.In, op.In)
 		if pending[name] == nil {
 			pending[name] = op
@@ -66,6 +70,25 @@ func (j *judge) ordered(h *history.History) history.Result {
 		}
 	}
 	return found.Or(history.Passed("%s completed after the last fault", judging.Count(done.Count, "admin request"))).Sampled(done)
+}
+
+// mayRefuse reports whether the members of a group may have made a valid request of the operator impossible.
+func (j *judge) mayRefuse(h *history.History, op *history.Op) bool {
+	var group string
+	var impossible func(voters []nodes.ID) bool
+	switch in := op.In.(type) {
+	case mm.Lead:
+		group, impossible = in.Group, func(voters []nodes.ID) bool { return !slices.Contains(voters, in.Node) }
+	case mm.Members:
+		stays := func(id nodes.ID) bool { return !slices.Contains(in.Out, id) }
+		group, impossible = in.Group, func(voters []nodes.ID) bool { return len(in.In) == 0 && !slices.ContainsFunc(voters, stays) }
+	default:
+		return false
+	}
+	return impossible(j.voters(group)) || slices.ContainsFunc(h.Events, func(e history.Event) bool {
+		s, is := e.Event.(raftlog.Seats)
+		return is && s.Group == group && impossible(s.Voters)
+	})
 }
 
 // slowMoves returns a violation for each range that had no owner for too long after the last fault.

@@ -1,6 +1,8 @@
 package multimaster
 
 import (
+	"slices"
+
 	"faultlab/checker/history"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -24,7 +26,8 @@ func fits(h *history.History) history.Result {
 		}
 		for k, s := range ops {
 			r := &out.Results[k]
-			if s.F != mm.Read && (r.List != nil || r.Int != 0) || s.F != mm.Find && r.Rows != nil {
+			lists := slices.ContainsFunc(r.Rows, func(row mm.Row) bool { return len(row.List) > 0 })
+			if unread := s.F != mm.Read && (r.List != nil || r.Int != 0); unread || lists || s.F != mm.Find && r.Rows != nil {
 				return history.Refuted([]int{i}, "node %s replied to step %d (%q on key %s) of %s with data that the step does not read",
 					op.Node, k+1, s.F, s.Key, describe(op))
 			}
