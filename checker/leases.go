@@ -286,12 +286,11 @@ func lastingFault(h *history.History, at time.Duration) bool {
 	return clockFault(h, 0, at) || slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Start <= at && len(w.Permanent) > 0 })
 }
 
-// undisturbedSince returns the end of the last fault that started at or before the given time. It
-// allows for a slow fsync that ends later than the fault that slowed it.
+// undisturbedSince returns when the effects ended of all faults that started at or before the given time.
 func undisturbedSince(h *history.History, at time.Duration) (since time.Duration) {
 	for _, w := range h.Windows {
 		if w.Start <= at {
-			since = max(since, w.Felt().End+w.FsyncDelay)
+			since = max(since, w.EffectEnd())
 		}
 	}
 	return since

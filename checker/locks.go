@@ -28,8 +28,8 @@ type Locks struct {
 	Bound  time.Duration
 	Grace  time.Duration // 0: 3 s
 	Margin time.Duration // allowance after a cut for messages in flight; 0: 1 s
-	// Steady reports whether the links that a fault cuts stay cut for the fault's whole window. If Steady is nil, every
-	// fault is steady unless its form is "flapping".
+	// Steady reports whether the links that a fault cuts stay cut for the fault's whole window. If Steady is nil,
+	// [history.Window.Steady] decides for a fault that cuts links.
 	Steady  func(w history.Window) bool
 	AtLeast int // locks that a pass needs; 0: 20
 }
@@ -61,7 +61,7 @@ func (c Locks) Check(h *history.History) history.Result { return soften.Check(h,
 func (c Locks) check(h *history.History) history.Result {
 	c.Grace, c.Margin = or(c.Grace, 3*time.Second), or(c.Margin, time.Second)
 	if c.Steady == nil {
-		c.Steady = func(w history.Window) bool { return w.Form != "flapping" }
+		c.Steady = func(w history.Window) bool { return len(w.Cuts) == 0 || w.Steady() }
 	}
 	holdings := c.holdings(h)
 	if len(holdings) == 0 {

@@ -48,22 +48,19 @@ func (run *Run) checked() *history.History {
 	return soften.With(withFlapping(withoutClientFaults(h)), nil)
 }
 
-// flaps reports whether a partition with the given period heals at least once within its duration.
-func flaps(period, duration time.Duration) bool { return period > 0 && period/2 < duration }
-
-// withFlapping returns a history in which each partition that flaps has the form "flapping". Checks take the other
-// forms for cuts that last as long as their windows.
+// withFlapping returns a history in which each unsteady partition has the form "flapping". A check that selects
+// another form, such as "region", thus gets only cuts that last as long as their windows.
 func withFlapping(h *history.History) *history.History {
 	view := h
 	for i, w := range h.Windows {
-		if w.Kind != "partition" || !flaps(w.Every, w.End-w.Start) || w.Form == "flapping" {
+		if w.Kind != "partition" || w.Steady() || w.Form == history.Flapping {
 			continue
 		}
 		if view == h {
 			view = new(*h)
 			view.Windows = slices.Clone(h.Windows)
 		}
-		view.Windows[i].Form = "flapping"
+		view.Windows[i].Form = history.Flapping
 	}
 	return view
 }

@@ -260,7 +260,7 @@ func unexcusedElections(h *history.History, voters []string, failed int, from, t
 		return 0
 	}
 	for _, w := range h.Windows {
-		end := max(w.End, w.Surely().End+w.FsyncDelay) // End already includes a long delay
+		end := w.EffectEnd()
 		switch {
 		case w.Start > to || end < from || !hitsAny(w, voters):
 		case (judging.Degrades | judging.Reorders).Has(w.Kind):

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -111,7 +112,8 @@ func IsRegionCut(w history.Window) bool {
 
 // CutsRegion returns why a schedule cannot exercise guarantees about a cut-off region, or "" if it may.
 func CutsRegion(s nemesis.Schedule) (why string) {
-	if slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Is("partition:region") && !flaps(f.Every, f.For) }) {
+	cuts := func(f nemesis.Fault) bool { return f.Is("partition:region") && judging.Planned(f).Steady() }
+	if slices.ContainsFunc(s, cuts) {
 		return ""
 	}
 	return "no fault of this run cuts off a region"

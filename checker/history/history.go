@@ -137,12 +137,24 @@ type Window struct {
 	Permanent []string `json:"permanent,omitempty"`
 }
 
+// Flapping is the form of a partition that is not [Window.Steady].
+const Flapping = "flapping"
+
 // Felt returns the window, extended to the time in which a finished or abandoned membership change may still have an effect.
 func (w Window) Felt() Window {
 	if w.Undone > 0 {
 		w.Took, w.End = true, w.Undone
 	}
 	return w
+}
+
+// EffectEnd returns when the fault last affected its nodes. That is after End if a membership change was undone late, or if
+// an fsync outlasted the heal. End may already include that fsync, so its delay counts from the heal.
+func (w Window) EffectEnd() time.Duration { return max(w.Felt().End, w.Surely().End+w.FsyncDelay) }
+
+// Steady reports whether the fault stayed on for its whole window. A periodic fault is switched off after half a period.
+func (w Window) Steady() bool {
+	return w.Form != Flapping && (w.Every == 0 || w.End-w.Start <= w.Every/2)
 }
 
 // Surely returns the part of the window in which the fault was definitely active: it excludes the time spent injecting

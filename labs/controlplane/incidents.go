@@ -47,7 +47,7 @@ func (f *facts) outages() (all []outage) {
 // arrive whenever the network is briefly restored.
 func (f *facts) downsOnly(w history.Window) string {
 	one := len(w.Nodes) == 1 && isMachine(w.Nodes[0])
-	if one && w.Took && w.Form != "flapping" && labs.OneDown(len(f.h.Members), []history.Window{w}) {
+	if one && w.Took && w.Steady() && labs.OneDown(len(f.h.Members), []history.Window{w}) {
 		return w.Nodes[0]
 	}
 	return ""
@@ -57,7 +57,7 @@ func (f *facts) downsOnly(w history.Window) string {
 func downsMachine(d time.Duration) func(nemesis.Schedule) string {
 	return labs.Lacks("no fault of this run keeps a single machine down for "+judging.Limit(d), func(f nemesis.Fault) bool {
 		machine := len(f.Nodes) == 1 && isMachine(string(f.Nodes[0])) || strings.HasPrefix(f.Role, busiest)
-		downs := f.Kind == "partition" && f.Form != "flapping" || labs.DownsOne(nemesis.Schedule{f}) == ""
+		downs := f.Kind == "partition" && judging.Planned(f).Steady() || labs.DownsOne(nemesis.Schedule{f}) == ""
 		return downs && f.For >= d && (machine || f.Step != nil) // a step chooses its node later
 	})
 }

@@ -97,12 +97,11 @@ func (b flushBound) limit(h *history.History, crash time.Duration) time.Duration
 // fsyncDelay returns the sum of the delays of the slow disks that may have held up an fsync between from and to.
 func fsyncDelay(h *history.History, from, to time.Duration) (sum time.Duration) {
 	for _, w := range h.Windows {
-		delay := w.FsyncDelay
-		if delay == 0 && w.Kind == "disk" && w.Form == string(nodes.SlowFsync) {
-			delay = w.End - w.Start // the run did not record the delay
+		if w.FsyncDelay == 0 && w.Kind == "disk" && w.Form == string(nodes.SlowFsync) {
+			w.FsyncDelay = w.End - w.Start // the run did not record the delay
 		}
-		if w.Took && w.Start < to && from < w.End+delay { // an fsync that has started outlasts the fault
-			sum += delay
+		if w.Took && w.Start < to && from < w.EffectEnd() {
+			sum += w.FsyncDelay
 		}
 	}
 	return sum

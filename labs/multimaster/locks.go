@@ -67,7 +67,7 @@ func (j *judge) locks(h *history.History) (result history.Result) {
 		groups[r] = g
 	}
 	// During a rolling upgrade, leaders change all the time.
-	steady := func(w history.Window) bool { return w.Form != "flapping" && w.Kind != "upgrade" }
+	steady := func(w history.Window) bool { return (len(w.Cuts) == 0 || w.Steady()) && w.Kind != "upgrade" }
 	check := checker.Locks{Groups: groups, Bound: j.lock, Grace: j.failover, Steady: steady, View: func(e *history.Event) (checker.Lock, bool) {
 		switch b := e.Event.(type) {
 		case mm.Locked:

@@ -6,7 +6,13 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/nemesis"
 )
+
+// Planned returns the kind, the form and the times of the window that a fault has if it is injected as scheduled.
+func Planned(f nemesis.Fault) history.Window {
+	return history.Window{Kind: f.Kind, Form: f.Form, Start: f.At, End: f.At + f.For, Every: f.Every}
+}
 
 // NodeDown reports whether an active fault keeps a node down, frozen or cut off. It serves as [checker.Availability.During].
 func NodeDown(f checker.Faults) bool {

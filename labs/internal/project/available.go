@@ -47,7 +47,7 @@ func (s Stage) available() labs.Guarantee {
 			"and that node can reach a majority of each replica group that the request needs.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
 		Exercised: labs.Lacks("no crash or steady partition of this run lasts at least "+judging.Limit(shortestOutage),
-			func(f nemesis.Fault) bool { return isSteady(f.Kind, f.Form) && f.For >= shortestOutage }),
+			func(f nemesis.Fault) bool { return !isUnsteady(judging.Planned(f)) && f.For >= shortestOutage }),
 		Checker: derived.Checker{From: a, Func: func(h *history.History) history.Result {
 			a, needs := a, s.Available
 			if needs == nil {
@@ -72,12 +72,10 @@ func (s Stage) available() labs.Guarantee {
 	}
 }
 
-// isSteady reports whether a fault only keeps nodes down or links cut, and does so for its whole duration.
-func isSteady(kind, form string) bool {
-	return slices.Contains([]string{"partition", "kill", "pause", "power-loss"}, kind) && form != "flapping"
+// isUnsteady reports whether a fault does anything else than keep nodes down or links cut for its whole duration.
+func isUnsteady(w history.Window) bool {
+	return !w.Steady() || !slices.Contains([]string{"partition", "kill", "pause", "power-loss"}, w.Kind)
 }
-
-func isUnsteady(w history.Window) bool { return !isSteady(w.Kind, w.Form) }
 
 // ClientIsCutOff reports whether a fault cuts a link between the client of an operation and its node.
 func ClientIsCutOff(f checker.Faults, op *history.Op) bool {

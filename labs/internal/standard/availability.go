@@ -154,7 +154,7 @@ func OneNodeDown(t nodes.Topology, r Requests) Outage {
 			return "", labs.OneDown(len(t.Members), labs.Harmful(f.All()))
 		},
 		Unless: []FaultRule{{noFlapping, func(_ *history.History, f checker.Faults) bool {
-			return slices.ContainsFunc(labs.Harmful(f.All()), func(w history.Window) bool { return w.Form == "flapping" })
+			return slices.ContainsFunc(labs.Harmful(f.All()), func(w history.Window) bool { return !w.Steady() })
 		}}},
 	}
 }

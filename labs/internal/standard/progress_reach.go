@@ -87,9 +87,9 @@ func (p Progress) reachability(h *history.History, maxLoss int) Reachability {
 	return r
 }
 
-// effectEnd returns the time until which a fault affects its nodes. A node that lost data must rejoin its groups.
+// effectEnd returns the time until which a fault affects its nodes or links. A node that lost data must rejoin its groups.
 func (p Progress) effectEnd(w history.Window) time.Duration {
-	end := max(w.Felt().End, max(w.Surely().End, w.Start+1)+w.FsyncDelay+w.LinkDelay)
+	end := max(w.EffectEnd(), max(w.Surely().End, w.Start+1)+w.LinkDelay)
 	if w.Kind == "wipe" || w.Kind == "disk" && nodes.DamageForm(w.Form).Stored() {
 		end += max(0, judging.Recovery-p.Settle)
 	}
@@ -113,7 +113,7 @@ func (p Progress) apply(w history.Window, e *epoch, members []history.Member, ma
 		setNodes(p.Impairs(w), unreliable)
 	}
 	full := unusable
-	if w.Every > 0 || w.Form == "flapping" {
+	if !w.Steady() {
 		full = unreliable
 	}
 	switch w.Kind {

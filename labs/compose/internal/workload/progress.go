@@ -160,7 +160,7 @@ func (m majorityPeriod) unsteady(w history.Window) bool {
 	if sure := w.Surely(); m.from < sure.Start || sure.End < m.to {
 		return true
 	}
-	return w.Form == "flapping" || !slices.Contains([]string{"kill", "power-loss", "pause", "partition"}, w.Kind)
+	return !w.Steady() || !slices.Contains([]string{"kill", "power-loss", "pause", "partition"}, w.Kind)
 }
 
 // knownUntil returns the time from which a node without an active fault may be unable to vote: the node may have exited

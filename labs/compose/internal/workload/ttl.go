@@ -154,7 +154,7 @@ func ttlGuarantees(s settings) []labs.Guarantee {
 			if s.Consistency == bestEffort {
 				c.Excused = func(from, to time.Duration) bool {
 					return soften.Disturbed(h, from, to) || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-						return w.Start <= to && from <= w.Felt().End+w.FsyncDelay+faultAftermath
+						return w.Start <= to && from <= w.EffectEnd()+faultAftermath
 					})
 				}
 			}
