@@ -160,7 +160,8 @@ type Lab struct {
 	// is "all" or "swarm". Set it once the lab's checks derive their bounds from those parameters.
 	RandomKnobs bool
 	// Retuning names the knobs that a fault may change during a run; see nemesis.Fault.Set. Workload, Guarantees and Audits
-	// then get a topology with the weakest of each knob's values. Only the built-in designs can set it.
+	// then get a topology with the weakest of each knob's values. It also has the design's rules for the random values of
+	// knobs. Only the built-in designs can set it.
 	Retuning retune.Rules
 
 	// Untested, if not nil, returns the reason why a completed run missed the behavior that its faults were meant to

@@ -38,12 +38,6 @@ const defaultShare = 3
 // usualRequestsShare such seeds.
 const usualRequestsShare = 3
 
-// The names of the designs' knobs whose random values follow their own rules.
-const (
-	shardRecordsKnob = "shard-records"
-	quotaKnob        = "quota-bytes"
-)
-
 // Tuned returns a copy of o with the run's knob values fixed: Settings lists them all, and Knobs is KnobsDefault. The
 // values then stay the same if the seed or the faults change.
 func (o Options) Tuned(lab Lab) Options {
@@ -61,13 +55,11 @@ func (o Options) Tuned(lab Lab) Options {
 			if ofRequests && usualRequests {
 				continue
 			}
-			// The data of a run is so small that only a tiny value divides a transfer or fills a shard.
-			tiny := small && !ofRequests || k == replicated.TransferBytes || k.Name == shardRecordsKnob
+			// The data of a run is so small that only a tiny value divides a transfer.
+			tiny := small && !ofRequests || k == replicated.TransferBytes || slices.Contains(lab.Retuning.Tiny, k.Name)
 			// Each knob has its own generator, so a new knob does not change the values of the others.
 			v := pickValue(generator(o.Seed, "knob "+k.Name), k, tiny)
-			if k.Name == quotaKnob {
-				v = max(v, min(k.Max, resolved.leastQuota()))
-			}
+			v = lab.Retuning.Raise(k, v, int64(resolved.Rate)*int64(resolved.Time.Seconds()))
 			if v != k.Default {
 				values[k.Name] = k.Format(v)
 			}
@@ -82,12 +74,6 @@ func (o Options) Tuned(lab Lab) Options {
 	maps.Copy(values, o.Settings.Map())
 	o.Settings, o.Knobs = knobSettings(values), KnobsDefault
 	return o
-}
-
-// leastQuota returns a quota, in bytes, that holds the state which a run creates and no request can free.
-func (o Options) leastQuota() int64 {
-	const bytesPerRequest = 50
-	return bytesPerRequest * int64(o.Rate) * int64(o.Time.Seconds())
 }
 
 // Knobs returns the knobs that were set in the run, as "name=value" in the order of names. The others had their defaults.

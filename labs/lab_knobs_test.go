@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/retune"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nemesis"
@@ -191,6 +192,7 @@ func TestARandomQuotaGrowsWithTheLoad(t *testing.T) {
 	lab := tunable()
 	quota := nodes.IntKnob("quota-bytes", 1e9, 1000, 2e9, "")
 	lab.System.Knobs = []nodes.Knob{quota}
+	lab.Retuning.Floors = []retune.Floor{{Knob: quota.Name, PerRequest: 50}}
 	least := func(length time.Duration) int64 {
 		found := quota.Max
 		for seed := range uint64(50) {

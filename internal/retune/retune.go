@@ -1,4 +1,4 @@
-// Package retune supports restarts with other values of a system's knobs.
+// Package retune holds a design's rules for the values of its knobs: at the start of a run, and after a restart.
 package retune
 
 import (
@@ -12,16 +12,41 @@ import (
 	"faultlab/nodes"
 )
 
-// Rules names the knobs that may change during a run, by the value that gives the weakest bounds. A knob from which no
-// bound is derived may be in either list. A knob with bounds on both sides, such as a period that is both a minimum and a
-// maximum, has no weakest value and must be in neither.
+// Rules says which values a run gives a design's knobs.
 type Rules struct {
+	// Highest and Lowest name the knobs that may change during a run, by the value that gives the weakest bounds. A knob
+	// from which no bound is derived may be in either list. A knob with bounds on both sides, such as a period that is both
+	// a minimum and a maximum, has no weakest value and must be in neither.
 	Highest, Lowest []string
+
+	// Tiny names the limits that the data of a run reaches only near their minimum. Most of their random values are there.
+	Tiny []string
+	// Floors raise the random values of knobs that must grow with the load.
+	Floors []Floor
+}
+
+// A Floor is the least random value of a knob, for each request of a run.
+type Floor struct {
+	Knob       string
+	PerRequest int64
 }
 
 // With returns the rules of both r and more.
 func (r Rules) With(more Rules) Rules {
-	return Rules{slices.Concat(r.Highest, more.Highest), slices.Concat(r.Lowest, more.Lowest)}
+	return Rules{
+		Highest: slices.Concat(r.Highest, more.Highest), Lowest: slices.Concat(r.Lowest, more.Lowest),
+		Tiny: slices.Concat(r.Tiny, more.Tiny), Floors: slices.Concat(r.Floors, more.Floors),
+	}
+}
+
+// Raise returns the random value v of knob k, raised to the knob's floor in a run with the given number of requests.
+func (r Rules) Raise(k nodes.Knob, v, requests int64) int64 {
+	for _, f := range r.Floors {
+		if f.Knob == k.Name {
+			v = max(v, min(k.Max, f.PerRequest*requests))
+		}
+	}
+	return v
 }
 
 // Knobs returns those of a system's knobs that may change.

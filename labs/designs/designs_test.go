@@ -1,10 +1,12 @@
 package designs_test
 
 import (
+	"slices"
 	"testing"
 
 	"faultlab/labs"
 	"faultlab/labs/designs"
+	"faultlab/nodes"
 )
 
 func guarantees(t *testing.T, lab labs.Lab) []labs.Guarantee {
@@ -65,6 +67,27 @@ func TestKnobsHaveDistinctNamesAndValidDefaults(t *testing.T) {
 				t.Errorf("%s: %+v: %v", lab.Name, k, err)
 			}
 			seen[k.Name] = true
+		}
+	}
+}
+
+// A shared rule may name a knob that only some of its designs have.
+func TestEachKnobRuleAppliesToAKnob(t *testing.T) {
+	applies := map[string]bool{}
+	for _, lab := range designs.Labs() {
+		rules := lab.Retuning
+		names := slices.Concat(rules.Highest, rules.Lowest, rules.Tiny)
+		for _, f := range rules.Floors {
+			names = append(names, f.Knob)
+		}
+		for _, name := range names {
+			named := func(k nodes.Knob) bool { return k.Name == name }
+			applies[name] = applies[name] || slices.ContainsFunc(lab.System.Knobs, named)
+		}
+	}
+	for name, found := range applies {
+		if !found {
+			t.Errorf("no design with a rule for %s has that knob", name)
 		}
 	}
 }

@@ -2,7 +2,7 @@ package judging
 
 import "faultlab/internal/retune"
 
-// Retuning returns the rules for the knobs that all designs share. It omits raft-heartbeat, which bounds the lag of replicas
+// Retuning returns the rules for the knobs that the main designs share. It omits raft-heartbeat, which bounds the lag of replicas
 // from one side and their traffic from the other, and gateway-retry, whose bounds depend on the design.
 func Retuning() retune.Rules {
 	return retune.Rules{
@@ -11,5 +11,6 @@ func Retuning() retune.Rules {
 			"raft-append-bytes", "raft-appends-in-flight", "raft-catch-up-entries", "raft-entries-in-flight", "raft-batch-requests",
 		},
 		Lowest: []string{"transfer-bytes"},
+		Floors: []retune.Floor{{Knob: "quota-bytes", PerRequest: 50}}, // for the state that no request can free
 	}
 }
