@@ -151,7 +151,7 @@ func (f *facts) diskOf(id string, at time.Duration) int {
 		// A restart restores the full capacity, and so does the end of an earlier resize.
 		for _, o := range f.h.Windows {
 			started := slices.Contains(o.Down, id)
-			ended := o.Form == resize && o.Nodes[0] == id && o.End < w.End
+			ended := o.Form == resize && slices.Contains(o.Nodes, id) && o.End < w.End
 			if (started || ended) && o.End > w.Start && o.Start < at {
 				return cdn.EdgeDisk
 			}
