@@ -111,7 +111,10 @@ func (j *judgment) check(g Guarantee) history.Result {
 		j.unfit = append(j.unfit, g.ID)
 	}
 	if panicked != "" && !result.Doubt && g.Tier != TierAdvisory {
-		text := fmt.Sprintf("the checker of %s %s cannot read the nodes' replies: %s", g.ID, g.Name, panicked)
+		text := fmt.Sprintf("the checker of %s %s has a bug, and panicked: %s", g.ID, g.Name, panicked)
+		if run.Options.thirdParty() {
+			text = fmt.Sprintf("the checker of %s %s cannot read the nodes' replies: %s", g.ID, g.Name, panicked)
+		}
 		j.object(objection{verdict: result.Verdict, text: text})
 	}
 	return result
@@ -164,9 +167,10 @@ func (run *Run) complete() {
 	run.voidIfDisputed()
 }
 
-// check runs the checker of a guarantee on h. A checker may panic on a malformed reply or event. Such a panic counts as
-// a failure of the nodes, and the second result is its text. For a run loaded from disk, whose files may have been
-// edited, the panic propagates, unless the same checker also panicked in the original run.
+// check runs the checker of a guarantee on h. A panic of the checker is a failure, and the second result is its text.
+// Third-party nodes get the blame, because they may send malformed replies. With the lab's own nodes, the checker gets
+// the blame. For a run loaded from disk, whose files may have been edited, the panic propagates, unless the same
+// checker also panicked in the original run.
 func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why string) {
 	defer func() {
 		if trusted := run.made || run.unfinished || run.Options.thirdParty(); !trusted && !slices.Contains(run.Unfit, g.ID) {
@@ -174,7 +178,11 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 		}
 		if what := recover(); what != nil {
 			why = strings.Join(strings.Fields(fmt.Sprint(what)), " ")
-			r = history.Refuted(nil, "the nodes sent a reply or event that the checker cannot read: %s", why).As("unreadable")
+			blame := "the checker has a bug, so the nodes were not judged"
+			if run.Options.thirdParty() {
+				blame = "the nodes sent a reply or event that the checker cannot read"
+			}
+			r = history.Refuted(nil, "%s: %s", blame, why).As("unreadable")
 		}
 	}()
 	r = run.confirmed(g, h)

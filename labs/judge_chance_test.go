@@ -95,7 +95,7 @@ func TestLateAdminOperationTakesEffectAndIsUndone(t *testing.T) {
 	}
 }
 
-func TestUnreadableRepliesAreBlamedOnNodes(t *testing.T) {
+func TestPanicWithOwnNodesIsBlamedOnTheChecker(t *testing.T) {
 	lab := Lab{Guarantees: func(nodes.Topology) []Guarantee {
 		return []Guarantee{guarantee(history.Pass), {ID: "X2", Name: "y", Checker: checker.Func(func(h *history.History) history.Result {
 			return history.Passed("%d", h.Ops[0].Out.(int))
@@ -107,8 +107,11 @@ func TestUnreadableRepliesAreBlamedOnNodes(t *testing.T) {
 	made, edited := fresh(), fresh()
 	made.made = true
 	made.Judge(lab)
-	if made.Verdict != history.Fail || made.Judged[0].Verdict != history.Pass || made.Judged[1].Verdict != history.Fail || !strings.Contains(made.Reason, "X2 y cannot read the nodes' replies: interface conversion") {
+	if made.Verdict != history.Fail || made.Judged[0].Verdict != history.Pass || made.Judged[1].Verdict != history.Fail || !strings.Contains(made.Reason, "X2 y has a bug, and panicked: interface conversion") {
 		t.Errorf("%s: %s", made.Verdict, made.Reason)
+	}
+	if reason := made.Judged[1].Reason; !strings.HasPrefix(reason, "the checker has a bug") {
+		t.Errorf("the reason of X2 does not blame the checker: %s", reason)
 	}
 	if err := edited.judgeLoaded(lab); err == nil || !errors.As(err, new(*Invalid)) {
 		t.Errorf("a folder that somebody changed: %v", err)

@@ -61,9 +61,17 @@ func tooBusy(run *labs.Run) bool {
 	return len(all)+len(run.Broken) > 0 && !otherDoubt
 }
 
+// violationsByNodes returns the violations of a run, without those that stand for a bug in a checker. Run.Reason names
+// such a checker.
+func violationsByNodes(run *labs.Run) []labs.Judged {
+	return slices.DeleteFunc(run.Violations(), func(j labs.Judged) bool {
+		return j.Verdict == history.Fail && slices.Contains(run.Unfit, j.ID) && !run.Traits().Foreign
+	})
+}
+
 // failureOf returns the failure of a single run.
 func failureOf(run *labs.Run) failure {
-	f, all := failure{subject: "The run", diagnostics: run.Diagnostics, busy: tooBusy(run)}, run.Violations()
+	f, all := failure{subject: "The run", diagnostics: run.Diagnostics, busy: tooBusy(run)}, violationsByNodes(run)
 	if run.Whole == history.Fail || run.Doubted() && run.Has("") {
 		f.whole, f.stack = run.Reason, stackOf(run)
 	}
@@ -241,8 +249,12 @@ func verdictReason(run *labs.Run, all bool) string {
 	if broke >= 0 {
 		clauses = append(clauses, fmt.Sprintf("node %s broke", run.Broken[broke].Node))
 	}
-	if violations := run.Violations(); len(violations) > 0 {
+	violations := violationsByNodes(run)
+	if len(violations) > 0 {
 		clauses = append(clauses, list(violations)+" violated")
+	}
+	if len(violations) < len(run.Violations()) {
+		clauses = append(clauses, "a checker has a bug")
 	}
 	if run.Doubted() && tooBusy(run) {
 		clauses = []string{"the machine was too busy to judge " + list(run.Violations())}

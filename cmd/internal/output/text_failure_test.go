@@ -98,3 +98,14 @@ func TestBusyMachineLeadsOnlyIfItMadeTheVerdictUnknown(t *testing.T) {
 		}
 	}
 }
+
+func TestPanicOfACheckerIsNoViolationByTheLabsOwnNodes(t *testing.T) {
+	for image, want := range map[string]string{"": "a checker has a bug", "theirs": "N5 bounded-store violated"} {
+		run := &labs.Run{History: &history.History{}, Verdict: history.Fail, Whole: history.Fail, Unfit: []string{"N5"}}
+		run.Options.Image = image
+		run.Judged = []labs.Judged{{Guarantee: labs.Guarantee{ID: "N5", Name: "bounded-store"}, Result: history.Refuted(nil, "")}}
+		if got := verdictReason(run, false); got != want {
+			t.Errorf("with the image %q: got %q, want %q", image, got, want)
+		}
+	}
+}
