@@ -170,9 +170,11 @@ func newTelemetry() telemetry {
 	return telemetry{map[nodes.ID]*heard{}, map[alarm]int{}}
 }
 
+// hear records a report. It discards the earlier readings of a machine that was silent, because the failure prediction
+// needs consecutive readings. Across a gap, two harmless bursts would look like wear, and so would a repaired machine.
 func (t *telemetry) hear(from nodes.ID, r Report, now int) {
 	h := t.reports[from]
-	if h == nil {
+	if h == nil || now-h.at > heardFor {
 		h = &heard{}
 		t.reports[from] = h
 	}

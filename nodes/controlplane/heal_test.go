@@ -37,3 +37,17 @@ func TestANewAlarmDoesNotInheritTheWaitOfAnExpiredOne(t *testing.T) {
 		t.Errorf("the controller blamed %v, want am2", causes)
 	}
 }
+
+func TestReadingsAcrossASilenceDoNotPredictAFailure(t *testing.T) {
+	for gap, want := range map[int]string{heardFor: worn, heardFor + 1: ""} {
+		layout := NewLayout(yard())
+		s, c := newState("", "A", layout), newController("", nil, layout, "A")
+		for _, ticks := range []int{decideEach, decideEach, gap, decideEach} {
+			c.ticks += ticks
+			c.hear("am1", Report{Errors: burstLeast + burstMore/2}, c.ticks)
+		}
+		if got := c.ails(s, "am1"); got != want {
+			t.Errorf("two bursts with %d ticks between them: got the symptom %q, want %q", gap, got, want)
+		}
+	}
+}
