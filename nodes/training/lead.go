@@ -13,6 +13,10 @@ const (
 	silent    = 20 // ticks of 50 ms without a heartbeat after which a worker counts as failed
 	tellsEach = 10 // ticks between two Wholes messages to the stores
 	ahead     = 4  // steps from a Save to its checkpoint, so that all workers learn of it in time
+
+	// unevenFor is the number of ticks after which the leader prefers the workers that reach two stores. The workers
+	// report the failure or the return of the stores up to two heartbeats apart, which must not start a generation.
+	unevenFor = 12
 )
 
 // A leader holds the logic that runs only on the coordinators' Raft leader. It tracks which workers are alive and can
@@ -20,9 +24,10 @@ const (
 type leader struct {
 	s       *state
 	l       *replicated.Lead
-	t       nodes.Topology
 	workers []nodes.ID
+	stores  []nodes.ID
 	ticks   int
+	uneven  int              // consecutive ticks in which enough workers could save a checkpoint, but not all
 	heard   map[nodes.ID]int // the tick of each worker's last heartbeat
 	said    map[nodes.ID]Beat
 	beats   serial.Filter[nodes.ID] // a late duplicate of a beat must not revive a worker
@@ -41,7 +46,8 @@ type plan struct {
 // Lead returns the leader-only logic. Package replicated calls it when this member starts to lead.
 func (s *state) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 	d := &leader{
-		s: s, l: l, t: env.Topology(), workers: Workers(env.Topology()), heard: map[nodes.ID]int{}, said: map[nodes.ID]Beat{}, plan: newPlan(s.Generation),
+		s: s, l: l, workers: Workers(env.Topology()), stores: PerRack(env.Topology(), 1),
+		heard: map[nodes.ID]int{}, said: map[nodes.ID]Beat{}, plan: newPlan(s.Generation),
 	}
 	for _, id := range d.workers { // announce the new leader, or the workers would find it too late
 		env.Send(id, replicated.Relayed{Group: Coordinators, Leader: env.ID()})
@@ -160,6 +166,10 @@ func (d *leader) Applied(env nodes.Env) {
 // Tick starts a new generation if one is needed, and periodically notifies the stores of the complete checkpoints.
 func (d *leader) Tick(env nodes.Env) {
 	d.ticks++
+	d.uneven++
+	if !slices.ContainsFunc(d.live(), d.cannotSave) || len(d.connected(d.savers())) < Fewest {
+		d.uneven = 0
+	}
 	d.look(env, false)
 	if d.ticks%tellsEach == 0 {
 		d.tell(env)
@@ -198,14 +208,42 @@ func (d *leader) look(env nodes.Env, saved bool) {
 	d.l.Propose(env, replicated.Asker{}, f)
 }
 
-// there returns a set of live workers that can all reach each other. It prefers the workers of the current generation,
-// and adds each idle worker that can reach all those chosen so far.
-func (d *leader) there() (all []nodes.ID) {
-	var idle, busy []nodes.ID
-	for _, id := range d.workers {
-		if at, ever := d.heard[id]; !ever || d.ticks-at > silent {
-			continue
+// there returns the workers that may take part in a generation. It leaves out the workers that cannot save a
+// checkpoint, provided that enough others can. Otherwise training continues without checkpoints.
+func (d *leader) there() []nodes.ID {
+	if d.uneven > unevenFor {
+		return d.connected(d.savers())
+	}
+	return d.connected(d.live())
+}
+
+// live returns the workers whose heartbeats arrive.
+func (d *leader) live() []nodes.ID {
+	return slices.DeleteFunc(slices.Clone(d.workers), func(id nodes.ID) bool {
+		at, ever := d.heard[id]
+		return !ever || d.ticks-at > silent
+	})
+}
+
+// savers returns the live workers that reach two stores.
+func (d *leader) savers() []nodes.ID { return slices.DeleteFunc(d.live(), d.cannotSave) }
+
+// cannotSave reports whether a worker reaches fewer than two stores.
+func (d *leader) cannotSave(worker nodes.ID) bool {
+	reached := 0
+	for _, id := range d.stores {
+		if !slices.Contains(d.said[worker].Deaf, id) {
+			reached++
 		}
+	}
+	return reached < 2
+}
+
+// connected returns a subset of the given workers that can all reach each other. It prefers the workers of the current
+// generation, and adds each idle worker that can reach all those chosen so far.
+func (d *leader) connected(workers []nodes.ID) []nodes.ID {
+	var idle, busy []nodes.ID
+	for _, id := range workers {
 		if slices.Contains(d.s.Hosts, id) {
 			busy = append(busy, id)
 		} else {
@@ -230,7 +268,7 @@ func (d *leader) tell(env nodes.Env) {
 			all = append(all, Checkpoint{name(i + 1), j.Saved, j.Sums})
 		}
 	}
-	for _, id := range PerRack(d.t, 1) {
+	for _, id := range d.stores {
 		env.Send(id, Wholes{all})
 	}
 }

@@ -99,7 +99,7 @@ type (
 		Generation int        `json:"generation"`
 		Step       int        `json:"step"`
 		Loss       float64    `json:"loss,omitempty"`
-		Deaf       []nodes.ID `json:"deaf,omitempty"` // the workers from which this one gets no messages
+		Deaf       []nodes.ID `json:"deaf,omitempty"` // the workers and stores from which this worker gets no messages
 		Saved      []Stored   `json:"saved,omitempty"`
 		Serial     uint64     `json:"serial,omitempty"` // a sequence number, for dropping outdated heartbeats
 	}
@@ -115,6 +115,7 @@ type (
 		Extra      int        `json:"extra,omitempty"` // the step of an additional checkpoint that Save has requested
 	}
 	// Ping is a heartbeat between workers. It also acknowledges every Piece message with a sequence number <= Got.
+	// A store answers a worker's Ping with an empty one.
 	Ping struct {
 		Generation int    `json:"generation"`
 		Got        uint64 `json:"got"`

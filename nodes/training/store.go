@@ -128,6 +128,8 @@ func (s *store) Receive(env nodes.Env, m nodes.Message) {
 		}
 	case Wholes:
 		s.told(env, b.Jobs)
+	case Ping:
+		env.Send(m.From, Ping{})
 	}
 }
 

@@ -19,7 +19,7 @@ const (
 type worker struct {
 	bug     string
 	n       *replicated.Node
-	peers   []nodes.ID
+	peers   []nodes.ID // the other workers, and the stores
 	links   map[nodes.ID]*link
 	beats   int // the heartbeat intervals since the worker started, which serve as its clock
 	led     int // the beat of the last reply from the leader, or of the last timeout
@@ -48,7 +48,7 @@ type round struct {
 // in memory. The optimizer's moments are on disk, but are useless without the weights.
 func (w *worker) Start(env nodes.Env) {
 	w.links, w.life, w.stores = map[nodes.ID]*link{}, env.Rand().Uint64()>>16, PerRack(env.Topology(), 1)
-	for _, id := range Workers(env.Topology()) {
+	for _, id := range append(Workers(env.Topology()), w.stores...) {
 		if id != env.ID() {
 			w.peers = append(w.peers, id)
 			w.links[id] = &link{}
@@ -121,7 +121,7 @@ func (w *worker) rank(number int) *rank {
 	return nil
 }
 
-// beat sends heartbeats to the other workers and to the leader. It also requests any missing checkpoint chunks again.
+// beat sends heartbeats to the peers and to the leader. It also requests any missing checkpoint chunks again.
 func (w *worker) beat(env nodes.Env) {
 	w.beats++
 	for _, id := range w.peers {
