@@ -2,6 +2,7 @@
 #
 # make test-builds         the tests that compile programs, grade submissions or start a browser
 # make test-designs        all designs under every fault, with their known bugs and probes
+# make test-fresh-seeds    500 seeds of all faults for each of the eleven smaller designs; RUN=cdn for one design
 # make test-requests       unusual requests for all designs; TIME=2m adds fresh seeds, PKG=./labs/queue chooses a design
 # make regress             the regression files of the designs' fixed bugs
 # make lint-python         mypy and flake8 on the Python client helper, labs/examples and the course
@@ -42,7 +43,7 @@
 .PHONY: test-requests regress lint-python test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 \
 	test-named-faults test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record \
 	test-regressions test-projects test-glomers test-sweeps test-bugbench test-toolchains test-cross test-track-record \
-	test-docker-main test-builds-brief test-manual-brief test-race-brief test-rest cpu-times bench bench-bugs mutants cross
+	test-fresh-seeds test-docker-main test-builds-brief test-manual-brief test-race-brief test-rest cpu-times bench bench-bugs mutants cross
 
 BENCH = .
 # LONG runs the tests of .ci/long, which may get only the CPU time that other suites leave.
@@ -83,6 +84,9 @@ test-builds-brief:
 test-designs:
 	$(LONG) $(DESIGNS) $(MAIN) -reached $(if $(LAB_ROTATION),600,60)
 	LAB_PLAYGROUND=1 $(LONG) ./labs/serve -run 'EveryKnownBug|EveryPhase|EveryRequest'
+
+test-fresh-seeds:
+	LAB_FRESH_SEEDS=1 $(LONG) -run '^TestSmallerDesignsPassFreshSeeds$$/$(RUN)' ./labs/designs
 
 # requests_test.go has a design's fuzz target or its tests of single requests.
 REQUESTS = FuzzRequests $(shell sed -nE 's/^func (Test[A-Za-z0-9]*).*/\1/p' $(DESIGNS:=/requests_test.go))
