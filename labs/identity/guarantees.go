@@ -44,10 +44,12 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			"Reusing a spent token ends the session, but retrying a refresh does not.", oneLiveRefresh),
 		claim("I3", "no-forgery", "Forged credentials are rejected. Access requires an unexpired token "+
 			"for that user, organisation and scope. Only the intended client can redeem an authorization code, "+
-			"within "+judging.Limit(codeLives)+".", noForgery),
-		byDates(claim("I4", "silent-rotation", "An unexpired token of a live session is never rejected, even while keys are rotated.", silentRotation)),
+			"within "+judging.Limit(codeLives)+". A published key never changes.", noForgery),
+		byDates(claim("I4", "silent-rotation", "An unexpired token of a live session is never rejected, even while keys "+
+			"are rotated. The published keys verify it.", silentRotation)),
 		byDates(claim("I5", "revoked-means-out", fmt.Sprintf("After a session's revocation is acknowledged, "+
-			"the session gets no new tokens. Servers reject its existing tokens within %s, or within %s during a fault.",
+			"the session gets no new tokens, and is published as ended. "+
+			"Servers reject its existing tokens within %s, or within %s during a fault.",
 			judging.Limit(revokedSoon), judging.Limit(revokedSurely)), revokedMeansOut)),
 		claim("I6", "rights-shrink", "A token exchange never grants a scope that the original token lacked. "+
 			"The new token lists, in order, every client that acts on behalf of the user.", rightsShrink),
@@ -165,6 +167,9 @@ func (f *facts) issuedAfter(id string, after time.Duration) int {
 // noForgery checks I3: no forged, expired or misdirected token is accepted, and no authorization code is redeemed late
 // or by another client.
 func noForgery(f *facts) history.Result {
+	if r := keysAreGenuine(f); r.Verdict == history.Fail {
+		return r
+	}
 	tried := map[string]int{}
 	granted, misused := 0, 0
 	for i := range f.h.Ops {
@@ -265,6 +270,9 @@ func (f *facts) kind(op *history.Op, token, org string) string {
 }
 
 func silentRotation(f *facts) history.Result {
+	if r := keysAdmitValidTokens(f); r.Verdict == history.Fail {
+		return r
+	}
 	replaced, over := f.replacedKeys(), 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
@@ -318,9 +326,9 @@ func (f *facts) replacedKeys() map[string]time.Duration {
 	return replaced
 }
 
-func revokedMeansOut(f *facts) history.Result {
-	over := map[string]end{} // by session, the revocation that was acknowledged first
-	out := map[string]end{}  // by user, the first acknowledged Disable
+// revocations returns, by session, the revocation that was acknowledged first.
+func (f *facts) revocations() map[string]end {
+	over := map[string]end{}
 	for id, s := range f.sessions {
 		for _, x := range s.ends {
 			if was, known := over[id]; x.revokes && x.done < endless && (!known || x.done < was.done) {
@@ -328,7 +336,16 @@ func revokedMeansOut(f *facts) history.Result {
 			}
 		}
 	}
-	used := map[int]bool{} // revocations whose tokens were presented afterwards
+	return over
+}
+
+func revokedMeansOut(f *facts) history.Result {
+	if r := keysListRevoked(f); r.Verdict == history.Fail {
+		return r
+	}
+	over := f.revocations()
+	out := map[string]end{} // by user, the first acknowledged Disable
+	used := map[int]bool{}  // revocations whose tokens were presented afterwards
 	polled := judging.FaultFree{Of: judging.Harmful | judging.Reorders, Grace: judging.Failover(f.t) + revokedSoon}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
