@@ -35,8 +35,19 @@ func (j *judge) fits(h *history.History) history.Result {
 		if delete(listed, in.Home); out.More {
 			listed[in.Home] = i
 		}
+		if out.More && !deliveredAfter(h, in.Home, out.Names[len(out.Names)-1]) {
+			return refute(h, []int{i}, "announced more effects of keyspace %s, but no later name was delivered", in.Home)
+		}
 	}
 	return judging.Enough(history.Passed("all %d replies matched their requests", answers), answers, 50, "requests were answered")
+}
+
+// deliveredAfter reports whether a client sent a name to a keyspace's sink that sorts after the given one.
+func deliveredAfter(h *history.History, home, last string) bool {
+	return slices.ContainsFunc(h.Ops, func(op history.Op) bool {
+		in, _ := op.In.(q.Deliver)
+		return in.Home == home && slices.ContainsFunc(in.Names, func(name string) bool { return name > last })
+	})
 }
 
 // misfit describes how a reply contradicts its request, or returns "".

@@ -50,7 +50,8 @@ func (j *judge) replyChecks() []labs.Guarantee {
 		}, {
 			ID: "Q16", Name: "refused-with-cause", Since: 1, WholeRun: true, // a later reply may show the generation
 			Statement: "A send is rejected only if its producer has already used a higher sequence number. A poll is " +
-				"rejected only if its consumer group has a newer generation.",
+				"rejected only if its consumer group has a newer generation. A built-in node rejects a valid admin " +
+				"request only for a documented cause.",
 			Checker: checker.Func(j.caused),
 		}, {
 			ID: "Q18", Name: "answer-to-its-question", Since: 1,
@@ -109,8 +110,11 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 			Statement: "A planned failover to another region loses no acknowledged record if one node of the old region " +
 				"stays reachable, however far the new region is behind. If the new region has all records up to the " +
 				"previous failover, it continues the shards which that failover created. If a failover request " +
-				"gets done, the region serves the keyspace, and no acknowledged record was left out unless lossy is set.",
-			Checker: checker.All{checker.Func(j.planned), checker.Func(j.promotionsDone)},
+				"gets done, the region serves the keyspace, and no acknowledged record was left out unless lossy " +
+				"is set. The failovers, serving regions and mirrors that replies name are real.",
+			Checker: checker.All{
+				checker.Func(j.planned), checker.Func(j.promotionsDone), checker.Func(j.generationsAreTrue),
+			},
 		}, {
 			ID: "Q35", Name: "sends-stay-whole", Since: 4,
 			Statement: "The records of one send stay together: neither a shard's mirror nor a shard truncated by a " +
@@ -173,8 +177,9 @@ func (j *judge) shardChecks() []labs.Guarantee {
 		}, {
 			ID: "Q39", Name: "seals-agree", Inside: true,
 			Statement: "In a split or merge, all replicas end the old shard at the same offset and agree on the new " +
-				"shards. No new shard is served before the old shards have ended.",
-			Checker: checker.Func(j.sealsAgree),
+				"shards. No new shard is served before the old shards have ended. Replies give the true end, seal, " +
+				"parents and Raft group of a shard. They overstate neither a committed offset nor a record's age.",
+			Checker: checker.All{checker.Func(j.sealsAgree), checker.Func(j.endsAreTrue), checker.Func(j.lineageIsTrue)},
 		},
 	}
 }

@@ -244,12 +244,7 @@ func (j *judge) opened(h *history.History) history.Result {
 	for _, i := range polls {
 		op := &h.Ops[i]
 		in := op.In.(q.Poll)
-		for ; len(commits) > 0 && commits[0].at <= op.Return; commits = commits[1:] {
-			if c := commits[0]; c.asked {
-				p := progress{c.group, c.Shard}
-				asked[p] = max(asked[p], c.Seq)
-			}
-		}
+		commits = noteCommits(asked, commits, op.Return)
 		for _, p := range parents[in.Shard] {
 			if done := asked[progress{in.Home + " " + in.Group, p.Shard}]; done < p.Seq {
 				return citing(refute(h, []int{i},

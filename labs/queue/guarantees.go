@@ -69,13 +69,14 @@ func (j *judge) safety() []labs.Guarantee {
 			},
 		}, {
 			ID: "Q6", Name: "no-phantom", Basic: true,
-			Statement: "Every record in the log was sent by a client before it was polled. A rejected send never " +
-				"appears in the log.",
+			Statement: "Every record in the log was sent by a client, with that key, before it was polled. A rejected " +
+				"send never appears in the log.",
 			Checker: checker.NonVacuous{
 				Checker: checker.All{
 					j.without(unexpired, "all %s were sent before they were polled", "polled, all sent first",
 						checker.AbortedRead, checker.PhantomRead, checker.FutureRead),
 					checker.Func(j.refusedAreAbsent),
+					checker.Func(j.keysAsSent),
 				},
 				Needs: []checker.Need{checker.Ops("refused sends", func(op *history.Op) bool {
 					return isSend(op) && op.Outcome == history.Failed

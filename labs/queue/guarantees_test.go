@@ -149,6 +149,37 @@ func TestEachGuaranteeHasPassingAndFailingHistory(t *testing.T) {
 			s.event("a1", q.Learnt{Home: "A", Generation: 1})
 			s.event("a1", q.Learnt{Home: "A", Generation: 1})
 		}},
+		{"Q26", "a failover that is recorded as lossless left a record out", history.Fail, func(s *story) {
+			s.h.Healed = time.Minute
+			s.send(first, 1, 1, 2)
+			s.promoted(1)
+			s.event("a1", q.Lossless{Home: "A", Generation: 1})
+		}},
+		{"Q26", "a failover left a record out, and is not recorded as lossless", history.Undetermined, func(s *story) {
+			s.h.Healed = time.Minute
+			s.send(first, 1, 1, 2)
+			s.promoted(1)
+		}},
+		{"Q39", "a shard grows after a reply has shown its seal", history.Fail, func(s *story) {
+			s.op("A", q.Read{Shard: first}, q.Records{Shard: first, Sealed: true})
+			s.send(first, 1, 1, 1)
+		}},
+		{"Q39", "a shard ends before an acknowledged offset", history.Fail, func(s *story) {
+			s.send(first, 1, 1, 1)
+			s.op("A", q.Read{Shard: first}, q.Records{Shard: first})
+		}},
+		{"Q39", "a mirror ends at a record that is sent later", history.Fail, func(s *story) {
+			s.op("B", q.Read{Shard: first, After: 1}, q.Records{Shard: first, End: 1, Copy: true})
+			s.send(first, 1, 1, 1)
+		}},
+		{"Q39", "a parent is open after its child was listed", history.Fail, func(s *story) {
+			shards := []q.State{{Shard: first}, {Shard: left, Parents: []q.Shard{first}}}
+			s.op("A", q.Describe{Home: "A"}, q.Described{Region: "A", Served: "A", Shards: shards})
+			s.op("A", q.Read{Shard: first}, q.Records{Shard: first})
+		}},
+		{"Q39", "a child has no parent", history.Fail, func(s *story) {
+			s.op("A", q.Describe{Home: "A"}, q.Described{Region: "A", Served: "A", Shards: []q.State{{Shard: left}}})
+		}},
 		{"Q41", "a mirror has no cursor", history.Fail, func(s *story) {
 			s.commit(plainGroup, first, 2)
 			s.copied(2)

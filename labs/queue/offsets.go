@@ -94,6 +94,48 @@ func (j *judge) agreement(h *history.History) history.Result {
 	return judging.Enough(r, again, 50, "offsets were observed twice")
 }
 
+// keysAsSent judges, for Q6, that each record in a reply has the key of a send of that record. A third-party node
+// may omit the key. The workload changes a key when it corrupts a mirror.
+func (j *judge) keysAsSent(h *history.History) history.Result {
+	f := j.facts(h)
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		report, _ := op.Out.(q.Reported)
+		lists := report.Tail
+		if out, ok := records(op); ok {
+			lists = []q.Tail{{Shard: out.Shard, Records: out.Records}}
+		}
+		for _, list := range lists {
+			for k, r := range list.Records {
+				var n *sent
+				if len(f.values[i]) > 0 {
+					n = f.of(f.values[i][k])
+				} else {
+					n = f.names[id{r.Producer, r.Number}]
+				}
+				if n == nil || h.Ops[n.op].In.(q.Send).Key == r.Key || r.Key == "" && len(h.Events) == 0 {
+					continue
+				}
+				if at := (place{list.Shard, r.Seq}); !f.wroteKey(at, r, op) {
+					return refute(h, []int{n.op, i}, "shows record %s at %s with key %q, but it was sent with key %q",
+						name(r.Producer, r.Number), at, r.Key, h.Ops[n.op].In.(q.Send).Key)
+				}
+			}
+		}
+	}
+	return history.Skipped("no record had a wrong key")
+}
+
+// wroteKey reports whether the workload can have given a record the key that op read.
+func (f *facts) wroteKey(at place, r q.Record, op *history.Op) bool {
+	flipped := func(c *flipped) bool { return at == place{c.Shard, c.Seq} && f.h.Ops[c.op].Call < op.Return }
+	return f.corrupted(op, at.shard) && slices.ContainsFunc(f.flips(), flipped) ||
+		slices.ContainsFunc(f.h.Ops, func(o history.Op) bool {
+			in, is := o.In.(q.Send)
+			return is && in.Producer == r.Producer && in.Key == r.Key && r.Number-in.Number < uint64(len(in.Values))
+		})
+}
+
 // dense judges Q3: a reply starts right after the requested offset, has no gaps, and is not empty if more records exist.
 func (j *judge) dense(h *history.History) history.Result {
 	shown := 0

@@ -75,10 +75,19 @@ func (j *judge) planned(h *history.History) history.Result {
 const lossySince = 7
 
 // promotionsDone judges, for Q26, the reply Done to a promotion. The region must have served the keyspace at some time during
-// the request. Without Lossy, the promotion that made it serve must have kept every acknowledged record.
+// the request. Without Lossy, the promotion that made it serve must have kept every acknowledged record. The same holds
+// for each promotion that the directory records as lossless, even if no client is still waiting for it.
 func (j *judge) promotionsDone(h *history.History) history.Result {
 	f := j.facts(h)
 	leftOut := f.leftOut()
+	for i := range h.Events {
+		if b, is := h.Events[i].Event.(q.Lossless); is {
+			if send, lost := leftOut[keyspaceGeneration{b.Home, b.Generation}]; lost {
+				return refute(h, []int{send}, "was left out by failover %d of keyspace %s, which node %s recorded as "+
+					"lossless at %s", b.Generation, b.Home, h.Events[i].Node, h.Events[i].At)
+			}
+		}
+	}
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		in, is := op.In.(q.Promote)
@@ -103,6 +112,54 @@ func (j *judge) promotionsDone(h *history.History) history.Result {
 		}
 	}
 	return history.Skipped("no reply to a failover request was wrong")
+}
+
+// generationsAreTrue judges, for Q26, the number of promotions and the serving region in replies. A description may
+// predate a promotion, because a region answers it alone. The directory confirms a report.
+func (j *judge) generationsAreTrue(h *history.History) history.Result {
+	f := j.facts(h)
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		var home string
+		var shown, least uint64
+		switch out := op.Out.(type) {
+		case q.Described:
+			home, shown = op.In.(q.Describe).Home, out.Generation
+			if region := f.servedIn(home, shown); region != "" && region != out.Served {
+				return refute(h, []int{i}, "shows that region %s serves keyspace %s after %s, but that is region %s",
+					out.Served, home, judging.Count(shown, "failover"), region)
+			}
+		case q.Records:
+			if _, reads := op.In.(q.Read); reads && !f.mayHold(op, out) {
+				return refute(h, []int{i}, "for shard %s got a reply with copy set to %t, which was never true of "+
+					"region %s", out.Shard, out.Copy, op.Region)
+			}
+			continue
+		case q.Reported:
+			home, shown = op.In.(q.Report).Home, out.Generation
+			if h.Edition >= lossySince {
+				least = f.generation(home, op.Call)
+			}
+		default:
+			continue
+		}
+		if most := f.generation(home, op.Return+gatewayWait); shown < least || shown > most { // an event may be late
+			return refute(h, []int{i}, "shows %s of keyspace %s, but there had been %d",
+				judging.Count(shown, "failover"), home, min(max(shown, least), most))
+		}
+	}
+	return history.Skipped("no reply had a wrong number of failovers")
+}
+
+// mayHold reports whether the region of a read had the role that its reply claims, in some generation since the shard's.
+func (f *facts) mayHold(read *history.Op, out q.Records) bool {
+	home := homeOf(out.Shard)
+	for g := generationOf(out.Shard); g <= f.generation(home, read.Return+gatewayWait); g++ {
+		if mirrors := f.servedIn(home, g) != read.Region; mirrors == out.Copy {
+			return true
+		}
+	}
+	return false
 }
 
 // A keyspaceGeneration names a keyspace after a number of promotions.

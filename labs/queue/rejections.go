@@ -7,7 +7,11 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
+	"faultlab/nodes"
 	q "faultlab/nodes/queue"
+	"faultlab/nodes/raftlog"
+	"faultlab/nodes/replicated"
 )
 
 // refusedAreAbsent judges, for Q6, that no refused send is in the log. A record of a tail may be resent after its refusal.
@@ -64,11 +68,50 @@ func (j *judge) caused(h *history.History) history.Result {
 				return refute(h, []int{i}, "under generation %d was refused (%s), but group %s never had a newer generation",
 					in.Generation, no.Why, in.Group)
 			}
+		default:
+			// A third-party node need not implement admin requests.
+			builtIn := len(h.Events) > 0 && op.ClientFault != nemesis.Manual
+			if builtIn && judging.Refused(op) && !isInvalid(in) && !j.mayRefuse(h, op) {
+				return refute(h, []int{i}, "is valid, but got the reply %s %+v", typeName(op.Out), op.Out)
+			}
 		}
 	}
 	return history.Passed("%s of a send or poll had a valid cause: an outdated sequence number or consumer generation",
 		judging.Count(refused, "refusal"))
 }
+
+// mayRefuse reports whether the history allows the refusal of a valid request, other than a send or a poll.
+func (j *judge) mayRefuse(h *history.History, op *history.Op) bool {
+	switch in := op.In.(type) {
+	case q.SnapshotNow, q.Effects:
+		return false
+	case q.Promote, q.PromoteNow, q.Describe, q.Reconcile:
+		return slices.ContainsFunc(h.Ops, func(o history.Op) bool {
+			_, removes := o.In.(q.RemoveRegion)
+			return removes && o.Call < op.Return
+		})
+	case q.Reload:
+		return !slices.ContainsFunc(j.groups, func(g replicated.Group) bool {
+			return g.Name == in.Group && slices.Contains(g.Voters, nodes.ID(op.Node))
+		})
+	case q.Lead: // a node that lost its disk leaves the voters for a while
+		return slices.ContainsFunc(h.Events, func(e history.Event) bool {
+			s, is := e.Event.(raftlog.Seats)
+			return is && s.Group == in.Group && !slices.Contains(s.Voters, in.Node)
+		})
+	case q.Split, q.Merge: // a generation has 999 epochs
+		return slices.ContainsFunc(j.facts(h).turns, func(e history.Event) bool {
+			b, is := e.Event.(q.Serves)
+			return is && b.Shard.Epoch%1000 == 999
+		})
+	case q.Report:
+		return len(j.facts(h).names) > longestReport
+	}
+	return true
+}
+
+// longestReport is the number of records beyond which a report must be requested in pages.
+const longestReport = 100_000
 
 type consumerGroup struct{ home, name string }
 

@@ -333,6 +333,13 @@ type Promoted struct {
 	Declared   []Cursor `json:"declared"` // every shard on the lineage, with its last offset
 }
 
+// Lossless is evidence: the directory has recorded that a promotion kept all acknowledged records. Requests for that
+// promotion get Done without Lossy.
+type Lossless struct {
+	Home       string `json:"home"`
+	Generation uint64 `json:"generation"`
+}
+
 // Learnt is evidence: from here on this node acknowledges nothing of a keyspace under an older generation.
 type Learnt struct {
 	Home       string `json:"home"`

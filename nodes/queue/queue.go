@@ -94,7 +94,7 @@ func System() nodes.System {
 			Taken{}, Elsewhere{}, Located{}, Frozen{}, Surveyed{}, TailHeld{}, Stands{}, Compared{}, Sums{}, Progressed{},
 			Pull{}, Pulled{}, Regimes{}, forwardedPromotion{}, tentativeRefusal{}, partsLogged{},
 			gauged{}, promotionPing{}, promotionPong{}, settled{},
-			Prefix{}, Serves{}, Sealed{}, Promoted{}, Learnt{}, Digest{},
+			Prefix{}, Serves{}, Sealed{}, Promoted{}, Lossless{}, Learnt{}, Digest{},
 		},
 		// These leaders expose their proposals, including a duplicate that the log then drops.
 		Duplicates: []string{ackBeforeQuorum, readPastApplied, copyUncommitted},
