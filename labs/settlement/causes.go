@@ -8,6 +8,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
 	s "faultlab/nodes/settlement"
 )
 
@@ -64,6 +65,14 @@ func (c *causes) explain(op *history.Op) bool {
 	case s.GetQuote: // an engine that is down replies that it has no quote, and rejects no request
 		_, refused := op.Out.(s.Refused)
 		return !refused && (c.recovering(op) || op.Return >= c.ailing)
+	case s.ConfirmExport:
+		return in.Size > c.sizeBefore(in.Shard, op.Call)
+	case s.SetRules:
+		return slices.ContainsFunc(c.h.Ops, func(o history.Op) bool {
+			other, _ := o.In.(s.SetRules)
+			redefines := other.Rules.Region == in.Rules.Region && other.Rules.Version == in.Rules.Version
+			return redefines && !sameRules(other.Rules, in.Rules) || o.ClientFault == nemesis.Manual
+		})
 	case s.Flip:
 		return c.nothingToFlip(op, in)
 	}

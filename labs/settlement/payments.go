@@ -124,7 +124,7 @@ func (j *judge) exchanged(f *facts) history.Result {
 	if r, bad := f.against(ledger.Exchange); bad {
 		return r
 	}
-	if r, bad := f.quoteUsedLate(); bad {
+	if r, bad := f.first((*facts).quoteUsedLate, j.unsignedQuote); bad {
 		return r
 	}
 	n := f.posted((*ledger.Payment).Exchanges)
@@ -133,6 +133,16 @@ func (j *judge) exchanged(f *facts) history.Result {
 		Summarized("%d exchanges match their quotes", n)
 	r = judging.Enough(r, n, 20, "currency exchanges were posted")
 	return judging.Enough(r, residues, 5, "currency exchanges left a rounding residue")
+}
+
+// unsignedQuote finds a quote that a client got and cannot use, because its signature does not verify.
+func (j *judge) unsignedQuote(f *facts) (r history.Result, bad bool) {
+	for i := range f.h.Ops {
+		if quote, is := f.h.Ops[i].Out.(s.Quote); is && !quoteOf(&quote).Signed(j.engine) {
+			return byClient(&f.h.Ops[i], "got quote %s, which is not signed by the FX engine", quote.ID), true
+		}
+	}
+	return r, false
 }
 
 // windowed judges L11.

@@ -181,9 +181,16 @@ func (j *judge) regulated(f *facts) history.Result {
 	return judging.Enough(r, denied, 1, "payments were denied by published rules")
 }
 
-// rulesAsSent finds logged rules that no operator sent, and a version that does not follow the shard's previous one.
+// rulesAsSent finds rules in a reply or a log that no operator sent, and a version that does not follow the shard's
+// previous one.
 func (j *judge) rulesAsSent(f *facts) (r history.Result, bad bool) {
 	all := f.regulation()
+	for _, ack := range all.acks {
+		if got := ack.Out.(s.Rules); !sameRules(got, all.sent[rulesVersion{got.Region, got.Version}]) {
+			return byClient(ack, "got rules that no operator sent as version %d of region %s",
+				got.Version, got.Region), true
+		}
+	}
 	for _, shard := range f.book.Shards {
 		for _, region := range j.layout.regions {
 			last := uint64(0)

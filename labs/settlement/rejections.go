@@ -22,7 +22,7 @@ func (j *judge) answersFit(f *facts) history.Result {
 	if f.garbled != nil {
 		return *f.garbled
 	}
-	if r, bad := f.first((*facts).asRequested, (*facts).expiredEarly, (*facts).wrongTime); bad {
+	if r, bad := f.first((*facts).asRequested, (*facts).expiredEarly, (*facts).wrongTime, (*facts).unlistedBreak); bad {
 		return r
 	}
 	var found history.Result
@@ -35,7 +35,7 @@ func (j *judge) answersFit(f *facts) history.Result {
 		replies++
 		flaw := j.invalid(op.In)
 		if op.Outcome == history.OK {
-			if why := cmp.Or(flaw, misfit(op.In, op.Out), f.outdated(op)); why != "" {
+			if why := cmp.Or(flaw, misfit(op.In, op.Out), f.outdated(op), f.wrongDetail(op)); why != "" {
 				return byClient(op, "got a %s reply from node %s to a %s request, although %s", typeName(op.Out), op.Node, typeName(op.In), why)
 			}
 		}
