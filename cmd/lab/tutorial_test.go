@@ -97,7 +97,7 @@ func TestTutorialBuildsAndPassesItsTests(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	for pattern, test := range map[string]string{
-		"Bug|Same":         "TestEveryKnownBugIsCaught",
+		"Bug|Same|Replies": "TestEveryKnownBugIsCaught",
 		"Guarantees/all_1": "TestTheGuaranteesHold", // the others take longer
 	} {
 		run := exec.Command(program, "-test.v", "-test.run", pattern)

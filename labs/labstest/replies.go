@@ -14,9 +14,9 @@ import (
 	"faultlab/nodes"
 )
 
-// Replies asserts that the lab's checks read the replies. It performs the given runs, by default two short ones with all
-// faults. It then writes wrong replies into their histories, one kind at a time, and judges them again. A guarantee or an
-// implementation check must fail; the verdict unknown is not enough. The kinds have names like these:
+// Replies asserts that the lab's checks read the replies. It performs the given runs, by default two short ones with
+// all faults. It then writes wrong replies into their histories, one kind at a time, and judges them again. A guarantee
+// or an implementation check must fail; the verdict unknown is not enough. The kinds have names like these:
 //
 //	poll polled.records[].key  the field has a wrong value in replies to poll
 //	promote done.lossy=true    the flag is set wrongly; with =false, it is missing
@@ -24,8 +24,8 @@ import (
 //	commit as refused          the reply has this type instead of another one with a definite outcome
 //	create done                no run has the usual reply to a request of Lab.Protocol, so the test cannot change it
 //
-// unchecked lists the kinds that no check notices, each with the reason why that is acceptable. A name without its request
-// stands for all requests. The test also fails for an entry that a check does notice, or whose field does not exist.
+// unchecked lists the kinds that no check notices, each with the reason why that is acceptable. A name without its
+// request stands for all requests. The test also fails for an entry that a check notices, or whose field is gone.
 func (x Trial) Replies(t *testing.T, unchecked map[string]string, runs ...labs.Options) {
 	t.Helper()
 	for _, problem := range x.unreadReplies(t, unchecked, runs) {
@@ -55,7 +55,7 @@ func (x Trial) unreadReplies(t *testing.T, unchecked map[string]string, options 
 			problems = append(problems, fmt.Sprintf("no check notices %q: check it, or list it with a reason", l.name()))
 		}
 	}
-	t.Logf("%d kinds of wrong replies, of which %d are listed and %d more go unnoticed", len(lies), len(listed), len(problems))
+	t.Logf("%d kinds of wrong replies: %d are listed, and %d more go unnoticed", len(lies), len(listed), len(problems))
 	problems = append(problems, d.wronglyListed(listed)...)
 	for _, name := range x.missingExchanges(d.runs) {
 		if unchecked[name] == "" {

@@ -81,7 +81,8 @@ func (j *judge) mayRefuse(h *history.History, op *history.Op) bool {
 		group, impossible = in.Group, func(voters []nodes.ID) bool { return !slices.Contains(voters, in.Node) }
 	case mm.Members:
 		stays := func(id nodes.ID) bool { return !slices.Contains(in.Out, id) }
-		group, impossible = in.Group, func(voters []nodes.ID) bool { return len(in.In) == 0 && !slices.ContainsFunc(voters, stays) }
+		group = in.Group
+		impossible = func(voters []nodes.ID) bool { return len(in.In) == 0 && !slices.ContainsFunc(voters, stays) }
 	default:
 		return false
 	}

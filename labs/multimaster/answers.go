@@ -27,7 +27,8 @@ func fits(h *history.History) history.Result {
 		for k, s := range ops {
 			r := &out.Results[k]
 			lists := slices.ContainsFunc(r.Rows, func(row mm.Row) bool { return len(row.List) > 0 })
-			if unread := s.F != mm.Read && (r.List != nil || r.Int != 0); unread || lists || s.F != mm.Find && r.Rows != nil {
+			unread := s.F != mm.Read && (r.List != nil || r.Int != 0)
+			if unread || lists || s.F != mm.Find && r.Rows != nil {
 				return history.Refuted([]int{i}, "node %s replied to step %d (%q on key %s) of %s with data that the step does not read",
 					op.Node, k+1, s.F, s.Key, describe(op))
 			}
