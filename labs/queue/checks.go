@@ -111,9 +111,10 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 				"stays reachable, however far the new region is behind. If the new region has all records up to the " +
 				"previous failover, it continues the shards which that failover created. If a failover request " +
 				"gets done, the region serves the keyspace, and no acknowledged record was left out unless lossy " +
-				"is set. The failovers, serving regions and mirrors that replies name are real.",
+				"is set. The failovers, serving regions, mirrors and left-out offsets that replies name are real.",
 			Checker: checker.All{
 				checker.Func(j.planned), checker.Func(j.promotionsDone), checker.Func(j.generationsAreTrue),
+				checker.Func(j.tailsAreTrue),
 			},
 		}, {
 			ID: "Q35", Name: "sends-stay-whole", Since: 4,
@@ -179,7 +180,10 @@ func (j *judge) shardChecks() []labs.Guarantee {
 			Statement: "In a split or merge, all replicas end the old shard at the same offset and agree on the new " +
 				"shards. No new shard is served before the old shards have ended. Replies give the true end, seal, " +
 				"parents and Raft group of a shard. They overstate neither a committed offset nor a record's age.",
-			Checker: checker.All{checker.Func(j.sealsAgree), checker.Func(j.endsAreTrue), checker.Func(j.lineageIsTrue)},
+			Checker: checker.All{
+				checker.Func(j.sealsAgree), checker.Func(j.endsAreTrue), checker.Func(j.lineageIsTrue),
+				checker.Func(listsAreComplete),
+			},
 		},
 	}
 }

@@ -151,6 +151,44 @@ func (j *judge) lineageIsTrue(h *history.History) history.Result {
 	return history.Skipped("no description had a wrong lineage")
 }
 
+// listsAreComplete judges that a description lists the initial shards, and all shards of the region's previous
+// description in that generation. Retention only raises the first offset of a shard, which starts at 1.
+func listsAreComplete(h *history.History) history.Result {
+	last := map[view]*history.Op{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		out, is := op.Out.(q.Described)
+		if !is {
+			continue
+		}
+		v, ops := view{out.Region, op.In.(q.Describe).Home}, []int{i}
+		var known []q.State
+		for _, s := range q.First(v.home) {
+			known = append(known, q.State{Shard: s, First: 1})
+		}
+		if earlier := last[v]; earlier != nil && earlier.Before(op) {
+			if was := earlier.Out.(q.Described); was.Generation == out.Generation {
+				known, ops = was.Shards, []int{earlier.Index, i}
+			}
+		}
+		first := make(map[q.Shard]uint64, len(out.Shards))
+		for _, s := range out.Shards {
+			first[s.Shard] = s.First
+		}
+		for _, s := range known {
+			switch now, listed := first[s.Shard]; {
+			case !listed:
+				return refute(h, ops, "omits shard %s, which region %s has", s.Shard, out.Region)
+			case now < s.First:
+				return refute(h, ops, "shows that shard %s starts at offset %d, but it has no offset below %d",
+					s.Shard, now, s.First)
+			}
+		}
+		last[v] = op
+	}
+	return history.Skipped("no description omitted a shard")
+}
+
 // oldest returns the greatest age that a shard can report for its first record. The replicated clock is up to one step
 // behind when the record arrives.
 func (f *facts) oldest(s q.State, now time.Duration) time.Duration {

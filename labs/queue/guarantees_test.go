@@ -105,6 +105,16 @@ func (s *story) split(at uint64) {
 	s.event("a1", q.Serves{Group: "A1", Shard: left})
 }
 
+// describe adds region A's description of its initial shards and of further ones.
+func (s *story) describe(further ...q.State) {
+	out := q.Described{Region: "A", Served: "A"}
+	for _, shard := range q.First("A") {
+		out.Shards = append(out.Shards, q.State{Shard: shard, First: 1})
+	}
+	out.Shards = append(out.Shards, further...)
+	s.op("A", q.Describe{Home: "A"}, out)
+}
+
 // promoted adds a promotion of region B, which has the given number of records of the first shard.
 func (s *story) promoted(end uint64) {
 	s.event("b1", q.Promoted{Home: "A", Generation: 1, Region: "B", Declared: []q.Cursor{{Shard: first, Seq: end}}})
@@ -173,12 +183,27 @@ func TestEachGuaranteeHasPassingAndFailingHistory(t *testing.T) {
 			s.send(first, 1, 1, 1)
 		}},
 		{"Q39", "a parent is open after its child was listed", history.Fail, func(s *story) {
-			shards := []q.State{{Shard: first}, {Shard: left, Parents: []q.Shard{first}}}
-			s.op("A", q.Describe{Home: "A"}, q.Described{Region: "A", Served: "A", Shards: shards})
+			s.describe(q.State{Shard: left, Parents: []q.Shard{first}})
 			s.op("A", q.Read{Shard: first}, q.Records{Shard: first})
 		}},
+		{"Q39", "a description omits initial shards", history.Fail, func(s *story) {
+			shards := []q.State{{Shard: first, First: 1}}
+			s.op("A", q.Describe{Home: "A"}, q.Described{Region: "A", Served: "A", Shards: shards})
+		}},
+		{"Q26", "a report lists a record at another offset", history.Fail, func(s *story) {
+			s.h.Healed = time.Minute
+			s.event("a1", q.Serves{Group: "A1", Shard: first})
+			s.send(first, 1, 1, 2)
+			s.promoted(1)
+			tail := []q.Tail{{Shard: first, Records: listed(3, 2, 1)}}
+			s.op("A", q.Report{Home: "A"}, q.Reported{Generation: 1, Tail: tail})
+		}},
 		{"Q39", "a child has no parent", history.Fail, func(s *story) {
-			s.op("A", q.Describe{Home: "A"}, q.Described{Region: "A", Served: "A", Shards: []q.State{{Shard: left}}})
+			s.describe(q.State{Shard: left})
+		}},
+		{"Q39", "a child has its parent", history.Pass, func(s *story) {
+			s.split(0)
+			s.describe(q.State{Shard: left, Group: "A1", Parents: []q.Shard{first}})
 		}},
 		{"Q41", "a mirror has no cursor", history.Fail, func(s *story) {
 			s.commit(plainGroup, first, 2)

@@ -151,6 +151,38 @@ func (j *judge) generationsAreTrue(h *history.History) history.Result {
 	return history.Skipped("no reply had a wrong number of failovers")
 }
 
+// tailsAreTrue judges, for Q26, the offsets in a report. They are consecutive, a failover has left them out, and each
+// record that was acknowledged in that shard has its acknowledged offset.
+func (j *judge) tailsAreTrue(h *history.History) history.Result {
+	f := j.facts(h)
+	served := map[q.Shard]bool{}
+	for _, e := range f.turns {
+		if b, is := e.Event.(q.Serves); is {
+			served[b.Shard] = true
+		}
+	}
+	for i := range h.Ops {
+		out, _ := h.Ops[i].Out.(q.Reported)
+		for _, t := range out.Tail {
+			for k, r := range t.Records {
+				at, record := place{t.Shard, r.Seq}, name(r.Producer, r.Number)
+				if !served[t.Shard] || f.canonical(t.Shard, r.Seq) || r.Seq != t.Records[0].Seq+uint64(k) {
+					return refute(h, []int{i}, "lists record %s at %s, but no failover left it out there", record, at)
+				}
+				n := f.names[id{r.Producer, r.Number}]
+				if n == nil || n.expired { // an expired send may be in the shard twice
+					continue
+				}
+				ack, _ := h.Ops[n.op].Out.(q.SendOK)
+				if seq := ack.Seq + r.Number - h.Ops[n.op].In.(q.Send).Number; ack.Shard == t.Shard && seq != r.Seq {
+					return refute(h, []int{n.op, i}, "lists record %s at %s, but it got offset %d", record, at, seq)
+				}
+			}
+		}
+	}
+	return history.Skipped("no report had a wrong offset")
+}
+
 // mayHold reports whether the region of a read had the role that its reply claims, in some generation since the shard's.
 func (f *facts) mayHold(read *history.Op, out q.Records) bool {
 	home := homeOf(out.Shard)

@@ -47,7 +47,9 @@ func (f *facts) wrongOpening() (r history.Result, bad bool) {
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		out, ok := op.Out.(s.Entries)
-		if !ok || out.Base == 0 || out.First != out.Base || len(out.Balances) == 0 || f.book.Logs[out.Shard].First > 0 {
+		in, _ := op.In.(s.GetEntries)
+		whole := ok && in.After == "" && !out.More
+		if !whole || out.Base == 0 || out.First != out.Base || f.book.Logs[out.Shard].First > 0 {
 			continue
 		}
 		left := map[string]int64{}

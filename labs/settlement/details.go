@@ -18,6 +18,9 @@ func (f *facts) wrongDetail(op *history.Op) string {
 	if len(f.h.Events) == 0 {
 		return ""
 	}
+	if slices.ContainsFunc(headsIn(op.Out), func(h s.Head) bool { return h.Node == "" }) {
+		return "its tree head names no node that signed it"
+	}
 	switch out := op.Out.(type) {
 	case s.Paid:
 		if e := f.entry(ledger.Home(out.Payment), out.Index); e != nil && e.Payment == out.Payment && e.Why != out.Why {

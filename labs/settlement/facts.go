@@ -179,6 +179,25 @@ func headOf(h s.Head) ledger.Head {
 	return ledger.Head{Shard: h.Shard, Size: h.Size, Root: ledger.Hash(h.Root), Chain: ledger.Hash(h.Chain), Time: h.Time, Node: string(h.Node), Sig: h.Sig}
 }
 
+// headsIn returns the signed heads in a reply.
+func headsIn(reply any) []s.Head {
+	switch out := reply.(type) {
+	case s.Head:
+		return []s.Head{out}
+	case s.Statement:
+		return []s.Head{out.Head}
+	case s.Proof:
+		return []s.Head{out.Head}
+	case s.Receipt:
+		return []s.Head{out.Head}
+	case s.Entries:
+		return []s.Head{out.Head}
+	case s.Consistency:
+		return []s.Head{out.Old, out.New}
+	}
+	return nil
+}
+
 // collect gathers the clients' requests, and the heads and entries in their replies.
 func (f *facts) collect() {
 	type signed struct {
@@ -207,24 +226,16 @@ func (f *facts) collect() {
 			w.ops = append(w.ops, i)
 			w.bodies = append(w.bodies, body)
 		}
+		for _, h := range headsIn(op.Out) {
+			head(h, i)
+		}
 		switch out := op.Out.(type) {
 		case s.Quote:
 			f.quoted[out.ID] = op
-		case s.Statement:
-			head(out.Head, i)
-		case s.Head:
-			head(out, i)
-		case s.Proof:
-			head(out.Head, i)
-		case s.Consistency:
-			head(out.Old, i)
-			head(out.New, i)
 		case s.Receipt:
-			head(out.Head, i)
 			data := entryOf(&out.Entry).Canonical()
 			f.show(out.Entry.Shard, out.Entry.Index, data, i)
 		case s.Entries:
-			head(out.Head, i)
 			for k, data := range out.Entries {
 				f.show(out.Shard, out.First+uint64(k), data, i)
 			}
