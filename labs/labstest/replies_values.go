@@ -85,7 +85,9 @@ func (all shapes) record(f *field, v reflect.Value, op int) {
 	for (v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface) && !v.IsNil() {
 		v = v.Elem()
 	}
-	f.kind = v.Kind()
+	if f.kind == reflect.Invalid || !isEmpty(v) { // a nil pointer does not show the kind of its value
+		f.kind = v.Kind()
+	}
 	if isEmpty(v) {
 		f.omitted = appendNew(f.omitted, op)
 		return
