@@ -206,6 +206,8 @@ func describe(op *history.Op) string {
 		what = fmt.Sprintf("query %q", in.ID)
 	case a.Dashboard:
 		what = "dashboard read for consumer " + in.Consumer
+	case a.Keys:
+		what = "request for the keys of region " + in.Region
 	case a.Proof:
 		what = fmt.Sprintf("request to region %s for a proof of audit entry %q", in.Region, in.ID)
 	}

@@ -69,7 +69,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		claim("P7", "audit-trail", "Each region's audit trail is one append-only Merkle log. It has a correct entry, "+
 			"with an inclusion proof, for every closed aggregation window and every answered query.", auditTrail),
 		claim("P9", "refused-with-cause", "A malformed request is rejected as invalid. "+
-			"A query that reuses the id of a different query is rejected as other_question.", refusedWithCause),
+			"A query that reuses the id of a different query is rejected as other_question. "+
+			"A valid request for a dashboard or for keys is never rejected.", refusedWithCause),
 	}, available(t, known), []labs.Guarantee{labs.SameStates("P8", "same-states"), windows},
 		standard.Raft(t, groups, standard.RaftIDs{Elections: "P11", Votes: "P12", Operations: "P13", KeepUp: "P14"}),
 		[]labs.Guarantee{dashboards, latencyBounds(t), standard.CleansUp("every Raft group has all its voters.",
@@ -234,6 +235,9 @@ func (f *facts) due(why string, b *answer, op int) bool {
 func peoplePlusNoise(f *facts) (result history.Result) {
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
+	if r := f.publicKeys(); r.Verdict == history.Fail {
+		return r
+	}
 	in := map[string]int{}
 	for _, b := range f.batches {
 		in[b.ID] = b.Window
@@ -440,6 +444,10 @@ func staysHome(f *facts) history.Result {
 	l, found := f.looksFor(), map[string]bool{}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
+		_, refused := op.Out.(replicated.Refused)
+		if _, searches := op.In.(a.Search); searches && refused {
+			return history.Refuted([]int{i}, "node %s refused to search its disk", op.Node)
+		}
 		if out, ok := op.Out.(a.Found); ok {
 			if why := l.misplaced(op.Node, out, found); why.Text != "" {
 				return history.Refuted([]int{i}, "%s", why)
@@ -492,6 +500,10 @@ func auditTrail(f *facts) history.Result {
 			continue
 		}
 		proofs++
+		wrongSize := func(hash []byte) bool { return len(hash) != len(merkle.Hash{}) }
+		if wrongSize(out.Root) || slices.ContainsFunc(slices.Concat(out.Path, out.Consistent), wrongSize) {
+			return history.Refuted([]int{i}, "%s returned a hash of the wrong size", describe(&f.h.Ops[i]))
+		}
 		now := size{in.Region, out.Size}
 		root := merkle.Hash(out.Root)
 		// An append-only log has one root for each size. A second root means that an entry was rewritten.

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 	a "faultlab/nodes/analytics"
 	"faultlab/nodes/replicated"
@@ -98,21 +99,32 @@ func isInvalid(in any) bool {
 	return strings.HasPrefix(batchID(in), invalidPrefix)
 }
 
+// isLookup reports whether op is a generated request for a dashboard or for keys. All such requests are valid.
+func isLookup(op *history.Op) bool {
+	switch op.In.(type) {
+	case a.Dashboard, a.Keys:
+		return op.ClientFault != nemesis.Manual
+	}
+	return false
+}
+
 // refusedWithCause checks P9: a malformed request is rejected as invalid, and a query that reuses the ID of a different
 // query is rejected as other_question.
 func refusedWithCause(f *facts) history.Result {
 	refused := 0
 	for i := range f.h.Ops {
 		op, why := &f.h.Ops[i], ""
+		no, refuses := op.Out.(replicated.Refused)
 		switch {
 		case isInvalid(op.In):
 			why = a.WhyInvalid
 		case slices.Contains(f.others, i):
 			why = a.WhyOther
+		case isLookup(op) && refuses:
+			return history.Refuted([]int{i}, "%s was valid, but got %s", describe(op), outcome(op.Out))
 		default:
 			continue
 		}
-		no, refuses := op.Out.(replicated.Refused)
 		if refuses && no.Why == why {
 			refused++
 		} else if refuses || op.Outcome == history.OK || f.faultFree(op.Call-judging.Elections(f.t, 5*time.Second), op.Return) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/cdn"
 	"faultlab/nodes/raftlog"
@@ -20,6 +21,12 @@ func getsAreAnswered(f *facts) history.Result {
 		answered := op.Outcome == history.OK || refused(op)
 		if isGet(op) && !answered && op.Phase == history.Safety && f.faultFree(op.Call, op.Return) {
 			return history.Refuted([]int{i}, "%s failed, although no fault was active", describe(op))
+		}
+		// A stale reply escapes N1. The protocol allows it at any time, so third-party nodes are not judged.
+		_, out, ok := got(op)
+		stale := ok && !out.Fresh && len(f.h.Events) > 0
+		if stale && f.faultFree(op.Call, op.Return) && !soften.Disturbed(f.h, op.Call-freshFor, op.Return) {
+			return history.Refuted([]int{i}, "%s got a reply marked as stale, although no fault was active", describe(op))
 		}
 	}
 	bursts := f.bursts()

@@ -51,7 +51,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		}, {
 			ID: "N14", Name: "gets-are-answered", Checker: known.Judge(getsAreAnswered),
 			Statement: "While no fault is active, every read is answered, even if another client gives up waiting " +
-				"for the same object.",
+				"for the same object. The built-in nodes then mark no reply as stale.",
 		},
 	}
 	checks := []labs.Guarantee{

@@ -48,7 +48,7 @@ func safety(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		}, {
 			ID: "H5", Name: "volumes-durable",
 			Statement: "Every acknowledged write to a storage volume appears exactly once in all later reads of that " +
-				"volume. A volume's epoch never decreases.",
+				"volume, at the acknowledged position. A volume's epoch never decreases.",
 			Checker: durable(t),
 		}, {
 			ID: "H6", Name: "shadow-is-silent", Inside: true, Exercised: has("ops:shadow"),
@@ -91,6 +91,7 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		{
 			ID: "H9", Name: "truthful", Inside: true,
 			Statement: "The machine that answers a service call had a ready replica of that service during the call. " +
+				"The reply to why has the cause and the remedy of the current plan. " +
 				"While no fault is active, a region's status summary matches its actual machine count, " +
 				"free capacity and load.",
 			Checker: known.Judge(truthful),

@@ -3,6 +3,7 @@ package controlplane
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -72,6 +73,10 @@ func truthful(f *facts) history.Result {
 				return history.Refuted([]int{i}, "machine %s served the call of client %s at %s without a ready replica of service %s",
 					out.By, op.Client, seconds(op.Call), service)
 			}
+		case p.Because:
+			if !f.explains(op, out) {
+				return judging.WrongReply(op, "got the cause %q and the remedy %q, which no current plan had", out.Cause, out.Remedy)
+			}
 		case p.Seen:
 			from := op.Call - judging.Recovery
 			if from < 0 || !(judging.FaultFree{Of: judging.Repeats}).Between(f.h, from, op.Return) || len(f.faults(from, op.Return)) > 0 {
@@ -99,6 +104,16 @@ func truthful(f *facts) history.Result {
 	r := history.Passed("%s were served by ready replicas, and %s matched the actual state of the region",
 		judging.Count(calls, "call"), judging.Count(summaries, "status summary"))
 	return judging.Enough(r, calls, 50, "calls were served")
+}
+
+// explains reports whether the reply to a Why belongs to a plan that was the newest one during the request.
+func (f *facts) explains(op *history.Op, out p.Because) bool {
+	service := op.In.(p.Why).Service
+	region, _, _ := strings.Cut(service, "/")
+	return slices.ContainsFunc(f.plans[region+" "+service], func(x planned) bool {
+		made := x.at <= op.Return || soften.Disturbed(f.h, op.Return, x.at)
+		return made && x.until >= op.Call && x.Cause == out.Cause && x.Remedy == out.Remedy
+	})
 }
 
 // wrongSummary checks a region's status summary that was read while no fault was active. It returns a noun phrase that

@@ -48,6 +48,9 @@ func durable(t nodes.Topology) checker.Checker {
 			set := checker.SetFull[string]{Strict: true, AtLeast: 8, View: view}
 			all = append(all, checker.Func(func(h *history.History) history.Result {
 				r := set.Check(h)
+				if wrong := positions(h, region, volume); wrong.Verdict == history.Fail && r.Verdict != history.Fail {
+					r = wrong
+				}
 				r.Reason = volumeName(region, volume) + ": " + r.Reason
 				return r
 			}))
@@ -60,6 +63,36 @@ func durable(t nodes.Topology) checker.Checker {
 		}
 		return r
 	})
+}
+
+// positions checks that every read of a volume has each value at the position that its write returned.
+func positions(h *history.History, region, volume string) history.Result {
+	writes := map[string][]*history.Op{} // the acknowledged ones, by value
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		in, _ := op.In.(p.Store)
+		if _, ok := op.Out.(p.Stored); ok && op.Region == region && in.Volume == volume {
+			writes[in.Value] = append(writes[in.Value], op)
+		}
+	}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		in, _ := op.In.(p.Read)
+		out, ok := op.Out.(p.Values)
+		if !ok || op.Region != region || in.Volume != volume {
+			continue
+		}
+		for n, value := range out.Values {
+			for _, write := range writes[value] {
+				if at := write.Out.(p.Stored).At; at < 1 || at > len(out.Values) || out.Values[at-1] != value {
+					return history.Refuted([]int{write.Index, i},
+						"the value %q was stored at position %d, but client %s read it at position %d at %s",
+						value, at, op.Client, n+1, seconds(op.Call))
+				}
+			}
+		}
+	}
+	return history.Passed("all values kept their positions")
 }
 
 func volumesMoveWhole(f *facts) history.Result {

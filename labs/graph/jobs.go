@@ -30,10 +30,35 @@ func (f *facts) starts(job string) []int {
 	return nil
 }
 
+// runningReplies checks the replies to requests for the result of an unfinished job. Each must name that job, and the
+// timestamp of its snapshot.
+func (f *facts) runningReplies() history.Result {
+	started := map[string]*history.Op{}
+	for _, op := range f.runs() {
+		started[op.Out.(graph.Running).Job] = op
+	}
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		in, requests := op.In.(graph.Result)
+		out, running := op.Out.(graph.Running)
+		if !requests || !running {
+			continue
+		}
+		if start := started[in.Job]; out.Job != in.Job || start != nil && start.Out != op.Out {
+			return history.Refuted(append(f.starts(in.Job), i),
+				"%s reported job %s with timestamp %d, which contradicts the start of the requested job", describe(op), out.Job, out.At)
+		}
+	}
+	return history.Passed("running jobs were reported correctly")
+}
+
 // right checks B3: each job's result must equal the result of a sequential program on the job's snapshot. Clients read
 // the values of only a sample of the vertices. The check therefore also compares the checksum of all values, if the
 // nodes reported that checksum.
 func right(f *facts) history.Result {
+	if r := f.runningReplies(); r.Verdict == history.Fail {
+		return r
+	}
 	judged, restarted, kinds := 0, 0, map[string]bool{}
 	for _, s := range f.snapshots() {
 		reads, j := f.results(s.Job), f.named(s.Job)

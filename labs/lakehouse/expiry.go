@@ -149,16 +149,25 @@ func (f *facts) commitsExpire() history.Result {
 	return history.Passed("unfinished commits expired on time")
 }
 
-// readsAlike fails if two runs of the same query on the same snapshot read different numbers of bytes.
+// readsAlike fails if two runs of the same query on the same snapshot read different numbers of bytes, or skip
+// different numbers of files. It also fails if the price of a query does not cover the bytes that the query read.
 func (f *facts) readsAlike() history.Result {
+	const bytesPerUnit = 1024
 	first := map[l.SQL]answered{}
 	for _, a := range f.answers {
+		if out, _ := f.h.Ops[a.op].Out.(l.Rows); out.Price*bytesPerUnit < out.Read {
+			return history.Refuted([]int{a.op}, "%s read %d bytes, but had a price of only %d",
+				describe(&f.h.Ops[a.op]), out.Read, out.Price)
+		}
 		q := l.SQL{Text: a.text, At: a.at}
 		if before, is := first[q]; !is {
 			first[q] = a
 		} else if before.bytes != a.bytes {
 			return history.Refuted([]int{before.op, a.op}, "%s read %d bytes of snapshot %d, but the same query at %s read %d bytes",
 				describe(&f.h.Ops[a.op]), a.bytes, a.at, judging.Seconds(f.h.Ops[before.op].Call), before.bytes)
+		} else if before.skips != a.skips {
+			return history.Refuted([]int{before.op, a.op}, "%s skipped %d files of snapshot %d, but the same query at %s skipped %d",
+				describe(&f.h.Ops[a.op]), a.skips, a.at, judging.Seconds(f.h.Ops[before.op].Call), before.skips)
 		}
 	}
 	return history.Passed("repeated queries read the same bytes")

@@ -121,7 +121,7 @@ func TestEachGuaranteeDetectsItsViolation(t *testing.T) {
 		"a click on what another user was shown": {"S3", func(h *history.History) {
 			in := h.Ops[2].In.(r.Click)
 			in.User, in.Number = "A/u3", 9
-			h.Ops[2].In = in
+			h.Ops[3].In, h.Ops[3].Out, h.Ops[3].Outcome = in, r.Taken{Position: 3}, history.OK
 			log(h, r.Entry{Position: 3, Click: &in})
 		}},
 		"a click that was refused wrongly": {"S3", func(h *history.History) {

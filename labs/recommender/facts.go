@@ -1,6 +1,7 @@
 package recommender
 
 import (
+	"reflect"
 	"slices"
 	"strconv"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	r "faultlab/nodes/recommender"
+	"faultlab/nodes/replicated"
 )
 
 // followed is the time within which a change in the registry must reach every node.
@@ -34,6 +36,8 @@ type facts struct {
 
 	settle    time.Duration        // time allowed after a fault for elections, and for all nodes to catch up
 	requested map[string][]started // experiments, as clients know them; see requestedExperiments
+
+	sent map[replicated.Once][]any // the valid events that clients sent
 }
 
 // A record is an event of the registry, with the time at which the first node emitted it.
@@ -69,6 +73,12 @@ func factsOf(t nodes.Topology, h *history.History) *facts {
 	for i := range f.logs {
 		f.logs[i].clicks = map[string][]r.Entry{}
 	}
+	f.sent = map[replicated.Once][]any{}
+	for i := range h.Ops {
+		if name, ok := nameOf(h.Ops[i].In); ok && !isInvalid(h.Ops[i].In) {
+			f.sent[name] = append(f.sent[name], h.Ops[i].In)
+		}
+	}
 	ends := [3]int{-1, -1, -1}
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -80,7 +90,9 @@ func factsOf(t nodes.Topology, h *history.History) *facts {
 				f.logs[at].read(out.Entries)
 			}
 		case r.Offered:
-			f.minds[out.Model] = mindOf(op.In.(r.Offer).Model)
+			if !isInvalid(op.In) {
+				f.minds[out.Model] = mindOf(op.In.(r.Offer).Model)
+			}
 		}
 	}
 	f.whole = true
@@ -102,9 +114,28 @@ func factsOf(t nodes.Topology, h *history.History) *facts {
 	return f
 }
 
+// eventOf returns the event of an entry. It returns nil unless the entry has exactly one event, whose items exist.
+func eventOf(e r.Entry) any {
+	unknown := func(item int) bool { return item < 0 || item >= r.Items }
+	switch {
+	case e.Seen != nil && e.Click == nil && !slices.ContainsFunc(e.Seen.Items, unknown):
+		return *e.Seen
+	case e.Click != nil && e.Seen == nil && !unknown(e.Click.Item):
+		return *e.Click
+	}
+	return nil
+}
+
+// wasSent reports whether a client sent the event of an entry as a valid request.
+func (f *facts) wasSent(e r.Entry) bool {
+	event := eventOf(e)
+	name, _ := nameOf(event)
+	return slices.ContainsFunc(f.sent[name], func(sent any) bool { return reflect.DeepEqual(sent, event) })
+}
+
 func (d *diary) read(entries []r.Entry) {
 	for _, e := range entries {
-		if e.Position != len(d.entries)+1 {
+		if e.Position != len(d.entries)+1 || eventOf(e) == nil {
 			continue
 		}
 		d.entries = append(d.entries, e)

@@ -170,7 +170,7 @@ func (f *facts) positions() history.Result {
 }
 
 func eventOnce(f *facts) history.Result {
-	if res := f.positions(); res.Verdict == history.Fail {
+	if res := f.positions().Or(f.pages()); res.Verdict == history.Fail {
 		return res
 	}
 	if !f.read {
@@ -210,9 +210,6 @@ func eventOnce(f *facts) history.Result {
 		return res
 	}
 	if res := f.refusals(); res.Verdict == history.Fail {
-		return res
-	}
-	if res := f.pages(); res.Verdict == history.Fail {
 		return res
 	}
 	if res := f.reports(); res.Verdict == history.Fail {
@@ -272,7 +269,8 @@ func (f *facts) refusals() history.Result {
 }
 
 // pages checks the replies to Log requests. The events of a reply must have consecutive positions, starting right after
-// the requested position. A reply must be empty if and only if no event follows that position.
+// the requested position. A reply must be empty if and only if no event follows that position. Each event must be
+// one that a client sent. The end of the log must include the events that were acknowledged before the request.
 func (f *facts) pages() history.Result {
 	for i := range f.h.Ops {
 		in, _ := f.h.Ops[i].In.(r.Log)
@@ -281,13 +279,31 @@ func (f *facts) pages() history.Result {
 			return history.Refuted([]int{i}, "%s returned %s after position %d, although the log ends at position %d",
 				describe(&f.h.Ops[i]), judging.Count(len(out.Entries), "event"), in.After, out.Last)
 		}
+		if ok && out.Last < f.acknowledgedBefore(&f.h.Ops[i], in.Region) {
+			return history.Refuted([]int{i}, "%s returned position %d as the end of the log, which omits an acknowledged event",
+				describe(&f.h.Ops[i]), out.Last)
+		}
 		for n, e := range out.Entries {
+			if !f.wasSent(e) {
+				return history.Refuted([]int{i}, "%s returned an event at position %d that no client sent as a valid request",
+					describe(&f.h.Ops[i]), e.Position)
+			}
 			if e.Position != in.After+n+1 {
 				return history.Refuted([]int{i}, "%s returned position %d right after position %d", describe(&f.h.Ops[i]), e.Position, in.After+n)
 			}
 		}
 	}
 	return history.Passed("the event logs have no gaps")
+}
+
+// acknowledgedBefore returns the highest position of a region's log that was acknowledged before op started.
+func (f *facts) acknowledgedBefore(op *history.Op, region string) (last int) {
+	for i := range f.h.Ops {
+		if out, ok := f.h.Ops[i].Out.(r.Taken); ok && f.h.Ops[i].Region == region && f.h.Ops[i].Before(op) {
+			last = max(last, out.Position)
+		}
+	}
+	return last
 }
 
 // untrue describes the first click in the logs on an item that was not shown to the user. It returns "" if there is

@@ -112,6 +112,8 @@ func wronglyRefused(in any, why string) bool {
 	switch in := in.(type) {
 	case r.Seen:
 		return true
+	case r.Log:
+		return slices.Contains(regions, in.Region)
 	case r.Experiment:
 		needsModel := slices.ContainsFunc(in.Variants, func(v r.Variant) bool { return v.Model != "" && v.Model != popular })
 		if why == r.NoModel {

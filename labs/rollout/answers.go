@@ -3,6 +3,7 @@ package rollout
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -31,6 +32,9 @@ func (f *facts) wrongly(a *ask, format string, args ...any) history.Result {
 // variant. Answers from a version with an unknown program are skipped. A program is unknown if an admin operation
 // released it to third-party nodes.
 func oneVersion(f *facts) history.Result {
+	if res := neverRefused[r.Ask](f); res.Verdict == history.Fail {
+		return res
+	}
 	versions, answers := map[int]bool{}, 0
 	for i := range f.asks {
 		a := &f.asks[i]
@@ -183,6 +187,9 @@ func shadowUnseen(f *facts) history.Result {
 }
 
 func differencesAreReal(f *facts) history.Result {
+	if res := neverRefused[r.Compare](f); res.Verdict == history.Fail {
+		return res
+	}
 	of := map[int]*trial{}
 	for _, t := range f.rollouts {
 		of[t.version] = t
@@ -210,6 +217,10 @@ func differencesAreReal(f *facts) history.Result {
 		if d, missing := f.missing(t, op, out.Differ); missing {
 			return history.Refuted([]int{i}, "%s omits that the version returned %s instead of %s for input %s",
 				about, d[2], d[1], d[0])
+		}
+		if least, most := f.shadowed(version, op); out.Answers < max(least, len(out.Differ)) || out.Answers > most {
+			return history.Refuted([]int{i}, "%s counts %s, which contradicts its differences or the users' requests",
+				about, judging.Count(out.Answers, "compared answer"))
 		}
 	}
 	res := history.Passed("shadow test reports listed %s between new and stable versions, and all are real",
@@ -249,4 +260,26 @@ func (f *facts) missing(t *trial, op *history.Op, listed [][3]string) (d [3]stri
 		}
 	}
 	return d, false
+}
+
+// shadowed returns bounds on the number of answers that the reply to op, a Compare, may count for a version. A fault may
+// lose or repeat the servers' reports, so there are no bounds after a fault.
+func (f *facts) shadowed(version int, op *history.Op) (least, most int) {
+	first := f.rollouts[slices.IndexFunc(f.rollouts, func(t *trial) bool { return t.version == version })]
+	if !f.faultFree(first.steps[0].at, op.Return) {
+		return 0, math.MaxInt
+	}
+	ended := len(first.steps) > 1 && op.Call > first.steps[1].at+comparedWithin
+	for i := range f.asks {
+		a := &f.asks[i]
+		if a.entry == nil || a.entry.Trial != version || a.entry.Step != 0 || f.h.Ops[a.op].Call > op.Return {
+			continue
+		}
+		most++
+		inFirstTest := ended && a.out.Entry == first.steps[0].Entry && a.region == 0
+		if inFirstTest && f.h.Ops[a.op].Return+comparedWithin < op.Call {
+			least++
+		}
+	}
+	return least, most
 }

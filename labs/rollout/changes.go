@@ -47,7 +47,7 @@ func entryOf(out any) uint64 {
 // configLinearizable checks V7: the log entries in the replies to operators must agree with real time. If the
 // controllers have reported their log, it also checks that the replies and the log are linearizable.
 func configLinearizable(f *facts) history.Result {
-	res := repliesInOrder(f.h)
+	res := neverRefused[r.State](f).Or(repliesInOrder(f.h))
 	if res.Verdict == history.Fail || !f.logged {
 		return res
 	}

@@ -28,6 +28,8 @@ type facts struct {
 	runs     map[run]result
 	loaded   map[int]*r.Program
 	often    map[int]bool // cache for failsOften, by version
+
+	controllers []nodes.ID
 }
 
 var seconds = judging.Seconds
@@ -66,6 +68,7 @@ func factsOf(t nodes.Topology) func(*history.History) *facts {
 		f := &facts{
 			h: judging.UntilLastCopy(h), regions: t.Regions(), failover: judging.Failover(t), logged: len(h.Events) > 0,
 			versions: map[int]r.Version{}, runs: map[run]result{}, loaded: map[int]*r.Program{}, often: map[int]bool{},
+			controllers: r.Groups(t)[0].Voters,
 		}
 		first := r.Founding()
 		for _, v := range first {

@@ -73,7 +73,7 @@ func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 		}, {
 			ID: "V13", Name: "differences-are-real", Inside: true,
 			Statement: "The report on a shadow test lists only real differences between the outputs of the new and " +
-				"the stable version. Without faults, it lists every difference that occurred.",
+				"the stable version. Without faults, it lists every difference that occurred, and counts the answers.",
 			Checker: known.Judge(differencesAreReal),
 		}, {
 			ID: "V17", Name: "changes-once", Inside: true,

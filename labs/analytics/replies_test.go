@@ -1,0 +1,23 @@
+package analytics_test
+
+import (
+	"testing"
+	"time"
+
+	"faultlab/labs"
+)
+
+func TestChecksReadTheReplies(t *testing.T) {
+	const admin = "only the nemesis sends the request, so the history has its fault window instead of its reply"
+	calm := labs.Options{Seed: 1, Nemesis: []string{"none"}, Time: 30 * time.Second}
+	trial.Replies(t, map[string]string{
+		"found.opened": "it only counts the samples of P6",
+		"found.users":  "random bytes may look like a name, so P5 fails only for the name of a real user",
+
+		"close done":     admin,
+		"hand_over done": admin,
+		"rekey done":     admin,
+		"reseat done":    admin,
+		"snapshot done":  admin,
+	}, calm, labs.Options{Seed: 1, Time: 30 * time.Second})
+}
