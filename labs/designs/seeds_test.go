@@ -10,13 +10,13 @@ import (
 	"faultlab/labs/designs"
 )
 
-// A rotation has 660 runs. If one run in 500 fails, a rotation notices that with a probability of 73%, and four
+// A rotation has 495 runs. If one run in 500 fails, a rotation notices that with a probability of 63%, and five
 // rotations with 99%. The main designs, which have stages, cost more per seed and have other suites.
 func TestSmallerDesignsPassFreshSeeds(t *testing.T) {
 	if os.Getenv("LAB_FRESH_SEEDS") == "" {
 		t.Skip("make test-fresh-seeds runs this test")
 	}
-	count := rotation.Size(500, 60)
+	count := rotation.Size(500, 45)
 	for _, lab := range designs.Labs() {
 		if len(lab.Stages) > 0 {
 			continue

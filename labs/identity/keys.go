@@ -124,7 +124,8 @@ func keysAdmitValidTokens(f *facts) history.Result {
 	signer := map[string]string{}   // by token: the key id, or the certificate of a SAML response
 	for _, text := range texts {
 		x, org := f.tokens[text], identity.SAMLOrg
-		if signer[text] = within(text, "<ds:X509Certificate>", "<"); x.kid != "" {
+		signer[text] = within(text, "<ds:X509Certificate>", "<")
+		if x.kid != "" {
 			org, signer[text] = x.claims.Issuer, x.kid
 		}
 		signed[org] = append(signed[org], text)
