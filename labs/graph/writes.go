@@ -44,7 +44,7 @@ func (f *facts) collectWrites() {
 			f.again[i] = w.first.Index
 		}
 		w.settled = w.settled || labs.Answered(op)
-		if out, ok := op.Out.(graph.Written); ok && w.acked == nil {
+		if out, ok := op.Out.(graph.Written); ok && w.acked == nil && possible(op.In) {
 			w.Wrote = wanted // a refused manual request may have used the id first
 			w.acked, w.Stamp = op, out.Stamp
 		}

@@ -78,6 +78,9 @@ func (p *plain) query(text string) [][]l.Value {
 	if err != nil {
 		return [][]l.Value{{l.Text(err.Error())}}
 	}
+	if stmt == nil { // the text has no statement
+		return rows
+	}
 	for stmt.Step() {
 		row := make([]l.Value, stmt.ColumnCount())
 		for i := range row {
