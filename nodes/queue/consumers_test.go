@@ -171,3 +171,15 @@ func TestGenerationsFenceOnlyStaleMembersAfterMillionsOfChanges(t *testing.T) {
 		change("promoted")
 	}
 }
+
+func TestGroupCommitsInAChildThatItHasNotPolled(t *testing.T) {
+	w := newWorld(t, "", 1)
+	generation := expect[Assigned](w, "A", Join{"A", "g", "m"}).Generation
+	parent := expect[SendOK](w, "A", Send{"A", "hen", "p", 1, []string{"v"}}).Shard
+	until[Done](w, "A", 3*time.Second, Split{parent.Range})
+	child := until[SendOK](w, "A", 3*time.Second, Send{"A", "hen", "p", 2, []string{"v"}}).Shard
+	skip := Commit{Home: "A", Group: "g", Shard: child, Generation: generation, Seq: 1}
+	expect[NotNow](w, "A", skip)
+	expect[Committed](w, "A", Commit{Home: "A", Group: "g", Shard: parent, Generation: generation, Seq: 1})
+	until[Committed](w, "A", 2*time.Second, skip)
+}
