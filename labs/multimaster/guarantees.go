@@ -279,7 +279,11 @@ func transfers(op *history.Op) bool {
 // touchesRegister reports whether a transaction may have an effect that no list shows.
 func touchesRegister(op *history.Op) bool {
 	return slices.ContainsFunc(steps(op), func(o mm.Op) bool {
-		return o.F != mm.Read && !isList(o.Key) && kindOf(o.Key) != rowKind && kindOf(o.Key) != memoryKind
+		kind := kindOf(o.Key)
+		if kind == mixedKind {
+			return changesInteger(o, o.Key)
+		}
+		return o.F != mm.Read && !isList(o.Key) && kind != rowKind && kind != memoryKind
 	})
 }
 

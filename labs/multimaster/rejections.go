@@ -1,7 +1,7 @@
 package multimaster
 
 import (
-	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -72,29 +72,52 @@ func (c causes) ownStepFailed(op *history.Op, abort mm.TxnAborted) bool {
 	if abortedBy(op, mm.CauseCAS, mm.CauseFunds, mm.CauseNegative, mm.CauseFind) {
 		return c.missingCause(op, abort.WithCause()) == ""
 	}
-	return abort.Cause == "" && len(c.h.Events) == 0 && slices.ContainsFunc(steps(op), func(s mm.Op) bool {
-		if s.F == mm.Transfer {
-			return s.Value < 0 || c.leastIn(s.Key, op) < s.Value
-		}
-		return s.F == mm.CAS && c.mayDiffer(s, op)
-	})
+	return abort.Cause == "" && len(c.h.Events) == 0 && c.mayFail(op, func(mm.Op) bool { return true })
 }
 
-// mayDiffer reports whether the key of a compare-and-set can have held another value than the expected one during op.
-func (c causes) mayDiffer(cas mm.Op, op *history.Op) bool {
+// mayFail reports whether the condition of one of the selected steps can have failed, given the steps before it.
+func (c causes) mayFail(op *history.Op, selects func(mm.Op) bool) bool {
+	ops := steps(op)
+	for i, s := range ops {
+		if s.F != mm.CAS && s.F != mm.Transfer || !selects(s) {
+			continue
+		}
+		var least, most int64
+		if s.F == mm.Transfer && kindOf(s.Key) != mixedKind {
+			least = c.leastIn(s.Key, op) // an account has too many transfers for bounds
+		} else {
+			least, most = c.bounds(s.Key, op)
+		}
+		least, most = valueAfter(ops[:i], s.Key, least), valueAfter(ops[:i], s.Key, most)
+		if s.F == mm.CAS && (least != s.Old || most != s.Old) || s.F == mm.Transfer && (s.Value < 0 || least < s.Value) {
+			return true
+		}
+	}
+	return false
+}
+
+// bounds returns the least and the greatest integer that the other transactions can have left in a key during op.
+func (c causes) bounds(key string, op *history.Op) (least, most int64) {
+	least, most = math.MaxInt64, math.MinInt64
 	var last *history.Op // of the stores that definitely precede op
-	for _, s := range slices.Backward(c.stores[cas.Key]) {
+	for _, s := range slices.Backward(c.stores[key]) {
 		if s.op.Call > op.Return || last != nil && s.op.Before(last) {
 			continue
 		}
-		if s.value != cas.Old {
-			return true
-		}
+		least, most = min(least, s.value), max(most, s.value)
 		if last == nil && s.op.Before(op) {
 			last = s.op
 		}
 	}
-	return last == nil && cas.Old != 0
+	if last == nil {
+		least, most = min(least, 0), max(most, 0)
+	}
+	for _, m := range c.moves[key] {
+		if m.op.Call <= op.Return && (last == nil || !m.op.Before(last)) {
+			least, most = least+min(m.amount, 0), most+max(m.amount, 0)
+		}
+	}
+	return least, most
 }
 
 // missingCause returns a clause that contradicts the cause of an abort, or "" if the history supports the cause.
@@ -104,7 +127,7 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 		if !hasStep(steps(op), mm.CAS, abort.Key) {
 			return "the transaction has no compare-and-set on the reported key"
 		}
-		if !slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == mm.CAS && c.mayDiffer(s, op) }) {
+		if !c.mayFail(op, func(s mm.Op) bool { return s.F == mm.CAS && s.Key == abort.Key }) {
 			return "the key held the expected value"
 		}
 	case mm.CauseNegative:
@@ -115,10 +138,8 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 		if !hasStep(steps(op), mm.Transfer, abort.Key) {
 			return "the transaction has no transfer from the reported key"
 		}
-		for _, s := range steps(op) {
-			if least := c.leastIn(s.Key, op); s.F == mm.Transfer && least >= s.Value {
-				return fmt.Sprintf("the transaction transfers only %d, and account %s held at least %d", s.Value, s.Key, least)
-			}
+		if !c.mayFail(op, func(s mm.Op) bool { return s.F == mm.Transfer && s.Key == abort.Key && s.Value >= 0 }) {
+			return "account " + abort.Key + " held at least the amount of the transfer"
 		}
 	case mm.CauseFind:
 		keys, open := keysOf(op), false

@@ -77,18 +77,10 @@ func (w *workload) table(c *labs.Client) []mm.Op {
 		if len(tables) > 1 || does < 1 {
 			continue
 		}
-		a, b := integer(r), integer(r)
-		page := search(journal, min(a, b), max(a, b))
-		if r.IntN(4) == 0 {
-			page.Key = row(journal, 1+r.IntN(tableRows))
-		}
-		if r.IntN(4) == 0 { // end at an existing row, which the span excludes
-			page.To = max(page.Key, row(journal, 2+r.IntN(tableRows-1)))
-		}
-		page.Limit = pageRows - uint32(r.IntN(4)/3) // some pages have only one row
+		find := page(r, journal)
 		for range 1 + r.IntN(3) {
-			ops = append(ops, page)
-			page.Skip += page.Limit
+			ops = append(ops, find)
+			find.Skip += find.Limit
 		}
 		if does < 3 {
 			ops = append(ops, mm.Op{F: mm.Read, Key: journal})
@@ -97,12 +89,25 @@ func (w *workload) table(c *labs.Client) []mm.Op {
 	return ops
 }
 
-var tableModel = func() linear.Model[linear.TableState] {
-	names := []string{"journal"}
-	for n := range tableRows {
-		names = append(names, strconv.Itoa(n+1))
+// page generates a step that finds the first page of some rows of a table.
+func page(r *rand.Rand, journal string) mm.Op {
+	a, b := integer(r), integer(r)
+	find := search(journal, min(a, b), max(a, b))
+	if r.IntN(4) == 0 {
+		find.Key = row(journal, 1+r.IntN(tableRows))
 	}
-	m := linear.Table(names...)
+	if r.IntN(4) == 0 { // end at an existing row, which the span excludes
+		find.To = max(find.Key, row(journal, 2+r.IntN(tableRows-1)))
+	}
+	find.Limit = pageRows - uint32(r.IntN(4)/3) // some pages have only one row
+	return find
+}
+
+// rowNames names the journal and the rows of a table in tableModel.
+var rowNames = [1 + tableRows]string{"journal", "1", "2", "3", "4", "5"}
+
+var tableModel = func() linear.Model[linear.TableState] {
+	m := linear.Table(rowNames[:]...)
 	m.Overwrites = true
 	return m
 }()
@@ -139,11 +144,16 @@ func tableView(op *history.Op) []linear.Op {
 		switch step.F {
 		case mm.Read:
 			do.Do = linear.ReadRow
-			last := linear.TableRow{Name: "journal"}
-			if seen != nil && len(seen[i].List) > 0 {
-				last.Value = seen[i].List[len(seen[i].List)-1]
+			found := linear.TableRow{Name: rowNames[n]}
+			if seen != nil && n > 0 {
+				found.Value = seen[i].Int
+			} else if seen != nil && len(seen[i].List) > 0 {
+				found.Value = seen[i].List[len(seen[i].List)-1]
 			}
-			saw = append(saw, last)
+			saw = append(saw, found)
+		case mm.CAS: // a read of the expected value, and then a write
+			parts[at].Steps = append(parts[at].Steps, linear.TableStep{Do: linear.ReadRow, Row: n})
+			outs[at] = append(outs[at], []linear.TableRow{{Name: rowNames[n], Value: step.Old}})
 		case mm.Find:
 			_, to := tableOf(step.To)
 			do = linear.TableStep{Do: linear.FindRows, Row: max(n, 1), To: to, Low: step.Low, High: step.High, Skip: int(step.Skip), Limit: int(step.Limit)}
@@ -180,5 +190,7 @@ func (j *judge) searches(h *history.History) history.Result {
 
 // writesRow reports whether a transaction may have an effect that a search shows before the journal does.
 func writesRow(op *history.Op) bool {
-	return slices.ContainsFunc(steps(op), func(o mm.Op) bool { return o.F == mm.Write && kindOf(o.Key) == rowKind })
+	return slices.ContainsFunc(steps(op), func(o mm.Op) bool {
+		return (o.F == mm.Write || o.F == mm.CAS) && kindOf(o.Key) == rowKind
+	})
 }

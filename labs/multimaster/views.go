@@ -95,7 +95,7 @@ func describe(op *history.Op) string {
 
 func isList(key string) bool {
 	kind := kindOf(key)
-	return kind == listKind || kind == tableKind || kind == staleKind
+	return kind == listKind || kind == tableKind || kind == staleKind || kind == mixedKind
 }
 
 // listView returns the steps of a transaction that are on lists.
@@ -116,43 +116,82 @@ func listView(op *history.Op) ([]txn.Op, bool) {
 	return append([]txn.Op(nil), ops...), len(ops) > 0 // the checkers keep the slice, so it has no spare capacity
 }
 
-// cellView splits a transaction into one operation per list, register and doctor. A failed compare-and-set counts as an
-// observation that the value differed.
-func cellView(op *history.Op) []linear.Op {
-	parts, outs := make([]linear.CellIn, 0, readMost), make([][]linear.CellResult, 0, readMost) // on the stack
-	seen := results(op)
-	if a, ok := op.Out.(mm.TxnAborted); ok && op.Outcome == history.Failed {
-		a = a.WithCause()
-		for _, step := range steps(op) {
-			if step.F == mm.CAS && a.Cause == mm.CauseCAS && a.Key == step.Key {
-				look := linear.CellStep{Do: linear.CompareInt, Old: step.Old, Value: step.Value}
-				refused := linear.From(op, linear.CellIn{Key: step.Key, Steps: []linear.CellStep{look}}, []linear.CellResult{{Known: true}})
-				refused.Outcome = history.OK
-				return []linear.Op{refused}
-			}
+// changesInteger reports whether a step changes the integer of a key, if its transaction commits.
+func changesInteger(s mm.Op, key string) bool {
+	return s.Key == key && (s.F == mm.Write || s.F == mm.CAS) || s.F == mm.Transfer && (s.Key == key || s.To == key)
+}
+
+// valueAfter returns the integer of a key after some steps, if it was v before them and all their conditions hold.
+func valueAfter(ops []mm.Op, key string, v int64) int64 {
+	for _, s := range ops {
+		switch {
+		case !changesInteger(s, key):
+		case s.F != mm.Transfer:
+			v = s.Value
+		case s.Key != key:
+			v += s.Value
+		case s.To != key:
+			v -= s.Value
 		}
 	}
+	return v
+}
+
+// failedCompare returns the compare-and-set that aborted a transaction. ok is false unless the abort shows that the key held
+// another value before the transaction. A later step on the key may instead have failed on the transaction's own writes.
+func failedCompare(op *history.Op) (cas mm.Op, ok bool) {
+	a, aborted := op.Out.(mm.TxnAborted)
+	if !aborted || op.Outcome != history.Failed {
+		return cas, false
+	}
+	a = a.WithCause()
+	ops := steps(op)
+	first := slices.IndexFunc(ops, func(s mm.Op) bool { return changesInteger(s, a.Key) })
+	if a.Cause != mm.CauseCAS || first < 0 || kindOf(a.Key) == rowKind {
+		return cas, false
+	}
+	return ops[first], ops[first].F == mm.CAS && !hasStep(ops[first+1:], mm.CAS, a.Key)
+}
+
+// cellView splits a transaction into one operation per list, register, mixed key and doctor. A failed compare-and-set counts
+// as an observation that the value differed.
+func cellView(op *history.Op) []linear.Op {
+	if step, ok := failedCompare(op); ok {
+		look := linear.CellStep{Do: linear.CompareInt, Old: step.Old, Value: step.Value}
+		refused := linear.From(op, linear.CellIn{Key: step.Key, Steps: []linear.CellStep{look}}, []linear.CellResult{{Known: true}})
+		refused.Outcome = history.OK
+		return []linear.Op{refused}
+	}
+	parts, outs := make([]linear.CellIn, 0, readMost), make([][]linear.CellResult, 0, readMost) // on the stack
+	seen := results(op)
 	var firstSteps []linear.CellStep // most parts have one step, so these share two arrays
 	var firstResults []linear.CellResult
-	for i, step := range steps(op) {
-		if kind := kindOf(step.Key); kind == accountKind || kind == rowKind || kind == memoryKind {
-			continue
-		}
-		at := slices.IndexFunc(parts, func(in linear.CellIn) bool { return in.Key == step.Key })
+	add := func(key string, do linear.CellStep, saw linear.CellResult) {
+		at := slices.IndexFunc(parts, func(in linear.CellIn) bool { return in.Key == key })
 		if at < 0 {
 			at = len(parts)
-			if most := len(steps(op)) - i; at == 0 {
+			if at == 0 {
+				most := len(keysOf(op))
 				firstSteps, firstResults = make([]linear.CellStep, most), make([]linear.CellResult, most)
 			}
-			parts = append(parts, linear.CellIn{Key: step.Key, Steps: firstSteps[at : at : at+1]})
+			parts = append(parts, linear.CellIn{Key: key, Steps: firstSteps[at : at : at+1]})
 			outs = append(outs, firstResults[at:at:at+1])
+		}
+		parts[at].Steps, outs[at] = append(parts[at].Steps, do), append(outs[at], saw)
+	}
+	for i, step := range steps(op) {
+		kind := kindOf(step.Key)
+		if kind == accountKind || kind == rowKind || kind == memoryKind {
+			continue
 		}
 		var do linear.CellStep
 		var saw linear.CellResult
 		switch step.F {
 		case mm.Read:
 			do.Do = linear.ReadInt
-			if isList(step.Key) {
+			if kind == mixedKind {
+				do.Do = linear.ReadBoth
+			} else if isList(step.Key) {
 				do.Do = linear.ReadList
 			}
 			if seen != nil {
@@ -164,8 +203,13 @@ func cellView(op *history.Op) []linear.Op {
 			do = linear.CellStep{Do: linear.WriteInt, Value: step.Value}
 		case mm.CAS:
 			do = linear.CellStep{Do: linear.CompareInt, Old: step.Old, Value: step.Value, Guard: true}
+		case mm.Transfer:
+			do = linear.CellStep{Do: linear.AddInt, Value: -step.Value, Guard: true}
 		}
-		parts[at].Steps, outs[at] = append(parts[at].Steps, do), append(outs[at], saw)
+		add(step.Key, do, saw)
+		if step.F == mm.Transfer {
+			add(step.To, linear.CellStep{Do: linear.AddInt, Value: step.Value}, saw)
+		}
 	}
 	list := make([]linear.Op, len(parts))
 	for i := range parts {

@@ -24,6 +24,7 @@ const (
 	accountKind  = "a" // a balance; never retires
 	tableKind    = "t" // the journal of a table, a list
 	rowKind      = "u" // a row of a table
+	mixedKind    = "s" // both a list and an integer; see free.go
 	memoryKind   = "m" // the operator's key; see operator.go
 	staleKind    = "v" // a list that clients send to its former range; see stale.go
 	rushKind     = "y" // read to make a range hot; see hot_range.go
@@ -82,6 +83,7 @@ type workload struct {
 	members   map[string][]nodes.ID // by region
 	lists     map[string]*pool      // by range
 	registers map[string]*pool
+	mixed     map[string]*pool
 	doctors   []*pool // pairs: one in a range, the others across regions
 	tables    []*pool // journals of tables: one in each region
 	banks     [][]string
@@ -92,6 +94,7 @@ type workload struct {
 	reuses    bool             // in this run, clients reuse numbers; see reuse.go
 	findless  bool             // a search was unsupported or met a split, so journals are read without their tables
 	set       map[string]int64 // by range: the last value sent to its register
+	integers  map[string]int64 // by mixed key or row: its integer, according to the replies
 	visits    map[string]int   // by region: transactions so far in the round robin over all ranges
 	value     int64            // the last one appended or written: every value is unique in the run
 
@@ -124,7 +127,7 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
 		limits: newLimits(t), layout: newPlaces(t), topology: t,
 		regions: t.Regions(), byRegion: map[string][]string{}, members: map[string][]nodes.ID{},
-		lists: map[string]*pool{}, registers: map[string]*pool{},
+		lists: map[string]*pool{}, registers: map[string]*pool{}, mixed: map[string]*pool{}, integers: map[string]int64{},
 		set: map[string]int64{}, visits: map[string]int{}, busy: map[string]int{}, owed: map[nodes.ID]*debt{},
 	}
 	ranges := w.layout.Ranges
@@ -133,6 +136,7 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 		w.electing = append(w.electing, rng.Name)
 		w.lists[rng.Name] = newPool(live, func(n int) []string { return []string{key(rng.Name, listKind, n)} })
 		w.registers[rng.Name] = newPool(1, func(n int) []string { return []string{key(rng.Name, registerKind, n)} })
+		w.mixed[rng.Name] = newPool(mixedKeys, func(n int) []string { return []string{key(rng.Name, mixedKind, n)} })
 	}
 	regions := w.regions
 	if r != nil && r.IntN(rushEvery) == 0 { // r is nil if the caller needs only the banks
@@ -228,6 +232,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return w.analyse(c), true
 	case n < 405:
 		return w.request(c, w.table(c)), true
+	case n < 405+10*freePercent && !w.foreign:
+		return w.request(c, w.free(c)), true
 	}
 	return w.request(c, w.list(c.Rand, here)), true
 }
@@ -414,7 +420,8 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if e, refused := op.Out.(wire.Error); refused && e.Code == wire.NotSupported {
 		w.findless = w.findless || slices.ContainsFunc(ops, func(op mm.Op) bool { return op.F == mm.Find })
 	}
-	w.findless = w.findless || abortedBy(op, mm.CauseFind) && !byOperator(op)
+	w.findless = w.findless || abortedBy(op, mm.CauseFind) && !byOperator(op) && inOnePiece(w.layout, keysOf(op))
+	w.learnIntegers(op)
 	w.now = max(w.now, op.Return)
 	if op.Phase == history.Recovery && w.healed == 0 {
 		w.healed = op.Call
@@ -497,6 +504,10 @@ func piece(l *places, key string) string {
 	return name
 }
 
+func inOnePiece(l *places, keys []string) bool {
+	return !slices.ContainsFunc(keys, func(k string) bool { return piece(l, k) != piece(l, keys[0]) })
+}
+
 // settle returns steps that read some of a client's owed keys, all from one piece. It returns nil if no keys are owed.
 func (w *workload) settle(d *debt) []mm.Op {
 	for range d.pieces {
@@ -521,6 +532,9 @@ func (w *workload) final(c *labs.Client, d *debt) (labs.Request, bool) {
 		for _, r := range w.layout.Ranges {
 			for _, p := range []*pool{w.lists[r.Name], w.registers[r.Name]} {
 				d.owe(w.layout, slices.Concat(p.keys...))
+			}
+			if !w.foreign {
+				d.owe(w.layout, slices.Concat(w.mixed[r.Name].keys...))
 			}
 		}
 		for _, p := range slices.Concat(w.doctors, w.tables) {
