@@ -39,8 +39,7 @@ type consumer struct {
 	after    string // the last name that it has read from the sink in the final phase
 	counted  bool
 	last     bool
-	own      int    // single-member groups that it has created
-	visits   string // the single-member group that it is in now
+	visitor  visitor
 }
 
 // A member polls its assigned shards, delivers the records if it is in the sink group, and commits them.
@@ -58,6 +57,8 @@ type member struct {
 	ended       map[q.Shard]uint64 // the generation in which it reached the end of a sealed shard
 	late        *q.Commit          // a commit of an earlier offset, which simulates a delayed request
 	detour      *detour
+	cursors     []q.Cursor // its last assignment
+	free        any        // its last request, if that was a free call
 }
 
 func (w *workload) newMember(c *labs.Client, group string, n uint64) *member {
@@ -74,7 +75,7 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 	}
 	// A sleeping consumer resumes as if no time had passed. It first leaves its own group, for which the shards would
 	// keep the records that Q19 and Q29 expect them to drop.
-	if k.asleep > 0 && k.visits == "" {
+	if k.asleep > 0 && !k.visitor.inside {
 		k.asleep--
 		return nil
 	}
@@ -82,13 +83,8 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 		k.asleep = int((w.SessionTimeout + 3*time.Second) / usualPace)
 	}
 	calm := w.phase == history.Recovery && !w.foreign
-	switch {
-	case k.visits != "":
-		return k.endVisit(c)
-	case calm && c.Rand.IntN(50) == 0:
-		k.own++
-		k.visits = fmt.Sprintf("%s %s %d", ownGroup, c.ID, k.own)
-		return q.Join{Home: c.Region, Group: k.visits, Member: string(c.ID)}
+	if body := k.visitor.next(w, c); body != nil {
+		return body
 	}
 	k.turn++
 	m := k.members[k.turn%2]
@@ -96,6 +92,11 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 		return body
 	}
 	late := m.group == sinkGroup && c.Region == w.late
+	if !late {
+		if body := m.nextFree(w, c); body != nil {
+			return body
+		}
+	}
 	mayLeave := m.joined && !late // a group that leaves before it has read is forgotten
 	switch {
 	case m.away > 0:
@@ -129,11 +130,6 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 		return m.next(c, longPollMs)
 	}
 	return m.next(c, 0)
-}
-
-// endVisit returns the request with which the consumer leaves its single-member group.
-func (k *consumer) endVisit(c *labs.Client) q.Leave {
-	return q.Leave{Home: c.Region, Group: k.visits, Member: string(c.ID)}
 }
 
 // stalled reports whether a region's sink group is deliberately not reading now. Its unread records must be kept, however old.
@@ -182,11 +178,13 @@ func (k *consumer) done(w *workload, c *labs.Client, op *history.Op) {
 			w.joined[consumerGroup{in.Home, in.Group}] = true
 		}
 	case q.Leave: // the member was marked as not joined when it sent the request
-		if (op.Outcome == history.OK || op.Phase == history.Final) && in.Group == k.visits {
-			k.visits = ""
+		if (op.Outcome == history.OK || op.Phase == history.Final) && in.Group == k.visitor.group {
+			k.visitor.inside = false
 		}
 	case q.Poll:
-		k.member(in.Group, in.Member).polled(in, op)
+		if m := k.member(in.Group, in.Member); !m.endsFree(op) {
+			m.polled(in, op)
+		}
 	case q.Deliver:
 		for _, m := range k.members {
 			if op.Outcome == history.OK && slices.Equal(m.deliver, in.Names) {
@@ -195,7 +193,10 @@ func (k *consumer) done(w *workload, c *labs.Client, op *history.Op) {
 		}
 	case q.Commit:
 		m := k.member(in.Group, in.Member)
-		if m.committed(in, op); w.foreign {
+		if !m.endsFree(op) {
+			m.committed(in, op)
+		}
+		if w.foreign {
 			m.late = nil
 		}
 	case q.Effects:
@@ -229,6 +230,7 @@ func (m *member) assigned(op *history.Op) {
 	}
 	same := m.joined && regime(out.Generation) == regime(m.generation)
 	m.joined, m.generation, m.shards = true, out.Generation, nil
+	m.cursors = out.Shards
 	at := map[q.Shard]uint64{}
 	for _, cursor := range out.Shards {
 		m.shards = append(m.shards, cursor.Shard)

@@ -27,13 +27,9 @@ func (j *judge) shared(h *history.History) history.Result {
 		home, group string
 		number      uint64
 	}
-	type member struct {
-		generation
-		name string
-	}
 	owners := map[generation]map[q.Shard]string{}
-	sizes := map[generation][2]int{} // the fewest and the most shards of a member
-	joined := map[member]*history.Op{}
+	sizes := map[generation][2]int{}   // the fewest and the most shards of a member
+	joined := map[q.Join]*history.Op{} // each member's last acknowledged join, until it leaves
 	type left struct {
 		generation
 		op int
@@ -43,22 +39,24 @@ func (j *judge) shared(h *history.History) history.Result {
 	for _, i := range j.facts(h).returns() {
 		op := &h.Ops[i]
 		out, ok := op.Out.(q.Assigned)
-		if !ok {
-			continue
-		}
 		if in, leaves := op.In.(q.Leave); leaves {
 			g := generation{in.Home, in.Group, out.Generation}
+			join := joined[q.Join(in)]
+			delete(joined, q.Join(in)) // a second leave removes no member
 			// A promotion ends all memberships. A coordinator replies before the change is logged, so a new one may miss it.
-			join := joined[member{generation{in.Home, in.Group, regime(out.Generation)}, in.Member}]
-			if join != nil && op.Call-join.Return < leftWithin && op.Phase == history.Recovery && op.Call > h.Healed+j.healthy &&
+			isMember := ok && join != nil && regime(join.Out.(q.Assigned).Generation) == regime(out.Generation)
+			if isMember && op.Call-join.Return < leftWithin && op.Phase == history.Recovery && op.Call > h.Healed+j.healthy &&
 				j.facts(h).handOvers(in.Home, join.Call, op.Return+askedOnce) == 0 {
 				gone = append(gone, left{g, i})
 			}
 			continue
 		}
+		if !ok {
+			continue
+		}
 		in := op.In.(q.Join)
 		g := generation{in.Home, in.Group, out.Generation}
-		joined[member{generation{in.Home, in.Group, regime(out.Generation)}, in.Member}] = op
+		joined[in] = op
 		for _, l := range gone {
 			if l.home == g.home && l.group == g.group && op.Call > h.Ops[l.op].Return+leftWithin && g.number <= l.number {
 				return refute(h, []int{l.op, i},

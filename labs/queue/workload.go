@@ -149,8 +149,8 @@ func (w *workload) rank(c *labs.Client) int {
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	var body any
 	w.phase = phase
-	if phase == history.Final && w.rank(c)%2 == 1 && w.consumer(c).visits != "" { // the group holds back retention
-		return w.request(c, w.consumer(c).endVisit(c)), true
+	if phase == history.Final && w.rank(c)%2 == 1 && w.consumer(c).visitor.inside { // the group holds back retention
+		return w.request(c, w.consumer(c).visitor.leave(c)), true
 	}
 	if phase == history.Final && w.now < w.settled() {
 		r := w.request(c, w.settle(c))
