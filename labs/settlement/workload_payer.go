@@ -20,6 +20,9 @@ type owner struct {
 	recent []any  // its latest Pay and Reverse requests
 	posted []string
 	again  []any // requests that another client is to send concurrently
+
+	freeKeys [freeKeys]string // see workload_free.go
+	payments []string         // those in its latest replies
 }
 
 func (o *owner) remember(body any) {
@@ -146,6 +149,8 @@ func (p *payer) next(w *workload, c *labs.Client) any {
 		}
 	case n < 603:
 		return invalidRequest(r, p.own.name)
+	case n < 603+freePerMille && !w.foreign:
+		return p.free(w, o, r)
 	}
 	return p.pay(w, o, r)
 }
@@ -236,6 +241,7 @@ func (p *payer) done(w *workload, op *history.Op) {
 			p.planLateRetry(w, op)
 		}
 		client, _ := named(op.In)
+		p.notePayment(w, client, out.Payment)
 		if r, ok := op.In.(s.Reverse); ok && (out.State == s.Voided || out.State == s.Expired) { // it may be reversed again
 			for _, o := range []*owner{p.own, w.joint[p.home]} {
 				if o != nil && o.name == client && !slices.Contains(o.posted, r.Payment) {

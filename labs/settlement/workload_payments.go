@@ -12,8 +12,20 @@ import (
 
 // This file generates payments and reversals, with their keys and memos.
 
-// pay generates a payment. Many stay within one shard, and each side is the holder "hot" in about a quarter of them.
+// pay generates a payment under a new key.
 func (p *payer) pay(w *workload, o *owner, r *rand.Rand) any {
+	body, o := p.draft(w, o, r)
+	body.Client, body.Key = o.name, w.newKey(o.name)
+	o.remember(body)
+	if r.IntN(25) == 0 {
+		o.again = append(o.again, body)
+	}
+	return body
+}
+
+// draft generates a payment without a client and a key, and returns the owner that is to send it. Many payments stay within
+// one shard, and each side is the holder "hot" in about a quarter of them.
+func (p *payer) draft(w *workload, o *owner, r *rand.Rand) (s.Pay, *owner) {
 	shard := p.home
 	if r.IntN(12) == 0 { // from an account in any shard
 		shard = w.shard(r)
@@ -105,12 +117,7 @@ func (p *payer) pay(w *workload, o *owner, r *rand.Rand) any {
 		body.From, body.To = swapCurrency(body.From, q.From), swapCurrency(body.To, q.To)
 		body.Quote = q
 	}
-	body.Client, body.Key = o.name, w.newKey(o.name)
-	o.remember(body)
-	if r.IntN(25) == 0 {
-		o.again = append(o.again, body)
-	}
-	return body
+	return body, o
 }
 
 // sharedKeyOneIn is the inverse of the share of payments that try to use the key of another client.
