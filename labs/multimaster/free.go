@@ -9,8 +9,8 @@ import (
 	mm "faultlab/nodes/multimaster"
 )
 
-// A free transaction has no fixed shape: it is any sequence of steps, on lists, mixed keys and tables. The checkers need
-// only one rule: a transaction that changes a table sets all its rows and appends to its journal, in any order.
+// A free transaction has no fixed shape: it is any sequence of steps, on lists, mixed keys and tables. The checkers
+// need only one rule: a transaction that changes a table sets all its rows and appends to its journal, in any order.
 
 const (
 	freePercent = 10 // of the transactions
@@ -26,12 +26,14 @@ type stepKind struct {
 	on string
 }
 
-// stepKinds lists the steps that the checkers can judge. Those on tables come last, because not every range has a table.
+// stepKinds lists the steps that the checkers can judge. Those on tables come last, because not every range has a
+// table.
 var stepKinds = []stepKind{
 	{mm.Read, listKind}, {mm.Append, listKind},
 	{mm.Read, mixedKind}, {mm.Append, mixedKind}, {mm.Write, mixedKind}, {mm.CAS, mixedKind}, {mm.Transfer, mixedKind},
 	{mm.Read, tableKind}, {mm.Append, tableKind},
-	{mm.Read, rowKind}, {mm.Write, rowKind}, {mm.CAS, rowKind}, {mm.Find, rowKind}, {mm.Find, rowKind}, {mm.Find, rowKind},
+	{mm.Read, rowKind}, {mm.Write, rowKind}, {mm.CAS, rowKind},
+	{mm.Find, rowKind}, {mm.Find, rowKind}, {mm.Find, rowKind}, // as often as all other steps on rows
 }
 
 // free generates a free transaction. As in swarm testing, each one uses only a few kinds of step, so that the locks of
@@ -125,7 +127,8 @@ func (w *workload) freeStep(r *rand.Rand, kind stepKind, ranges []string, earlie
 	return op
 }
 
-// freeKey picks a key of a range, and counts its use. A transaction that locks avoids the hot list, as in [workload.list].
+// freeKey picks a key of a range, and counts its use. A transaction that locks avoids the hot list, as in
+// [workload.list].
 func (w *workload) freeKey(r *rand.Rand, kind, rng string, locks bool) string {
 	p, k := w.mixed[rng], r.IntN(mixedKeys)
 	switch kind {

@@ -47,7 +47,8 @@ func TestAFreeTransactionChangesAllOfATableOrNothing(t *testing.T) {
 			}
 		}
 		for journal, rows := range changed {
-			if slices.Sort(rows); len(slices.Compact(rows)) != 1+tableRows {
+			slices.Sort(rows)
+			if len(slices.Compact(rows)) != 1+tableRows {
 				t.Fatalf("%v changes only a part of table %s", ops, journal)
 			}
 		}
@@ -60,7 +61,7 @@ func TestChecksJudgeAStepByTheEarlierStepsOfItsTransaction(t *testing.T) {
 	write := func(key string, v int64) mm.Op { return mm.Op{F: mm.Write, Key: key, Value: v} }
 	cas := func(key string, old int64) mm.Op { return mm.Op{F: mm.CAS, Key: key, Old: old, Value: 99} }
 	transfer := func(amount int64) mm.Op { return mm.Op{F: mm.Transfer, Key: a, To: b, Value: amount} }
-	none := mm.Result{}
+	none, five := mm.Result{}, mm.Result{Int: 5}
 	differs := mm.TxnAborted{Cause: mm.CauseCAS, Key: a}
 	lacks := mm.TxnAborted{Cause: mm.CauseFunds, Key: a}
 	for _, c := range []struct {
@@ -69,7 +70,7 @@ func TestChecksJudgeAStepByTheEarlierStepsOfItsTransaction(t *testing.T) {
 		right, wrong any
 	}{
 		{"O1", "a transfer arrives", []mm.Op{transfer(3), read(b)}, seen(none, mm.Result{Int: 3}), seen(none, none)},
-		{"O1", "a transfer leaves", []mm.Op{transfer(3), read(a)}, seen(none, mm.Result{Int: 2}), seen(none, mm.Result{Int: 5})},
+		{"O1", "a transfer leaves", []mm.Op{transfer(3), read(a)}, seen(none, mm.Result{Int: 2}), seen(none, five)},
 		{"O1", "two transfers exceed the balance", []mm.Op{transfer(3), transfer(3)}, lacks, seen(none, none)},
 		{"O1", "a compare fails on an own write", []mm.Op{write(a, 1), cas(a, 5)}, differs, seen(none, none)},
 		{"O1", "a second compare fails", []mm.Op{cas(a, 5), cas(a, 5)}, differs, seen(none, none)},
@@ -77,7 +78,7 @@ func TestChecksJudgeAStepByTheEarlierStepsOfItsTransaction(t *testing.T) {
 			"O1", "an append keeps the integer", []mm.Op{{F: mm.Append, Key: a, Value: 7}, read(a)},
 			seen(none, mm.Result{List: []int64{7}, Int: 5}), seen(none, mm.Result{List: []int64{7}}),
 		},
-		{"O14", "a row is read", []mm.Op{read(row1)}, seen(mm.Result{Int: 5}), seen(none)},
+		{"O14", "a row is read", []mm.Op{read(row1)}, seen(five), seen(none)},
 		{"O14", "a row is compared", []mm.Op{cas(row1, 4)}, mm.TxnAborted{Cause: mm.CauseCAS, Key: row1}, seen(none)},
 		{"O16", "a compare holds after an own write", []mm.Op{write(a, 1), cas(a, 1)}, seen(none, none), differs},
 		{"O16", "a compare holds after a transfer", []mm.Op{transfer(3), cas(a, 2)}, seen(none, none), differs},
@@ -102,11 +103,12 @@ func TestChecksJudgeAStepByTheEarlierStepsOfItsTransaction(t *testing.T) {
 
 func TestAnotherClientsTransferExplainsAnAbort(t *testing.T) {
 	const a = "A1/s1"
+	abort := mm.TxnAborted{Cause: mm.CauseCAS, Key: a}
 	for amount, want := range map[int64]history.Verdict{0: history.Fail, 1: history.Pass} {
 		h := &history.History{Ops: []history.Op{
 			did(0, 1, program("c1", 1, mm.Op{F: mm.Write, Key: a, Value: 5}), seen(mm.Result{})),
 			did(second, 1, program("c2", 1, mm.Op{F: mm.Transfer, Key: a, To: "A1/s2", Value: amount}), nil),
-			did(2*second, 1, program("c1", 2, mm.Op{F: mm.CAS, Key: a, Old: 5}), mm.TxnAborted{Cause: mm.CauseCAS, Key: a}),
+			did(2*second, 1, program("c1", 2, mm.Op{F: mm.CAS, Key: a, Old: 5}), abort),
 		}}
 		if r := judged(t, "O16", h); r.Verdict != want {
 			t.Errorf("after a transfer of %d: %s: %s", amount, r.Verdict, r.Reason)

@@ -137,8 +137,9 @@ func valueAfter(ops []mm.Op, key string, v int64) int64 {
 	return v
 }
 
-// failedCompare returns the compare-and-set that aborted a transaction. ok is false unless the abort shows that the key held
-// another value before the transaction. A later step on the key may instead have failed on the transaction's own writes.
+// failedCompare returns the compare-and-set that aborted a transaction. ok is false unless the abort shows that the
+// key held another value before the transaction. A later step on the key may instead have failed on the transaction's
+// own writes.
 func failedCompare(op *history.Op) (cas mm.Op, ok bool) {
 	a, aborted := op.Out.(mm.TxnAborted)
 	if !aborted || op.Outcome != history.Failed {
@@ -153,8 +154,8 @@ func failedCompare(op *history.Op) (cas mm.Op, ok bool) {
 	return ops[first], ops[first].F == mm.CAS && !hasStep(ops[first+1:], mm.CAS, a.Key)
 }
 
-// cellView splits a transaction into one operation per list, register, mixed key and doctor. A failed compare-and-set counts
-// as an observation that the value differed.
+// cellView splits a transaction into one operation per list, register, mixed key and doctor. A failed compare-and-set
+// counts as an observation that the value differed.
 func cellView(op *history.Op) []linear.Op {
 	if step, ok := failedCompare(op); ok {
 		look := linear.CellStep{Do: linear.CompareInt, Old: step.Old, Value: step.Value}

@@ -127,8 +127,9 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
 		limits: newLimits(t), layout: newPlaces(t), topology: t,
 		regions: t.Regions(), byRegion: map[string][]string{}, members: map[string][]nodes.ID{},
-		lists: map[string]*pool{}, registers: map[string]*pool{}, mixed: map[string]*pool{}, integers: map[string]int64{},
-		set: map[string]int64{}, visits: map[string]int{}, busy: map[string]int{}, owed: map[nodes.ID]*debt{},
+		lists: map[string]*pool{}, registers: map[string]*pool{}, mixed: map[string]*pool{},
+		integers: map[string]int64{},
+		set:      map[string]int64{}, visits: map[string]int{}, busy: map[string]int{}, owed: map[nodes.ID]*debt{},
 	}
 	ranges := w.layout.Ranges
 	for _, rng := range ranges {

@@ -314,7 +314,8 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 		{"Q23", "it had already left", history.Pass, func(s *story) {
 			joined(s)
 			stays(s, 2)
-			at(s.op("A", q.Leave{Home: "A", Group: plainGroup, Member: "m"}, q.Assigned{Generation: 1}), 7200*time.Millisecond, history.Recovery)
+			leave := q.Leave{Home: "A", Group: plainGroup, Member: "m"}
+			at(s.op("A", leave, q.Assigned{Generation: 1}), 7200*time.Millisecond, history.Recovery)
 		}},
 		{"Q23", "its coordinator was new", history.Pass, func(s *story) { joined(s); stays(s, 1); s.handOver("a2", 7400*time.Millisecond) }},
 		{"Q23", "a leader of another region was", history.Fail, func(s *story) { stays(s, 1); s.handOver("b2", 7400*time.Millisecond) }},

@@ -9,15 +9,17 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// This file generates free calls: a consumer sends any request of the protocol, whatever it has sent before. The calls keep
-// only the rules on which the guarantees depend. A consumer uses its own shards, and commits only processed records.
+// This file generates free calls: a consumer sends any request of the protocol, whatever it has sent before. The calls
+// keep only the rules on which the guarantees depend. A consumer uses its own shards, and commits only processed
+// records.
 
 const (
 	freeEvery  = 40 // one in this many turns of a member starts a series of free calls
 	visitEvery = 50 // the same for the calls in a consumer's own groups
 	freeMax    = 16 // records of a free poll; below the values that mark other polls and reads
 
-	// renewWithin is the age of a session up to which a visitor renews it. After 1.5 s, that would make its group permanent.
+	// renewWithin is the age of a session up to which a visitor renews it. After 1.5 s, that would make its group
+	// permanent.
 	renewWithin = 400 * time.Millisecond
 )
 
@@ -29,8 +31,8 @@ func startsFree(c *labs.Client, follows bool, every int) bool {
 	return c.Rand.IntN(every) == 0
 }
 
-// nextFree returns a free call, or nil. It uses the member's last assignment, even after a leave or a refusal. There are no
-// free calls in the warm-up, because the shards forget a group that leaves before it has read.
+// nextFree returns a free call, or nil. It uses the member's last assignment, even after a leave or a refusal. There
+// are no free calls in the warm-up, because the shards forget a group that leaves before it has read.
 func (m *member) nextFree(w *workload, c *labs.Client) any {
 	follows := m.free != nil
 	m.free = nil
@@ -71,8 +73,8 @@ func (m *member) endsFree(op *history.Op) bool {
 	return true
 }
 
-// A visitor joins and leaves groups in which it is the only member, in any order. It neither reads nor stays, so the shards
-// must forget each group after each leave. Q19 and Q29 fail if they keep its records.
+// A visitor joins and leaves groups in which it is the only member, in any order. It neither reads nor stays, so the
+// shards must forget each group after each leave. Q19 and Q29 fail if they keep its records.
 type visitor struct {
 	groups  int           // that it has created
 	group   string        // the one that it used last
@@ -81,7 +83,8 @@ type visitor struct {
 	follows bool          // its last turn was a call
 }
 
-// next returns the visitor's next call, or nil. It makes calls only in the recovery phase, because a fault may lose a leave.
+// next returns the visitor's next call, or nil. It makes calls only in the recovery phase, because a fault may lose a
+// leave.
 func (v *visitor) next(w *workload, c *labs.Client) any {
 	joins := false
 	switch {

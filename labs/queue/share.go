@@ -45,7 +45,8 @@ func (j *judge) shared(h *history.History) history.Result {
 			delete(joined, q.Join(in)) // a second leave removes no member
 			// A promotion ends all memberships. A coordinator replies before the change is logged, so a new one may miss it.
 			isMember := ok && join != nil && regime(join.Out.(q.Assigned).Generation) == regime(out.Generation)
-			if isMember && op.Call-join.Return < leftWithin && op.Phase == history.Recovery && op.Call > h.Healed+j.healthy &&
+			recovered := op.Phase == history.Recovery && op.Call > h.Healed+j.healthy
+			if isMember && recovered && op.Call-join.Return < leftWithin &&
 				j.facts(h).handOvers(in.Home, join.Call, op.Return+askedOnce) == 0 {
 				gone = append(gone, left{g, i})
 			}

@@ -6,8 +6,9 @@ import (
 	s "faultlab/nodes/settlement"
 )
 
-// This file generates free requests: a client sends any request that has a key, under one of a few keys, in any order. It may
-// thus request a status before it pays, reverse a payment that is not posted, or pay under the key of a reversal.
+// This file generates free requests: a client sends any request that has a key, under one of a few keys, in any order.
+// It may thus request a status before it pays, reverse a payment that is not posted, or pay under the key of a
+// reversal.
 
 const (
 	freePerMille = 60 // of a payer's requests

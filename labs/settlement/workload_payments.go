@@ -23,8 +23,8 @@ func (p *payer) pay(w *workload, o *owner, r *rand.Rand) any {
 	return body
 }
 
-// draft generates a payment without a client and a key, and returns the owner that is to send it. Many payments stay within
-// one shard, and each side is the holder "hot" in about a quarter of them.
+// draft generates a payment without a client and a key, and returns the owner that is to send it. Many payments stay
+// within one shard, and each side is the holder "hot" in about a quarter of them.
 func (p *payer) draft(w *workload, o *owner, r *rand.Rand) (s.Pay, *owner) {
 	shard := p.home
 	if r.IntN(12) == 0 { // from an account in any shard
