@@ -90,6 +90,11 @@ func (j *judge) mayRefuse(h *history.History, op *history.Op) bool {
 			_, removes := o.In.(q.RemoveRegion)
 			return removes && o.Call < op.Return
 		})
+	case q.Resend: // a record of the tail cannot be sent again if another record has its number
+		return slices.ContainsFunc(h.Ops, func(o history.Op) bool {
+			_, removes := o.In.(q.RemoveRegion)
+			return (removes || isReuse(o.In) || o.ClientFault == nemesis.Manual) && o.Call < op.Return
+		})
 	case q.Reload:
 		return !slices.ContainsFunc(j.groups, func(g replicated.Group) bool {
 			return g.Name == in.Group && slices.Contains(g.Voters, nodes.ID(op.Node))
