@@ -149,7 +149,9 @@ func (c *causes) notOnReplica(op *history.Op) bool {
 		if p == nil || p.Decided == nil || c.mayForget(n, op.Return) {
 			return true
 		}
-		return op.Call < c.reportedAs(p, s.Posted)+caughtUp || p.Accepted.Index < c.gone[p.Accepted.Shard]
+		shard := p.Accepted.Shard
+		compacted := p.Accepted.Index < c.gone[shard] || c.book.Logs[shard].Open // an unread entry may compact the log
+		return op.Call < c.reportedAs(p, s.Posted)+caughtUp || compacted
 	case s.GetProof:
 		return in.Index >= c.size(op, in.Shard)
 	case s.GetHead:
