@@ -11,7 +11,7 @@ import (
 // reversal.
 
 const (
-	freePerMille = 60 // of a payer's requests
+	freePerMille = 60 // of the requests of a payer that is not an operator
 	freeKeys     = 2  // that an owner uses at a time
 	newKeyOneIn  = 3  // the inverse of the share of free requests that replace their key
 )

@@ -147,10 +147,10 @@ func (p *payer) next(w *workload, c *labs.Client) any {
 		if shard := w.shard(r); w.compactable(shard) && !w.leftToRetention(shard) {
 			return s.Compact{Shard: shard}
 		}
+	case 500 <= n && n < 500+freePerMille && !w.foreign:
+		return p.free(w, o, r)
 	case n < 603:
 		return invalidRequest(r, p.own.name)
-	case n < 603+freePerMille && !w.foreign:
-		return p.free(w, o, r)
 	}
 	return p.pay(w, o, r)
 }
