@@ -180,10 +180,10 @@ func (j *judge) checks() []labs.Guarantee {
 			Checker:   checker.Func(j.caused),
 		}, {
 			ID: "O17", Name: "orders-are-done", Class: labs.ClassLiveness, Since: 1, Inside: true,
-			Statement: fmt.Sprintf("%san admin request completes within %s. An acknowledged admin request has taken "+
-				"effect. A key range that moves within its region is without an owner for at most %s. A range that "+
-				"gets %d requests per second is split into two equally loaded halves within %s. The upper half then "+
-				"moves to another Raft group within %s.",
+			Statement: fmt.Sprintf("%san admin request completes within %s. A valid one is never refused, and an "+
+				"acknowledged one has taken effect. A key range that moves within its region is without an owner for "+
+				"at most %s. A range that gets %d requests per second is split into two equally loaded halves "+
+				"within %s. The upper half then moves to another Raft group within %s.",
 				recovered, limit(j.admin), limit(movedWithin), j.hotRate, limit(j.splitWithin), limit(j.spreadWithin)),
 			Assumptions: exempt.Assuming(steadyHotRange),
 			Checker:     checker.All{checker.Func(j.ordered), checker.Func(j.hotRangeSplit)},
