@@ -10,36 +10,30 @@ import (
 	"faultlab/nodes"
 )
 
-// An operatedNode has its first boot as a real node does, without being told that its cluster is new.
-type operatedNode struct{ nodes.Node }
-
-func (n operatedNode) Start(env nodes.Env) { n.Node.Start(operatedEnv{env.(simulatedEnv)}) }
-
-type simulatedEnv interface {
-	nodes.Env
-	Elapsed() time.Duration
+// A bootRecorder counts the boots of nodes by their reason.
+type bootRecorder struct {
+	nodes.Node
+	boots map[nodes.Boot]int
 }
 
-type operatedEnv struct{ simulatedEnv }
-
-func (e operatedEnv) Boot() nodes.Boot {
-	if boot := e.simulatedEnv.Boot(); boot != nodes.New {
-		return boot
-	}
-	return nodes.Empty
+func (n bootRecorder) Start(env nodes.Env) {
+	n.boots[env.Boot()]++
+	n.Node.Start(env)
 }
 
 func TestEveryDesignStartsFromEmptyDisks(t *testing.T) {
 	for _, lab := range designs.Labs() {
 		t.Run(lab.Name, func(t *testing.T) {
-			if !lab.System.DetectsLostDisk {
-				t.Fatal("the design relies on its runtime to report a lost disk")
-			}
-			create := lab.System.New
-			lab.System.New = func(bug string) nodes.Node { return operatedNode{create(bug)} }
-			run, err := labs.Do(t.Context(), lab, labs.Options{Seed: 1, Time: 5 * time.Second, Nemesis: []string{"none"}, Start: simulated})
+			create, boots := lab.System.New, map[nodes.Boot]int{}
+			lab.System.New = func(bug string) nodes.Node { return bootRecorder{create(bug), boots} }
+			o := labs.Options{Seed: 1, Time: 5 * time.Second, Nemesis: []string{"none"}, Start: simulated}
+			o.Settings = labs.NewSettings(map[string]string{"first-boot": "empty"})
+			run, err := labs.Do(t.Context(), lab, o)
 			if err != nil {
 				t.Fatal(err)
+			}
+			if boots[nodes.New] > 0 || boots[nodes.Empty] == 0 {
+				t.Errorf("the boots are %v", boots)
 			}
 			for _, j := range run.Judged {
 				if j.Verdict == history.Fail {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/founding"
 	"faultlab/nodes/internal/limits"
 )
 
@@ -67,7 +68,11 @@ func (d Design) knobs() []nodes.Knob {
 	if d.Batch != 1 {
 		all = append(all, entriesInFlight, d.batchKnob())
 	}
-	return slices.Concat(all, []nodes.Knob{GatewayRetry}, d.Knobs)
+	all = append(all, GatewayRetry)
+	if d.DetectsLostDisk {
+		all = append(all, founding.FirstBoot)
+	}
+	return slices.Concat(all, d.Knobs)
 }
 
 // scaledElection returns a group's election timeout, scaled by the [ElectionTimeout] setting. usual is the timeout at

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/crashtext"
+	"faultlab/nodes/internal/founding"
 	"faultlab/nodes/internal/limits"
 	"faultlab/nodes/wire"
 )
@@ -70,7 +71,8 @@ func (m *member) start(life uint32) {
 	m.booted = true
 	m.knobs = m.nextKnobs
 	detail := m.boot.String()
-	if m.wiped && m.c.spec.System.DetectsLostDisk {
+	unannounced := m.boot == nodes.New && founding.Unannounced(m.c.spec.Topology)
+	if (m.wiped || unannounced) && m.c.spec.System.DetectsLostDisk {
 		m.boot = nodes.Empty
 	}
 	m.c.trace(nodes.Action{Kind: nodes.ActionBoot, Node: m.id, Detail: detail})
