@@ -217,6 +217,7 @@ func TestEachCheckFailsOnItsSmallestViolation(t *testing.T) {
 		{"H18", history.History{Events: events{mute, plan(2, p.Plan{Target: 3}), plan(9, p.Plan{Target: 2, Cause: "load", Decision: "d"})}}},
 		{"H20", history.History{Events: events{on("am1", 1, p.Stopped{Service: "A/s1"})}}},
 		{"H21", history.History{Events: events{event(1, p.Repaired{Region: "A", Repair: restart})}}},
+		{"H21", history.History{Events: events{event(1, p.Repaired{Region: "A", Repair: restart, Cancelled: true})}}},
 		{"H22", history.History{Events: events{on("am1", 1, p.Runs{Copies: []string{"v1@1"}}), on("am1", 2, p.Runs{})}}},
 		{"H23", history.History{Events: events{event(1, p.Opened{Region: "A", Incident: p.Incident{Cause: "am1"}})}}},
 		{"A6", history.History{Events: events{plan(1, p.Plan{}), plan(2, p.Plan{})}}},

@@ -41,7 +41,7 @@ func guardrails(f *facts) history.Result {
 			}
 			return history.Refuted(nil, "a repair of machine %s started at %s, while %s", id, seconds(e.at), why)
 		case p.Repaired:
-			if id := string(b.Repair.Machine); !b.OK {
+			if id := string(b.Repair.Machine); !b.OK && !b.Cancelled {
 				failed[id] = append(failed[id], e.at)
 			}
 		}
@@ -96,6 +96,10 @@ func repairsAreReal(f *facts) history.Result {
 func (f *facts) wrongOutcome(b p.Repaired, start, end time.Duration) string {
 	id, moves := string(b.Repair.Machine), b.Repair.Remedy == "move"
 	switch {
+	case b.Cancelled:
+		if b.Repair.Symptom != "asked" || f.undrained(b.Repair) > end {
+			return "was cancelled at " + seconds(end).Text + ", although no administrator had ended its drain"
+		}
 	case b.OK && moves:
 		if has := contents(f.hasAt(id, end)); has != "" && f.hears(id, end) {
 			return "was reported as successful at " + seconds(end).Text + ", but the machine still had " + has

@@ -49,7 +49,7 @@ func withWear(h *history.History) *history.History {
 	for _, d := range deaths(h) {
 		back, machine := min(d.at+p.DeadFor, h.End), []string{d.machine}
 		for i, w := range slices.Backward(h.Windows) {
-			if w.Took && wears(w) && slices.Contains(w.Nodes, d.machine) && w.Start < d.at {
+			if w.Felt().Took && wears(w) && slices.Contains(w.Nodes, d.machine) && w.Start < d.at {
 				c.Windows[i].End = max(c.Windows[i].End, back)
 				break
 			}
@@ -83,8 +83,9 @@ func (f *facts) mayBeTripped(d death) bool {
 	failed := 0
 	for _, e := range f.log {
 		b, ends := e.event.(p.Repaired)
+		fails := ends && !b.OK && !b.Cancelled
 		recent := d.at-p.WearsFor-2*p.BreakerFor < e.at && e.at < d.at
-		if ends && recent && !b.OK && string(b.Repair.Machine) == d.machine {
+		if fails && recent && string(b.Repair.Machine) == d.machine {
 			failed++
 		}
 	}

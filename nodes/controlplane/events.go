@@ -24,6 +24,8 @@ type (
 		Region string `json:"region"`
 		Repair Repair `json:"repair"`
 		OK     bool   `json:"ok"`
+		// Cancelled means that the repair neither succeeded nor failed, because an administrator ended its drain.
+		Cancelled bool `json:"cancelled,omitempty"`
 	}
 	// Undrained reports that an administrator has put a drained machine back into use.
 	Undrained struct {

@@ -173,6 +173,8 @@ func (c *controller) mend(env nodes.Env, s *state) {
 		took, done := c.ticks-c.repair.at, c.mended(s, r)
 		failed := r.Remedy == restart && took >= restartsFor || took >= movesFor
 		switch {
+		case r.Symptom == asked && s.machine(r.Machine).Out != asked: // the machine is in use again
+			c.enter(env, "end", End{Number: r.Number, Clock: now, Cancelled: true})
 		case done:
 			c.enter(env, "end", End{Number: r.Number, OK: true, Clock: now})
 		case failed:

@@ -163,6 +163,8 @@ type (
 		Number uint64 `json:"number"`
 		OK     bool   `json:"ok"`
 		Clock  int64  `json:"clock"`
+		// Cancelled means that an administrator has ended the repair's drain. The circuit breaker ignores such a repair.
+		Cancelled bool `json:"cancelled,omitempty"`
 	}
 	// Blame is a request to open an incident. If the field Over is true, it closes the incident instead.
 	Blame struct {

@@ -121,10 +121,12 @@ func (s *state) end(env nodes.Env, b End) {
 		s.learn(r, 1)
 	} else {
 		s.learn(r, 0)
+	}
+	if !b.OK && !b.Cancelled {
 		m := s.machine(r.Machine)
 		m.Failed = newest(append(slices.Clone(m.Failed), s.Clock), 3)
 	}
-	env.Emit(Repaired{s.region, r, b.OK})
+	env.Emit(Repaired{s.region, r, b.OK, b.Cancelled})
 }
 
 func (s *state) learn(r Repair, helped int) {
