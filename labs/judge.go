@@ -87,10 +87,19 @@ func (j *judgment) whySkipped(g Guarantee) string {
 		}
 		return onlySafety
 	}
-	if run.unfinished && !g.holdsOnPrefixes() || run.Stopped && g.WholeRun {
+	if run.unfinished && !g.holdsOnPrefixes() || run.lacksRecovery() && g.WholeRun {
 		return "this check needs a run that has ended normally"
 	}
 	return ""
+}
+
+// lacksRecovery reports whether the run ended without a recovery phase and final reads.
+func (run *Run) lacksRecovery() bool { return run.Stopped || run.lostNodes() }
+
+// lostNodes reports whether the run has a fault with nemesis.Fault.Permanent that took effect.
+func (run *Run) lostNodes() bool {
+	permanent := func(w history.Window) bool { return w.Kind != nemesis.Custom && len(w.Permanent) > 0 }
+	return slices.ContainsFunc(run.History.Windows, permanent)
 }
 
 // check returns the result of a guarantee that is not skipped.
@@ -197,8 +206,12 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 	}
 	// So does an interrupted run, which is unknown as a whole. A checker's reason would blame the system for the gap.
 	disputed := r.Porcupine != nil && r.Porcupine.Disagreement != ""
-	if r.Verdict == history.Undetermined && run.Stopped && !r.Doubt && !disputed {
+	if r.Verdict == history.Undetermined && run.lacksRecovery() && !r.Doubt && !disputed {
 		r.Verdict, r.Chance, r.Reason, r.Ops = history.NotJudged, false, "the run was interrupted", nil
+		if !run.Stopped {
+			r.Reason = "a run that loses nodes permanently has no recovery phase and no final reads"
+			r.Inapplicable = true
+		}
 	}
 	return r, ""
 }

@@ -144,7 +144,13 @@ const planned = "plan"
 // fault that found no node in its role does not count if another fault of its kind took effect. If drills is true,
 // step-triggered faults were generated at random, and it suffices that any fault took effect.
 func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drills bool) (why []string) {
-	there := func(w history.Window) bool { return w.Took || shadowed(w, windows) || blockedByTypes(w, windows) }
+	abandoned := func(w history.Window) bool { // such an operation need not complete
+		matches := func(f nemesis.Fault) bool { return abandons(f) && f.Kind == w.Kind && f.Form == w.Form }
+		return w.Undone > 0 && slices.ContainsFunc(s, matches)
+	}
+	there := func(w history.Window) bool {
+		return w.Took || shadowed(w, windows) || blockedByTypes(w, windows) || abandoned(w)
+	}
 	if plan {
 		someTook := slices.ContainsFunc(windows, func(w history.Window) bool { return w.Took && !isClientFault(w) })
 		for _, w := range windows {

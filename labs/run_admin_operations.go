@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -44,8 +45,8 @@ type adminFollowUp struct {
 }
 
 // amendAdminWindows corrects the fault windows of admin operations. If an operation completed late, its window lasts
-// until its undo started. A membership change may take effect without an acknowledgement, so it counts as active until
-// it is known to be undone.
+// until its undo started. A membership change or an abandoned operation may take effect without an acknowledgement,
+// so it counts as active until it is known to be undone.
 func (e *engine) amendAdminWindows(windows []history.Window) {
 	for _, s := range e.adminFollowUps {
 		for i := range windows {
@@ -59,7 +60,11 @@ func (e *engine) amendAdminWindows(windows []history.Window) {
 			if s.done > 0 && !w.Took {
 				w.Took, w.Why, w.End, w.Healing = true, "", s.done, 0
 			}
-			if undone := cmp.Or(s.undone, e.cluster.Now()); w.Kind == "membership" && undone > w.End {
+			undone := cmp.Or(s.undone, e.cluster.Now())
+			if abandons(s.fault) && !w.Took {
+				w.Undone = max(undone, w.End)
+			}
+			if w.Kind == "membership" && undone > w.End {
 				w.Undone = undone
 			} else if undone > w.End+adminGrace {
 				w.UndoUntil, w.UndoGroup = undone, s.fault.Group
@@ -70,8 +75,9 @@ func (e *engine) amendAdminWindows(windows []history.Window) {
 }
 
 // operate requests an admin operation, or its undo, and retries until it completes or its time is up. An operation that is still
-// pending when its fault ends is retried for up to adminGrace, and only then undone. If an attempt may still be in flight, the
-// undo is repeated adminGrace later, or adminAckWait later if the system is known to be slow.
+// pending when its fault ends is retried for up to adminGrace, unless it is abandoned, and only then undone. If an
+// attempt may still be in flight, the undo is repeated adminGrace later, or adminAckWait later if the system is known
+// to be slow.
 func (e *engine) operate(f nemesis.Fault, undo bool, done func(why string)) {
 	at := slices.IndexFunc(e.lab.Operations, func(o Operation) bool { return o.Kind == f.Kind && o.Name == f.Form })
 	if at < 0 {
@@ -111,7 +117,7 @@ func (e *engine) operate(f nemesis.Fault, undo bool, done func(why string)) {
 		})
 	}
 	w := e.pendingAdminOps[key]
-	if w != nil && w.fault.At == f.At && !e.healing {
+	if w != nil && w.fault.At == f.At && !e.healing && !abandons(f) {
 		w.until, w.over = s.healed+adminGrace, func(late bool) {
 			if late {
 				s.done = e.cluster.Now()
@@ -152,6 +158,17 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 		}
 	}
 	to, turn := o.Ask(e.run.Topology, aim), 0
+	send := func(request any, turn int, handle func(reply any, ok bool)) {
+		member, _ := e.run.Topology.Member(to[turn%len(to)])
+		admin := nodes.Member{ID: "admin", Region: member.Region, Zone: member.Zone}
+		e.cluster.Call(admin, member.ID, request, adminAckWait, handle)
+	}
+	repeat := func() { // through a node far from the last one in the list, and without regard to the reply
+		if f.Operator == nemesis.Repeats && e.lastAdminOps[key] == w && e.cluster.Now() < w.until && !e.healing {
+			w.timedOut = true
+			send(body, turn+len(to)/2, func(any, bool) {})
+		}
+	}
 	var ask func()
 	ask = func() {
 		if ended {
@@ -167,9 +184,7 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 			end(nemesis.Requested + ", and never done")
 			return
 		}
-		member, _ := e.run.Topology.Member(to[turn%len(to)])
-		turn++
-		sent, retried := body, false
+		sent, attempt, retried := body, turn, false
 		handle := func(reply any, ok bool) {
 			if ended || retried && !ok {
 				return
@@ -177,6 +192,10 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 			if ok && e.lab.classify(sent, reply) == history.OK {
 				w.ackedLate = retried
 				end("")
+				e.reportStep(spelling.AdminDone, to[attempt%len(to)])
+				if f.Operator == nemesis.Repeats {
+					e.cluster.After(adminRetryDelay, repeat)
+				}
 				return
 			}
 			w.timedOut = w.timedOut || !ok
@@ -189,7 +208,9 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 			}
 		}
 		e.cluster.After(adminTimeout, func() { handle(nil, false) })
-		e.cluster.Call(nodes.Member{ID: "admin", Region: member.Region, Zone: member.Zone}, member.ID, sent, adminAckWait, handle)
+		send(sent, attempt, handle)
+		repeat()
+		turn++
 	}
 	ask()
 	return w
@@ -228,6 +249,14 @@ func (c clientFaults) Duplicate(near []nodes.ID) (who []nodes.ID, heal func()) {
 		x.duplicating++
 	}
 	return who, c.undo(list, func(x *client) { x.duplicating-- })
+}
+
+// Lost reports the permanent loss of nodes to the run and its workload.
+func (c clientFaults) Lost(ids []nodes.ID) {
+	c.e.lostNodes = true
+	if w, ok := c.e.work.(lossObserver); ok {
+		w.Lost(ids)
+	}
 }
 
 func (c clientFaults) undo(list []*client, undo func(*client)) func() {

@@ -251,3 +251,40 @@ func TestFaultsBeyondGroupToleranceAreNotJudged(t *testing.T) {
 		}
 	}
 }
+
+// movesOf runs one operation with the given operator, and returns its requests. Each is acknowledged from a time on.
+func movesOf(t *testing.T, operator string, from time.Duration) (run *Run, moves []string) {
+	fault := moving(2*time.Second, time.Second)
+	fault.Operator = operator
+	work := &asks{to: []nodes.ID{"a1"}, operations: movable()}
+	run = done(t, Options{Seed: 1, Time: 10 * time.Second, Plan: nemesis.Schedule{fault}}, work, history.OK,
+		func(now time.Duration, to nodes.ID, body any) (any, time.Duration, bool) {
+			m, operates := body.(move)
+			if operates {
+				moves = append(moves, fmt.Sprint(now, " ", to, " ", m.To))
+			}
+			return "yes", time.Millisecond, m.To != "a2" || now >= from
+		})
+	return run, moves
+}
+
+func TestAbandonedOperationIsUndoneAtOnceAndNeedNotComplete(t *testing.T) {
+	run, moves := movesOf(t, nemesis.Abandons, time.Hour)
+	if want := []string{"3s a1 a2", "3.7s b1 a2", "4s a1 home", "5.001s a1 home"}; !slices.Equal(moves, want) {
+		t.Errorf("the requests are %q, want %q", moves, want)
+	}
+	if w := run.History.Windows[0]; w.Took || !w.Felt().Took || strings.Contains(run.Reason, "never took effect") {
+		t.Errorf("the window is %+v, and the run's reason is %q", w, run.Reason)
+	}
+	run.actionOf = func(any) (kind, text string) { return "move", "" }
+	if !(&Client{run: run}).Omits(move{}) {
+		t.Error("the workload may send admin actions")
+	}
+}
+
+func TestRepeatedOperationGoesToTwoNodesAndFollowsItsAcknowledgement(t *testing.T) {
+	_, moves := movesOf(t, nemesis.Repeats, 0)
+	if want := []string{"3s a1 a2", "3s b1 a2", "3.201s a1 a2", "4s a1 home"}; !slices.Equal(moves[:len(want)], want) {
+		t.Errorf("the requests are %q, want %q first", moves, want)
+	}
+}

@@ -115,6 +115,12 @@ type healObserver interface {
 	Healed(at time.Duration)
 }
 
+// A lossObserver is a Workload whose operator follows the design's procedure after a permanent loss.
+type lossObserver interface {
+	// Lost is called when nodes are killed permanently; see nemesis.Fault.Permanent.
+	Lost(ids []nodes.ID)
+}
+
 // An instrumented cluster reports the code coverage of its nodes.
 type instrumented interface {
 	// Coverage returns nil if the nodes have no coverage counters. It may be called after Close.

@@ -36,6 +36,7 @@ type engine struct {
 	lastAdminOps    map[string]*adminOp // the last requested admin operation, by name and group
 	pendingAdminOps map[string]*adminOp // the admin operations that are still pending
 	healing         bool                // the fault phase is over
+	lostNodes       bool                // some nodes never return, so the run ends with its fault phase
 	adminFollowUps  []*adminFollowUp
 	steps           *steps      // nil unless the schedule has step-triggered faults
 	helm            *Helm       // nil unless the run is steered
@@ -150,6 +151,11 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	if e.helm != nil {
 		p = p.shortenedBy(p.safety - e.helm.release())
 	}
+	if e.lostNodes { // the window of the loss must cover the last requests
+		if err := e.stopLoad(ctx, end); err != nil {
+			return err
+		}
+	}
 	e.healing = true
 	if ctx.Err() != nil {
 		e.closeJob()
@@ -191,7 +197,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	if err := e.stopLoad(ctx, end); err != nil {
 		return err
 	}
-	if ctx.Err() == nil && !e.tooManyCrashes() && e.o.load.Recovery == 0 {
+	if ctx.Err() == nil && !e.tooManyCrashes() && e.o.load.Recovery == 0 && !e.lostNodes {
 		e.phase = history.Final
 		e.reporter.enter("final reads", 0)
 		e.loadEnd = e.cluster.Now()
@@ -284,6 +290,9 @@ func (e *engine) runUntil(ctx context.Context, to, end time.Duration) error {
 // runRecovery runs the cluster to the end of the recovery phase, or until the workload reports that the phase has
 // lasted long enough; see [Settler]. A repair postpones the end of the run in p.
 func (e *engine) runRecovery(ctx context.Context, p *phases, end time.Duration) error {
+	if e.lostNodes {
+		return nil
+	}
 	if e.lab.Defaults.Staggered {
 		return e.runIdleRecovery(ctx, p.rest, end)
 	}

@@ -42,6 +42,8 @@ func (lab Lab) supports(family string, o Options, g nemesis.Ground, cluster any)
 		return true
 	case situations.Steps:
 		return drills
+	case situations.Procedures:
+		return drills && lab.takesCues(o)
 	case situations.RareSteps:
 		return !drills && (watched || g.Simulated())
 	case situations.Scenarios:

@@ -28,7 +28,7 @@ const (
 
 // check returns an error if f names a node, role, trigger or user-defined fault that cannot be used.
 func (g Ground) check(f Fault) error {
-	if err := cmp.Or(g.checkTypes(f), g.checkSet(f)); err != nil {
+	if err := cmp.Or(g.checkTypes(f), g.checkSet(f), f.checkOperator(), g.checkPermanent(f)); err != nil {
 		return err
 	}
 	ids := slices.Clone(f.Nodes)

@@ -26,6 +26,7 @@ const (
 	cueSite      = "site"       // a call at one of the least tried sites; also the event of a sites.Pattern
 
 	cueAnyMessage = "any-message" // like cueMessage, but also a message to or from a helper
+	cueRejoined   = "rejoined"    // each member of a group that lost its data has announced that it is a voter again
 )
 
 // atTarget follows an event that counts only at the nodes of the faults that it starts or ends.
@@ -34,7 +35,7 @@ const atTarget = " at target"
 func cueEvents() []string {
 	return []string{
 		cueAck, cueRead, cueCaughtUp, cueMessage, cueAnyMessage, cueCandidate, cueNewLeader, cueFsync, cueSite,
-		rareEvent, RareFile,
+		rareEvent, RareFile, cueRejoined,
 	}
 }
 
@@ -92,9 +93,9 @@ func (c *cue) addChoice(choice string) error {
 	switch event = strings.TrimSuffix(strings.ToLower(event), "s"); {
 	case !ok || !slices.Contains(cueEvents(), event):
 		return fmt.Errorf(`write "3 acks or 2s", with the events %s`, strings.Join(cueEvents(), ", "))
-	case event == cueCaughtUp && where != "":
+	case (event == cueCaughtUp || event == cueRejoined) && where != "":
 		return fmt.Errorf("%s always waits for all nodes", event)
-	case event == cueSite && n > 1:
+	case (event == cueSite || event == cueRejoined) && n > 1:
 		return fmt.Errorf("%s takes no count", event)
 	case event != cueSite:
 		c.others = append(c.others, choice)

@@ -26,6 +26,9 @@ var kill = Kind{
 		if f.Graceful {
 			return stop(ctx, t, f)
 		}
+		if f.Permanent {
+			return lose(ctx, t, f, func(ids []nodes.ID) error { return t.kill(ctx, ids) })
+		}
 		return takeDown(ctx, t, f, func(ids []nodes.ID) error { return errors.Join(t.kill(ctx, ids), t.retune(f, ids)) })
 	},
 }.with(form{"one", one}, form{"minority", minority}, form{"all", allNodes}, form{"region", region}, form{"leader", leader}, form{"role", role}).named(form{"zone", zone})

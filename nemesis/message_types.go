@@ -26,8 +26,9 @@ type messageSelector interface {
 }
 
 const (
-	nameTypes  = "types"
-	emptyTypes = `"types" needs a message type, such as vote; omit the field to hit all messages`
+	nameTypes      = "types"
+	triggeringType = "triggering" // in Fault.Types, the type of the message that triggers Fault.Step
+	emptyTypes     = `"types" needs a message type, such as vote; omit the field to hit all messages`
 )
 
 var optionTypes = Option{nameTypes, "message types joined by +, such as vote+resolve", func(f *Fault, text string) bool {
@@ -119,7 +120,7 @@ func (g Ground) checkTypes(f Fault) error {
 		if entry == "" || strings.Contains(entry, "%") {
 			return fmt.Errorf("%q is neither a message type nor a sample of the types, such as 25%%/1", brief(entry))
 		}
-		if len(g.MessageTypes) > 0 {
+		if triggers := entry == triggeringType && f.Step != nil; len(g.MessageTypes) > 0 && !triggers {
 			return fmt.Errorf("there is no message type %q: the nearest are %s", brief(entry), nearestTypes(entry, g.MessageTypes))
 		}
 	}

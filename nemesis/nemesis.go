@@ -54,6 +54,7 @@ type Fault struct {
 	// Types limits a loss or a delay to these types of message. "relay" includes its subtypes, such as "relay.adopt".
 	// "25%/7" is the seventh random sample of 25% of the types between nodes, and "services.25%/7" of the replies of
 	// [Ground.Helpers].
+	// "triggering" is the type of the message that triggers Step.
 	Types []string `json:"types,omitempty"`
 
 	// Set has the knob values with which killed nodes restart, such as "raft-election-timeout=1s". They keep them until a
@@ -87,6 +88,13 @@ type Fault struct {
 	// restart also waits until each target is ready, for at most 10 s after its boot. The later faults and the end of the
 	// fault phase wait meanwhile. A generated stop has it, unless its spec has a duration.
 	UntilExit bool `json:"until_exit,omitempty"`
+
+	// Operator is the habit of the operator who requests an admin operation: [Abandons], [Repeats] or [Hurries]. Without
+	// one, the operator retries until shortly after For, and then undoes the operation.
+	Operator string `json:"operator,omitempty"`
+	// Permanent means that killed nodes never return, and that wiped nodes count as lost even after they have booted. The
+	// run then has no recovery phase and no final reads.
+	Permanent bool `json:"permanent,omitempty"`
 
 	// Thin reduces the load while the fault is active, except around the start and the end of any fault.
 	Thin bool `json:"thin,omitempty"`
@@ -225,6 +233,7 @@ type Target struct {
 	Sweep *sites.Sweep
 
 	held *holds // state shared by overlapping faults; set by Play
+	end  func() // heals the fault that is being injected, before its time; set by Play
 }
 
 // A Kind is a type of fault. It defines how such a fault is generated, what it requires, and how it is injected.

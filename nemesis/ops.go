@@ -23,6 +23,32 @@ var ops = Kind{
 	Draw:   func(r *rand.Rand, g Ground, form string) Fault { return operation(r, g, "ops", form) },
 }
 
+// The values of [Fault.Operator].
+const (
+	// Abandons stops requesting the operation when the fault ends. The run's workload sends no admin actions, because
+	// a later procedure could repair the effects of an unfinished one.
+	Abandons = "abandons"
+	// Repeats sends each request to two nodes at once, and once more after the acknowledgement.
+	Repeats = "repeats"
+	// Hurries ends the fault, and so starts the undo, as soon as the operation is acknowledged.
+	Hurries = "hurries"
+)
+
+// checkOperator returns an error if f.Operator is invalid.
+func (f Fault) checkOperator() error {
+	switch {
+	case f.Operator == "":
+		return nil
+	case f.Kind != ops.Name && f.Kind != membership.Name:
+		return errors.New(`only ops and membership take "operator"`)
+	case !slices.Contains([]string{Abandons, Repeats, Hurries}, f.Operator):
+		return fmt.Errorf("there is no operator %q: use %s, %s or %s", brief(f.Operator), Abandons, Repeats, Hurries)
+	}
+	return nil
+}
+
+func (o Operation) requestedBy(f Fault) bool { return o.Kind == f.Kind && o.Name == f.Form }
+
 // anywhere always returns true. It is used as Kind.Works by the kinds of fault that every runtime supports.
 func anywhere(any) bool { return true }
 
@@ -69,7 +95,7 @@ func (g Ground) operations(kind string) []string {
 // takes returns how long the operation of f may need, or 0 if that is not declared or f is not an operation.
 func (g Ground) takes(f Fault) time.Duration {
 	for _, o := range g.Operations {
-		if o.Kind == f.Kind && o.Name == f.Form {
+		if o.requestedBy(f) {
 			return o.Takes
 		}
 	}
@@ -84,7 +110,7 @@ func (g Ground) possible(f Fault) error {
 	}
 	var can []string
 	for _, o := range g.Operations {
-		if o.Kind != f.Kind || o.Name != f.Form {
+		if !o.requestedBy(f) {
 			continue
 		}
 		for _, a := range o.Aims {
@@ -110,7 +136,12 @@ func operate(_ context.Context, t Target, f Fault) (func(context.Context) error,
 		return noHeal, Strike{Why: "nobody can ask for it here"}, nil
 	}
 	took, because := false, Requested+" and not yet done"
-	t.Operate(f, false, func(why string) { took, because = why == "", why })
+	t.Operate(f, false, func(why string) {
+		took, because = why == "", why
+		if took && f.Operator == Hurries && t.end != nil {
+			t.After(0, t.end)
+		}
+	})
 	w := Strike{Nodes: f.Nodes, late: func(s *Strike) { s.Took, s.Why = took, because }}
 	if f.Kind == "membership" { // some of these nodes are not members of the group during the change
 		w.Down = f.Nodes

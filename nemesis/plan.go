@@ -77,6 +77,12 @@ func (f Fault) Onset() string {
 	if f.Graceful {
 		words = append(words, "gracefully")
 	}
+	if f.Permanent {
+		words = append(words, "permanently")
+	}
+	if f.Operator != "" {
+		words = append(words, "(the operator "+f.Operator+")")
+	}
 	if f.Outlast {
 		words = append(words, "leaving connections silent")
 	}

@@ -43,6 +43,8 @@ var faultAbout = map[string]string{
 	"when":      "the cues that start the fault, such as [3 acks, fsync or 1s]",
 	"until":     "the cues that end the fault",
 	"assume":    "picks the target at run time: with leader=n1, n1 stands for the current leader; also actor=n1 or same",
+	"operator":  "for ops and membership: the operator abandons, repeats or hurries the operation",
+	"permanent": "for kill and wipe in a design: true means that the nodes are lost for the rest of the run",
 	"thin":      "true reduces the load during a long fault",
 	"status":    "for http: " + takesStatus + "; the default is 503",
 	"per_mille": "for http: how many of 1000 requests are hit; the default is all",

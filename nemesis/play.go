@@ -184,7 +184,9 @@ func (p *Player) inject(ctx context.Context, a *activeFault) (lasts bool) {
 	case k.refuses(p.t.Cluster, f) != "":
 		w.Strike.Why = k.refuses(p.t.Cluster, f)
 	default:
-		heal, strike, err := k.Inject(ctx, p.t, f)
+		t := p.t
+		t.end = func() { p.finish(ctx, a) }
+		heal, strike, err := k.Inject(ctx, t, f)
 		w.Strike, w.Struck = strike, p.t.Now()
 		p.t.countTry(f, strike)
 		if heal != nil {
@@ -199,9 +201,10 @@ func (p *Player) inject(ctx context.Context, a *activeFault) (lasts bool) {
 	return false
 }
 
-// finish heals an active fault and reports it. A fault that cannot be healed stays active.
+// finish heals an active fault and reports it. A fault that is permanent or cannot be healed stays active.
 func (p *Player) finish(ctx context.Context, a *activeFault) {
-	if p.over() || a.gone || p.awaitsExit(ctx, a) {
+	permanent := a.fault.Permanent && a.window.Strike.Took
+	if p.over() || a.gone || permanent || p.awaitsExit(ctx, a) {
 		return
 	}
 	if err := p.heal(ctx, a); err == nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/internal/sites"
+	"faultlab/internal/spelling"
 	"faultlab/nodes"
 )
 
@@ -59,6 +60,8 @@ type cuePlayer struct {
 	started  []*activeFault // by index in the schedule
 	reached  time.Duration  // when the previous moment happened
 	due      time.Duration  // when the current wait ends at the latest; in the past if that is unknown
+
+	rebuilding []nodes.ID // the nodes that cueRejoined waits for
 
 	waiting *wait // nil unless a cue is awaited
 	traffic traffic
@@ -133,7 +136,8 @@ func (c *cuePlayer) awaitCues(cues []string) {
 	for _, position := range c.applied {
 		w.position = max(w.position, position)
 	}
-	if len(c.applied) == 0 && w.left[cueCaughtUp] > 0 { // the system reports no positions
+	lacksPositions := len(c.applied) == 0 && w.left[cueCaughtUp] > 0
+	if lacksPositions || len(c.rebuilding) == 0 && w.left[cueRejoined] > 0 {
 		c.awaitCues(w.rest)
 	}
 }
@@ -169,6 +173,10 @@ func (c *cuePlayer) arrive() {
 		c.started = append(c.started, a)
 		if !c.inject(c.ctx, a) {
 			c.finish(c.ctx, a)
+		} else if f.takes() == Promises {
+			members := slices.Concat(c.t.Ground.groups()...)
+			isMember := func(id nodes.ID) bool { return slices.Contains(members, id) }
+			c.rebuilding = append(c.rebuilding, only(a.window.Strike.Nodes, isMember)...)
 		}
 	}
 	c.approach(m.at)
@@ -290,6 +298,12 @@ func (c *cuePlayer) observe(t Taken) (enough bool) {
 	w, now := c.waiting, c.t.Now()
 	switch {
 	case t.From == nodes.Clients || t.To == nodes.Clients:
+		return c.closed
+	case t.Name == spelling.Rejoined:
+		c.rebuilding = only(c.rebuilding, func(id nodes.ID) bool { return id != t.From })
+		if len(c.rebuilding) == 0 {
+			c.count(w, cueRejoined, t.From)
+		}
 		return c.closed
 	case t.From != t.To:
 		leader := c.traffic.leader

@@ -50,8 +50,7 @@ func (g Ground) within(f Fault) bool { return g.Beyond || f.takes() != Promises 
 
 // replacedWithin is the fault-free time allowed for replacing a member that lost synced data: it boots, asks to rejoin,
 // receives a snapshot and becomes a voter. Until then it counts as lost, because if two of three voters lose synced data one
-// after the other, they could overwrite committed entries. The time is fixed, and not reported by the cluster, because a
-// schedule is generated before the run starts.
+// after the other, they could overwrite committed entries. Only cues can wait for the cluster's own signal.
 const replacedWithin = 10 * time.Second
 
 // losslessOutage reports whether f takes all nodes down without destroying synced data.
@@ -95,6 +94,7 @@ func (s Schedule) excess(g Ground, reseats bool) string {
 	if !slices.Contains(loses, true) {
 		return ""
 	}
+	rebuilt := s.rebuilt(loses)
 	var met []Fault
 	for i, f := range s {
 		met = met[:0]
@@ -102,7 +102,9 @@ func (s Schedule) excess(g Ground, reseats bool) string {
 		for j := range s {
 			e := &s[j]
 			until := e.end()
-			if loses[j] || reseats && loses[i] && e.Kind == membership.Name {
+			if loses[j] {
+				until = rebuilt[j]
+			} else if reseats && loses[i] && e.Kind == membership.Name {
 				until += replacedWithin
 			}
 			// Two faults with the same start overlap, and are checked only once.
@@ -112,12 +114,37 @@ func (s Schedule) excess(g Ground, reseats bool) string {
 			lost = lost || loses[j]
 			met = append(met, *e)
 		}
-		if lost && !f.losslessOutage() && !tolerable(g, met...) {
+		onlyRegion := len(met) == 1 && g.losesRegion(f)
+		if lost && !f.losslessOutage() && !onlyRegion && !tolerable(g, met...) {
 			return fmt.Sprintf("fault %d, %s: a consensus group may lose committed data, "+
 				"because too many of its nodes are down, cut off or still rebuilding lost data", i+1, f)
 		}
 	}
 	return ""
+}
+
+// rebuilt returns, for each fault that loses data, the time from which its targets count as replaced. That is after
+// [replacedWithin], or at the next moment that waits for [cueRejoined] without an alternative, whichever comes first.
+func (s Schedule) rebuilt(loses []bool) []time.Duration {
+	var signals []time.Duration
+	if s.Cued() {
+		for _, m := range s.moments() {
+			if slices.Contains(m.cues, cueRejoined) {
+				signals = append(signals, m.at)
+			}
+		}
+	}
+	times := make([]time.Duration, len(s))
+	for i := range s {
+		if !loses[i] {
+			continue
+		}
+		times[i] = s[i].end() + replacedWithin
+		if next, _ := slices.BinarySearch(signals, s[i].end()+1); next < len(signals) {
+			times[i] = min(times[i], signals[next])
+		}
+	}
+	return times
 }
 
 // debts lists the earlier faults from which a consensus group may not have recovered yet, while a schedule is being

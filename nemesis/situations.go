@@ -135,6 +135,14 @@ func table() map[string][]situation {
 			{name: "lost or late Raft messages", schedule: a.raftRounds, kinds: of("loss", "slow"), when: a.canSelectRaft, weight: 2},
 			{name: "repeated wipes", schedule: a.repeatedWipes, kinds: of(wipe.Name), nodes: 3},
 		},
+		situations.Procedures: { // canRetune selects the main designs, whose state is all in their groups
+			{name: "abandoned procedures", schedule: operatedBy(Abandons, a.abandon), when: a.hasProcedures, weight: 3},
+			{name: "replaced disks", schedule: a.replaceDisks, kinds: of(wipe.Name), when: a.canRetune, weight: 2},
+			{name: "permanent loss", schedule: a.permanentLoss, kinds: of(kill.Name), when: a.canRetune, weight: 2},
+			{name: "hurried procedures", schedule: operatedBy(Hurries, a.follow), when: a.hasProcedures},
+			{name: "repeated procedures", schedule: operatedBy(Repeats, a.compete), when: a.hasProcedures},
+			{name: "elections among slow disks", schedule: a.slowElections, when: a.canSlowDisks},
+		},
 		uncued: {
 			{round: a.outlast, kinds: stalls},
 			{round: a.blackout, kinds: crashes},

@@ -48,7 +48,7 @@ func TestEveryRowWritesValidPlansForAnyNumberOfNodes(t *testing.T) {
 		g.ClientForms = []string{Conflict}
 		g.Helpers = []nodes.ID{"lin-kv"}
 		seen := map[string]bool{}
-		ofDesigns := []string{situations.Steps, situations.MessageTypes, situations.Replicas}
+		ofDesigns := []string{situations.Steps, situations.MessageTypes, situations.Replicas, situations.Procedures}
 		for _, f := range only(situations.Families(), func(f situations.Family) bool { return !slices.Contains(ofDesigns, f.Name) }) {
 			rows := Situations(f.Name, g, specs, over, withSites{composed: newComposed()})
 			if len(rows) == 0 && len(g.Topology.Members) >= 3 {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/spelling"
 	"faultlab/nodes"
 )
 
@@ -90,6 +91,8 @@ func (f Fault) targetFromStep() bool {
 func (f Fault) end() time.Duration {
 	end := f.At + f.For
 	switch s := f.Step; {
+	case f.Permanent:
+		end += 24 * time.Hour
 	case s == nil:
 	case s.Within == 0:
 		end += 24 * time.Hour // it may be injected at any time until the phase ends
@@ -189,6 +192,9 @@ func (f Fault) validateStep(g Ground) error {
 	}
 	s := f.Step
 	names := append(wildcardSteps(), g.Steps...)
+	if len(g.Operations) > 0 {
+		names = append(names, spelling.AdminDone)
+	}
 	switch {
 	case !slices.Contains(names, s.Name):
 		names = append(names, plainEvents...)
@@ -230,6 +236,10 @@ func (f Fault) aimed(g Ground, t Taken) (aimed Fault, why string) {
 	s, side := f.Step, f.side()
 	free := f.targetFromStep()
 	f.Step = nil
+	if i := slices.Index(f.Types, triggeringType); i >= 0 {
+		f.Types = slices.Clone(f.Types)
+		f.Types[i] = t.Name
+	}
 	if !free {
 		return f, ""
 	}
@@ -247,7 +257,7 @@ func (f Fault) aimed(g Ground, t Taken) (aimed Fault, why string) {
 	case len(g.operations(f.Kind)) > 0:
 		var mine []Aim
 		for _, o := range g.Operations {
-			if o.Kind == f.Kind && o.Name == f.Form {
+			if o.requestedBy(f) {
 				mine = only(o.Aims, func(a Aim) bool { return len(a.Nodes) > 0 && a.Nodes[0] == f.Nodes[0] })
 			}
 		}
@@ -344,7 +354,8 @@ func (f Fault) counts(t Taken, met map[string]bool) bool {
 		return true
 	}
 	between := t.From != t.To && t.From != nodes.Clients && t.To != nodes.Clients
-	if met[t.Name] || describesEvent(t.Name) || !between && f.targetFromStep() && (f.side() == Between || f.side() == Others) {
+	onlyByName := describesEvent(t.Name) || t.Name == spelling.AdminDone || t.Name == spelling.Rejoined
+	if met[t.Name] || onlyByName || !between && f.targetFromStep() && (f.side() == Between || f.side() == Others) {
 		return false
 	}
 	return f.Step.Name == AnyStep || t.Rare && (f.Step.Name == RareStep || f.Step.Name == RareMessage && between)

@@ -14,6 +14,10 @@ var wipe = Kind{
 	Check: needNodes,
 	Takes: func(Fault) Loss { return Promises },
 	Inject: func(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
-		return takeDown(ctx, t, f, func(ids []nodes.ID) error { return forEach(ctx, ids, t.Cluster.(Wipes).Wipe) })
+		erase := func(ids []nodes.ID) error { return forEach(ctx, ids, t.Cluster.(Wipes).Wipe) }
+		if f.Permanent {
+			return lose(ctx, t, f, erase)
+		}
+		return takeDown(ctx, t, f, erase)
 	},
 }.with(form{"one", one}, form{"minority", minority}, form{"leader", leader}, form{"region", region}, form{"all", allNodes}).named(form{"zone", zone})

@@ -108,6 +108,8 @@ var faultFields = []field[Fault]{
 	cues("until", func(f *Fault) *[]string { return &f.Until }),
 	text("assume", func(f *Fault) *string { return &f.Assume }),
 	flag("spare", func(f *Fault) *bool { return &f.Spare }),
+	text("operator", func(f *Fault) *string { return &f.Operator }),
+	flag("permanent", func(f *Fault) *bool { return &f.Permanent }),
 	flag("thin", func(f *Fault) *bool { return &f.Thin }),
 	flag("anytime", func(f *Fault) *bool { return &f.Anytime }),
 	integer("status", func(f *Fault) *int { return &f.Status }),

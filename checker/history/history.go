@@ -100,7 +100,7 @@ type Window struct {
 	Struck  time.Duration `json:"struck_ns,omitempty"`  // when it was fully injected; 0: at Start
 	Healing time.Duration `json:"healing_ns,omitempty"` // when its healing started; 0: at End
 
-	// Undone is when a group was known to have its original members again after this membership change. 0 means at End. The
+	// Undone is when this membership change or abandoned admin operation was known to be undone. 0 means at End. The
 	// change may have an effect until then, even if it was never acknowledged and Took is false.
 	Undone time.Duration `json:"undone_ns,omitempty"`
 
@@ -133,14 +133,14 @@ type Window struct {
 
 	// Failed means that a step of a user-defined fault failed. Why has the error.
 	Failed bool `json:"failed,omitempty"`
-	// Permanent lists the members that a user-defined fault left down or cut off for the rest of the run.
+	// Permanent lists the members that the fault left down or cut off for the rest of the run.
 	Permanent []string `json:"permanent,omitempty"`
 }
 
 // Flapping is the form of a partition that is not [Window.Steady].
 const Flapping = "flapping"
 
-// Felt returns the window, extended to the time in which a finished or abandoned membership change may still have an effect.
+// Felt returns the window, extended to the time in which an unacknowledged admin operation may have an effect.
 func (w Window) Felt() Window {
 	if w.Undone > 0 {
 		w.Took, w.End = true, w.Undone

@@ -21,6 +21,7 @@ const (
 	Scenarios  = "scenarios"
 	Conflicts  = "conflicts"
 	Replicas   = "replicas"
+	Procedures = "procedures"
 
 	Dependencies = "dependencies"
 	Silence      = "silence"
@@ -59,6 +60,7 @@ func Families() []Family {
 		{Conflicts, "conflicting requests at the same instant", "conflicts", 1, 1, 1},
 		{ServiceCalls, "crashes between a node's requests to Maelstrom's services", "message-types", 0, 0, 0},
 		{Replicas, "lost Raft messages of one type, repeated wipes, and restarts with other knobs", "all", 1, 0, 0},
+		{Procedures, "an impatient operator, and nodes that never return", "all", 3, 0, 0},
 	}
 }
 

@@ -218,7 +218,7 @@ func (f *facts) hasAt(machine string, at time.Duration) (last p.Runs) {
 func (f *facts) faults(from, to time.Duration) []history.Window {
 	return slices.DeleteFunc(slices.Clone(f.h.Windows), func(w history.Window) bool {
 		inClients := w.Kind == "client-crash" || w.Kind == "duplicate-submit"
-		return !w.Took || w.Start >= to || w.End <= from || inClients
+		return !w.Felt().Took || w.Start >= to || w.End <= from || inClients
 	})
 }
 

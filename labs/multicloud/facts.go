@@ -125,7 +125,7 @@ func (f *facts) ends(cloud, name, why string, at time.Duration) {
 // faults returns the faults that were active between from and to.
 func (f *facts) faults(from, to time.Duration) []history.Window {
 	return slices.DeleteFunc(slices.Clone(f.h.Windows),
-		func(w history.Window) bool { return !w.Took || w.Start >= to || w.End <= from })
+		func(w history.Window) bool { return !w.Felt().Took || w.Start >= to || w.End <= from })
 }
 
 func (f *facts) faultFree(from, to time.Duration) bool {

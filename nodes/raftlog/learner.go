@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
+	"faultlab/internal/spelling"
 	"faultlab/nodes"
 )
 
@@ -86,5 +87,11 @@ func (g *Group) announceVote(env nodes.Env) {
 	if g.unannounced && slices.Contains(g.conf.Voters, g.id) && !g.report().Lacks {
 		g.unannounced = false
 		env.Logf("%s: this node is a voter again", g.cfg.Name)
+		awaited := func(other *Group) bool {
+			return (other.unannounced || other.standby != nil) && slices.Contains(other.cfg.Voters, env.ID())
+		}
+		if !slices.ContainsFunc(g.logs.groups, awaited) {
+			env.Reached(spelling.Rejoined)
+		}
 	}
 }

@@ -1,5 +1,7 @@
 package raftlog
 
+import "faultlab/internal/spelling"
+
 // Probes returns all probes that a member of a group can reach, for [nodes.System].
 func Probes() []string {
 	return []string{
@@ -12,5 +14,6 @@ func Probes() []string {
 		"raft: snapshot sent",
 		"raft: snapshot taken",
 		"raft: stepped down",
+		spelling.Rejoined,
 	}
 }
