@@ -26,14 +26,15 @@ func (j *judge) done(h *history.History) history.Result {
 	}
 	open := map[string]*pending{}
 	var order []*pending
+	lost := j.lossOf(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		switch op.In.(type) {
-		case q.Split, q.Merge, q.Promote, q.PromoteNow, q.SnapshotNow, q.Reconcile, q.Resend, q.Lead:
+		case q.Split, q.Merge, q.Promote, q.PromoteNow, q.SnapshotNow, q.Reconcile, q.Resend, q.Lead, q.RemoveRegion:
 		default:
 			continue
 		}
-		if op.Phase != history.Recovery || isInvalid(op.In) {
+		if op.Phase != history.Recovery && !lost.remedies(op) || isInvalid(op.In) {
 			continue
 		}
 		key := fmt.Sprintf("%s %s %v", op.Region, typeName(op.In), op.In)
@@ -90,7 +91,7 @@ func (j *judge) done(h *history.History) history.Result {
 		}
 		if over := last.Return - w.first - j.doneWithin(); over > 0 && w.rounds >= attempts {
 			late = late.Or(refute(h, w.ops[len(w.ops)-5:],
-				"was the last of %d attempts in %s, and none succeeded although all faults had healed",
+				"was the last of %d attempts in %s, and none succeeded although no fault hindered it",
 				len(w.ops), last.Return-w.first).Late(w.first, last.Return, over))
 		}
 	}

@@ -151,8 +151,9 @@ func (j *judge) shardChecks() []labs.Guarantee {
 			Checker:     checker.All{checker.Func(j.kept), checker.Func(j.droppedEarly)},
 		}, {
 			ID: "Q20", Name: "done-in-calm", Class: labs.ClassLiveness, Since: 1, Inside: true,
-			Statement: statement("After the last fault, an admin operation completes within %s. An acknowledged "+
-				"request to merge shards, or to resend records after a failover, has taken effect.", j.doneWithin()),
+			Statement: statement("After the last fault, an admin operation completes within %s. So does each step "+
+				"of the removal of a lost region. An acknowledged request to merge shards, or to resend records after "+
+				"a failover, has taken effect.", j.doneWithin()),
 			Checker: checker.All{checker.Func(j.done), checker.Func(j.united), checker.Func(j.resent)},
 		}, {
 			ID: "Q21", Name: "split-with-cause", Class: labs.ClassBudget, Since: 1, Inside: true,
@@ -165,7 +166,8 @@ func (j *judge) shardChecks() []labs.Guarantee {
 			ID: "Q29", Name: "drops-what-is-old", Class: labs.ClassLiveness, Since: 2, Inside: true,
 			Statement: statement("After recovery, a shard drops a record once all consumer groups committed it %s ago "+
 				"and it is %s old. Age is measured by a replicated clock, which falls behind by at most %s per "+
-				"leader. A mirror drops the record at most %s after its shard does.",
+				"leader. A mirror drops the record at most %s after its shard does. This also holds after the "+
+				"permanent loss of a minority of each group, or the removal of a lost region.",
 				j.droppedAfter(), j.Retention+j.ClockStep, j.clockLag(), j.mirroredBy()),
 			Assumptions: exempt.Assuming(noPromotion, sameGeneration, commitsKept, steadyLeader, recentRecord),
 			Checker:     checker.Func(j.dropped),

@@ -87,7 +87,7 @@ func protocol() []labs.Endpoint {
 			"of them. If the serving region is unreachable, the shards end where the new region's mirrors end.\n\n"+
 			"In `not_yet`, the optional integer `behind` counts the records that remain to be copied. In `done`, `\"lossy\":true`\n"+
 			"means that acknowledged records may have been left out.", q.Promote{Home: "A", To: "B"}),
-		standard.Operation("Permanently stops keeping records for a lost region. No fault sends this request.\n\n"+
+		standard.Operation("Permanently stops keeping records for a lost region. Runs send it only to built-in nodes.\n\n"+
 			"It is refused while the region serves a keyspace. A removed region is never promoted.", q.RemoveRegion{Region: "A"}),
 		standard.Operation("Makes all members of a group take a snapshot (`--nemesis ops:snapshot`).", q.SnapshotNow{Group: "A1"}),
 		standard.Operation("Makes the node rebuild its state of a group from a snapshot (`--nemesis ops:reload`).", q.Reload{Group: "A1"}),

@@ -26,6 +26,8 @@ const (
 // cut off, and gives the keyspace back. In the recovery phase it requests splits, merges and other admin operations, each until
 // it succeeds.
 type operator struct {
+	region  string
+	lost    bool                     // its region's nodes never return
 	wary    bool                     // the last mirror that it read was lagging
 	lag     map[string]time.Duration // by keyspace: the time up to which the last mirror read was complete
 	turn    int
@@ -35,7 +37,7 @@ type operator struct {
 	since   time.Duration
 	began   bool
 	raced   bool  // it has started its race or forced promotion, or the run has no promotions
-	todo    []any // its remaining requests in the recovery phase
+	todo    []any // its remaining requests in the recovery phase, or for a lost region
 	unasked bool  // it has sent none of them yet
 	logs    bool  // its next request is for a snapshot
 	looks   int   // attempts to find a mirror to corrupt
@@ -45,7 +47,7 @@ type operator struct {
 func (w *workload) operator(c *labs.Client) *operator {
 	o := w.operators[c.ID]
 	if o == nil {
-		o = &operator{lag: map[string]time.Duration{}}
+		o = &operator{region: c.Region, lag: map[string]time.Duration{}}
 		w.operators[c.ID] = o
 		if c.Omits(q.PromoteNow{Home: c.Region, To: c.Region}) {
 			o.raced = true
@@ -80,7 +82,9 @@ func (o *operator) busy(w *workload, c *labs.Client) bool {
 		}
 	}
 	switch {
-	case w.eve(c.Region):
+	case o.lost:
+		return false
+	case w.eve(c.Region), w.phase == history.Safety && len(o.todo) > 0 && !c.Omits(o.todo[0]):
 		return true
 	case w.phase == history.Recovery && (o.takes != "" || w.toGiveBack(c.Region) || o.returning(w)):
 		return true
@@ -265,6 +269,10 @@ func (o *operator) done(w *workload, c *labs.Client, op *history.Op) {
 		o.todo = o.todo[1:]
 	}
 	switch in := op.In.(type) {
+	case q.RemoveRegion:
+		if _, refused := op.Out.(q.Refused); refused { // the lost region serves another keyspace
+			o.todo = w.removal(in.Region)
+		}
 	case q.PromoteNow:
 		if op.Outcome == history.OK && in.Home == o.takes {
 			w.moved[in.Home], o.took, o.since, o.takes = true, in.Home, op.Return, ""

@@ -193,11 +193,11 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 		generation uint64 // a mirror follows only the region that serves in its own generation
 	}
 	kept := map[q.Shard][]first{} // by shard: its first offset, as the serving region described it
-	looked := 0
+	looked, settled := 0, j.lossOf(h).settled
 	for _, i := range f.returns() {
 		op := &h.Ops[i]
 		out, ok := op.Out.(q.Described)
-		recovered := j.recovered(h, op)
+		recovered := j.recovered(h, op) || op.Call > settled+j.droppedAfter()
 		if !ok || !recovered && out.Region != out.Served {
 			continue
 		}
@@ -217,7 +217,7 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 					if !excused {
 						late = late.Or(refute(h, []int{i},
 							"shows that region %s's mirror of shard %s still holds offset %d, %s after the shard had dropped it",
-							out.Region, s.Shard, s.First, op.Call-k.at).Late(k.at, op.Return, op.Call-max(k.at, h.Healed+j.healthy)-j.mirroredBy()))
+							out.Region, s.Shard, s.First, op.Call-k.at).Late(k.at, op.Return, op.Call-max(k.at, settled+j.healthy)-j.mirroredBy()))
 						break
 					}
 				}
@@ -241,7 +241,7 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 			}
 			list := acks[s.Shard]
 			at := slices.IndexFunc(list, func(a ack) bool { return a.seq >= s.First })
-			if at < 0 || s.First > s.End || tally.Case(recentRecord, list[at].at < h.Healed+j.healthy) {
+			if at < 0 || s.First > s.End || tally.Case(recentRecord, list[at].at < settled+j.healthy) {
 				continue
 			}
 			real := op.Call - list[at].at

@@ -272,7 +272,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	case q.Promote, q.PromoteNow:
 		w.promoting = op.Return
 		w.operator(c).done(w, c, op)
-	case q.Split, q.Merge, q.SnapshotNow, q.Lead, q.Flip:
+	case q.Split, q.Merge, q.SnapshotNow, q.Lead, q.Flip, q.RemoveRegion:
 		w.operator(c).done(w, c, op)
 	case q.Read, q.Describe, q.Report, q.Resend, q.Reconcile, q.Effects:
 		if w.rank(c)%2 == 0 {
