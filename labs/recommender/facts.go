@@ -94,6 +94,10 @@ func factsOf(t nodes.Topology, h *history.History) *facts {
 				f.minds[out.Model] = mindOf(op.In.(r.Offer).Model)
 			}
 		}
+		if in, offers := op.In.(r.Offer); offers && op.Outcome == history.Unknown && !isInvalid(in) { // it may take effect
+			m := mindOf(in.Model)
+			f.minds[m.hash()] = m
+		}
 	}
 	f.whole = true
 	for i := range f.logs {

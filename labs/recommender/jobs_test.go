@@ -32,3 +32,10 @@ func TestJobsMustStartWhenDue(t *testing.T) {
 		}
 	}
 }
+
+func TestOfferWithUnknownOutcomeMayIntroduceItsModel(t *testing.T) {
+	offer := history.Op{In: r.Offer{Model: worse()}, Outcome: history.Unknown}
+	if f := factsOf(nodes.Topology{}, &history.History{Ops: []history.Op{offer}}); f.minds[worse().Hash()] == nil {
+		t.Error("the checks do not know the model")
+	}
+}
