@@ -36,7 +36,8 @@ var seconds = judging.Seconds
 func sorted[T any](m map[string]T) []string { return slices.Sorted(maps.Keys(m)) }
 
 // coverDeaths makes sure that a fault window covers the downtime after each simulated memory failure. If no existing
-// ops:wear or ops:replace window covers the downtime, coverDeaths adds an ops:wear window.
+// ops:wear or ops:replace window covers the downtime, coverDeaths adds an ops:wear window. That window also covers
+// the wear, if a fault delayed the request until after its own window.
 func (f *facts) coverDeaths() {
 	for _, d := range f.deaths {
 		back := min(d.at+p.DeadFor, f.h.End)
@@ -44,6 +45,10 @@ func (f *facts) coverDeaths() {
 			return wears(w) && slices.Contains(w.Nodes, d.machine) && w.Start < d.at && back <= w.End
 		}) {
 			w := history.Window{Kind: "ops", Form: "wear", Nodes: []string{d.machine}, Start: d.at, End: back, Took: true}
+			requested := func(o history.Window) bool { return wears(o) && slices.Contains(o.Nodes, d.machine) }
+			if began := d.at - p.WearsFor; !slices.ContainsFunc(f.faults(began-time.Second, d.at), requested) {
+				w.Start = began
+			}
 			f.h.Windows = append(f.h.Windows, w)
 		}
 	}
