@@ -117,7 +117,8 @@ func (a *adversary) follow(op Fault) (act Schedule) {
 // replaceDisks returns rounds that replace the disks of a whole group. Each wipe starts at the previous signal.
 // In half of the runs, all nodes first restart with small sizes, so that copying takes many round trips.
 func (a *adversary) replaceDisks() Schedule {
-	if a.sleep(min(lead, a.over/8)); a.chance(50) {
+	a.sleep(min(lead, a.over/8))
+	if a.chance(50) {
 		f := a.on(kill.Name, a.g.Topology.IDs()...)
 		f.Set = a.smallSizes()
 		a.stopAfter(a.start(f), a.short())

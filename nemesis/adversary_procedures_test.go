@@ -90,7 +90,8 @@ func TestPermanentKillOutlastsItsDurationAndTheFinalHeal(t *testing.T) {
 func TestRegionMayReturnWithoutItsDisksOnlyAsTheSoleFault(t *testing.T) {
 	const loss = "{kind: wipe, nodes: [a1, a2, a3], at: 1s, for: 10s, permanent: true}"
 	c, _, _ := playFor(t, loss)
-	if c.run(time.Minute); !slices.Contains(c.lines, "11s boot a3") {
+	c.run(time.Minute)
+	if !slices.Contains(c.lines, "11s boot a3") {
 		t.Errorf("the calls are %q", c.lines)
 	}
 	if cuedPlan(t, loss+", {kind: kill, nodes: [b2], at: 40s, for: 1s}").Excess(nine()) == "" {
