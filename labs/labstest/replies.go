@@ -33,35 +33,41 @@ func (x Trial) Replies(t *testing.T, unchecked map[string]string, runs ...labs.O
 	}
 }
 
+// furtherRuns is the number of runs with other seeds that are tried before a problem is reported. Any seed can lack
+// a rare reply, or the state in which a check reads it.
+const furtherRuns = 3
+
 // unreadReplies returns the problems that [Trial.Replies] reports.
 func (x Trial) unreadReplies(t *testing.T, unchecked map[string]string, options []labs.Options) (problems []string) {
 	if len(options) == 0 {
 		options = []labs.Options{{Seed: 1, Time: 20 * time.Second}, {Seed: 2, Time: 20 * time.Second}}
 	}
-	types, d := shapes{}, &detector{t: t, last: map[string]string{}}
-	for _, o := range options {
+	types, d := shapes{}, &detector{t: t, last: map[string]string{}, noticed: map[string]bool{}}
+	var listed []*lie
+	for n := range len(options) + furtherRuns {
+		o := options[n%len(options)]
+		o.Seed += uint64(n/len(options)) * seedsPerRotation
 		run := x.Do(t, o)
 		if failed := run.Violations(); len(failed) > 0 {
-			return []string{fmt.Sprintf("seed %d violates %s without a wrong reply: %s", o.Seed, failed[0].ID, failed[0].Reason)}
+			j := failed[0]
+			return []string{fmt.Sprintf("seed %d violates %s without a wrong reply: %s", o.Seed, j.ID, j.Reason)}
 		}
 		d.runs = append(d.runs, newPassingRun(x.Lab, run, types))
-	}
-	lies := liesAbout(d.runs, types)
-	var listed []*lie
-	for _, l := range lies {
-		if unchecked[l.name()] != "" || unchecked[l.what] != "" {
-			listed = append(listed, l)
-		} else if d.notices(l) == "" {
-			problems = append(problems, fmt.Sprintf("no check notices %q: check it, or list it with a reason", l.name()))
+		if len(d.runs) < len(options) {
+			continue
+		}
+		listed, problems = d.try(liesAbout(d.runs, types), unchecked)
+		for _, name := range x.missingExchanges(d.runs) {
+			if unchecked[name] == "" {
+				problems = append(problems, fmt.Sprintf("no run has %q: add a run, or list it with a reason", name))
+			}
+		}
+		if len(problems) == 0 {
+			break
 		}
 	}
-	t.Logf("%d kinds of wrong replies: %d are listed, and %d more go unnoticed", len(lies), len(listed), len(problems))
+	t.Logf("checks notice %d kinds of wrong replies in %d runs; %d are listed", len(d.noticed), len(d.runs), len(listed))
 	problems = append(problems, d.wronglyListed(listed)...)
-	for _, name := range x.missingExchanges(d.runs) {
-		if unchecked[name] == "" {
-			problems = append(problems, fmt.Sprintf("no run has %q: add a run that does, or list it with a reason", name))
-		}
-	}
 	for _, name := range slices.Sorted(maps.Keys(unchecked)) {
 		if !x.declares(name, types) {
 			problems = append(problems, fmt.Sprintf("%q is listed, but the lab has no such message or field", name))
@@ -113,6 +119,23 @@ type detector struct {
 	runs   []*passingRun
 	useful []string          // the ids of the checks that have noticed a lie, the latest first
 	last   map[string]string // by type of request: the id of the check that noticed the latest lie about its replies
+
+	noticed map[string]bool // by the name of a lie
+}
+
+// try returns the lies that are listed as unchecked, and describes the other lies that no check notices.
+func (d *detector) try(lies []*lie, unchecked map[string]string) (listed []*lie, problems []string) {
+	for _, l := range lies {
+		switch {
+		case unchecked[l.name()] != "" || unchecked[l.what] != "":
+			listed = append(listed, l)
+		case d.noticed[l.name()] || d.notices(l) != "":
+			d.noticed[l.name()] = true
+		default:
+			problems = append(problems, fmt.Sprintf("no check notices %q: check it, or list it with a reason", l.name()))
+		}
+	}
+	return listed, problems
 }
 
 // notices returns the id of a check that fails if a run has all the given lies, or "" if there is none.

@@ -32,13 +32,13 @@ func receiptFor(put register.Put) receipt {
 	return receipt{N: put.N, Large: put.N%2 == 0, Parts: []part{{"a"}, {"b"}}}
 }
 
-// A cashier answers each Put with its receipt.
-type cashier struct{}
+// A cashier answers each Put with its receipt, unless it is closed.
+type cashier struct{ closed bool }
 
 func (cashier) Start(nodes.Env)        {}
 func (cashier) Wake(nodes.Env, string) {}
-func (cashier) Receive(env nodes.Env, m nodes.Message) {
-	if put, is := m.Body.(register.Put); is {
+func (c cashier) Receive(env nodes.Env, m nodes.Message) {
+	if put, is := m.Body.(register.Put); is && !c.closed {
 		env.Send(m.From, receiptFor(put))
 	} else {
 		env.Send(m.From, register.Stored{})
@@ -97,7 +97,7 @@ func TestRepliesReportsWhatNoCheckNotices(t *testing.T) {
 		{"all checked", unlessEqual(history.Fail), []string{"raised number"}, nil},
 		{"unknown", unlessEqual(history.Undetermined), nil, all},
 		{"all listed", unlessEqual(history.Pass), all, nil},
-		{"one direction of a flag", falseFlag, all[2:], []string{"put as rejected", "put receipt.large=false", "put receipt.large=true"}},
+		{"one direction of a flag", falseFlag, all[2:], all[:3]},
 		{"listed for all requests", unlessEqual(history.Fail), []string{"raised number", "receipt.n"}, []string{"put receipt.n"}},
 		{"no such field", unlessEqual(history.Fail), []string{"raised number", "receipt.parts[].id"}, []string{"receipt.parts[].id"}},
 	} {
@@ -115,5 +115,25 @@ func TestRepliesReportsWhatNoCheckNotices(t *testing.T) {
 				t.Errorf("the test reports %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestRepliesTriesFurtherSeedsForAMissingReply(t *testing.T) {
+	x := cashierTrial(func(want receipt, got any) history.Verdict {
+		if got == any(register.Stored{}) || reflect.DeepEqual(want, got) {
+			return history.Pass
+		}
+		return history.Fail
+	})
+	runs := 0
+	x.Start = func(spec nodes.Spec) (labs.Cluster, error) {
+		runs++
+		spec.System.New = func(string) nodes.Node { return cashier{closed: spec.Seed == 1} }
+		return sim.Start(spec)
+	}
+	unchecked := map[string]string{"raised number": "a reason", "put as stored": "a reason"}
+	x.Replies(t, unchecked, labs.Options{Seed: 1, Nemesis: []string{"none"}, Time: time.Second})
+	if runs != 2 {
+		t.Errorf("the test made %d runs, want 2", runs)
 	}
 }
