@@ -14,6 +14,7 @@ import (
 
 	"faultlab/internal/conviction"
 	"faultlab/internal/rotation"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 )
 
@@ -31,6 +32,10 @@ var refusals = regexp.MustCompile(`(?:Refused|NotNow|NotYet)\{"([^"]+)"`)
 func (x Trial) Reached(t *testing.T, folder string, guards map[string]string) {
 	if *reached == 0 {
 		t.Skip("this test is slow; run it with -reached 30")
+	}
+	if why := guards[spelling.Rejoining]; why != "" { // a node that never starts to rejoin cannot finish
+		guards = maps.Clone(guards)
+		guards[spelling.Rejoined] = why
 	}
 	if !rotation.Full() {
 		for _, probe := range x.unreached(t, *reached, guards) {

@@ -9,7 +9,7 @@ func Probes() []string {
 		"raft: half of a snapshot received",
 		"raft: members changed",
 		"raft: new leader",
-		"raft: rejoining without a disk",
+		spelling.Rejoining,
 		"raft: snapshot installed",
 		"raft: snapshot sent",
 		"raft: snapshot taken",

@@ -5,6 +5,7 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
+	"faultlab/internal/spelling"
 	"faultlab/nodes"
 )
 
@@ -57,7 +58,7 @@ func (g *Group) rejoin(env nodes.Env) {
 	b := base{id: g.logs.peers.fresh(env.ID(), env.Rand().Uint32())}
 	g.identifyNewLog(env, false)
 	g.disk.create(b, nil)
-	env.Reached("raft: rejoining without a disk")
+	env.Reached(spelling.Rejoining)
 	g.load(env, b, nil, nil)
 }
 
