@@ -144,6 +144,7 @@ var explained = []string{
 	"variable | effect",
 	"design | guarantee | object | model",
 	"line | content",
+	"operator | requests",
 	"mistake | the designs | details",
 	"task | mistakes that it exposes | stages",
 	"property | values | fixed by",
