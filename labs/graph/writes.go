@@ -44,7 +44,8 @@ func (f *facts) collectWrites() {
 			f.again[i] = w.first.Index
 		}
 		w.settled = w.settled || labs.Answered(op)
-		if out, ok := op.Out.(graph.Written); ok && w.acked == nil && possible(op.In) {
+		exists := min(wanted.From, wanted.To) >= 0 && max(wanted.From, wanted.To) <= graph.Vertices // or B10 fails
+		if out, ok := op.Out.(graph.Written); ok && w.acked == nil && exists {
 			w.Wrote = wanted // a refused manual request may have used the id first
 			w.acked, w.Stamp = op, out.Stamp
 		}
