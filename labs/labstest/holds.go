@@ -22,6 +22,8 @@ const (
 	// seedsPerRotation is the distance between the seeds that a case gets in consecutive rotations. It is not a multiple
 	// of the number of turns of "all", so every generator of faults gets fresh seeds.
 	seedsPerRotation = 100
+	// allSeeds is the number of cases with all faults.
+	allSeeds = 4
 	// faultPeriod is the number of rotations in which a case with one fault runs once.
 	faultPeriod = 3
 	// With -short, one in shortPeriod of those cases runs. With -fewer-bugs, one in shortPeriod bugs runs.
@@ -32,13 +34,13 @@ const (
 
 // Holds asserts that without a bug no guarantee fails or stays unknown, under any faults. It runs four seeds with all
 // faults, one without faults, and one for each of the lab's faults. The callback named always reports whether a
-// guarantee must be judged in a given run.
+// guarantee must be judged in a given run. If a seed with all faults only lacks samples, one further seed replaces it.
 //
 // With the flag -short, it omits most runs with one fault. If the environment variable LAB_ROTATION is set to a number,
 // that number chooses other seeds and a part of those runs. LAB_ROTATION_SEEDS replaces the number for the seeds.
 func (x Trial) Holds(t *testing.T, always func(id string, c Case) bool) {
 	var cases []Case
-	for seed := uint64(1); seed <= 4; seed++ {
+	for seed := uint64(1); seed <= allSeeds; seed++ {
 		cases = append(cases, Case{"all", seed, fullLength})
 	}
 	cases = append(cases, Case{"none", 1, fullLength})
@@ -62,6 +64,13 @@ func (x Trial) Holds(t *testing.T, always func(id string, c Case) bool) {
 			if len(gaps) > 0 && fresh != c {
 				// Any seed can miss a state by chance. The fixed seed is known to reach it, and must still do so.
 				t.Logf("using seed %d too, because seed %d tested too little: %s", c.Seed, fresh.Seed, gaps[0])
+				defects, gaps = x.examine(t, c, always)
+				x.complain(t, c, defects)
+			}
+			if len(gaps) > 0 && c.Nemesis == "all" {
+				// A new build may generate other faults from the fixed seed, and some faults leave too few samples.
+				t.Logf("using seed %d too, because seed %d tested too little: %s", c.Seed+allSeeds, c.Seed, gaps[0])
+				c.Seed += allSeeds
 				defects, gaps = x.examine(t, c, always)
 				x.complain(t, c, defects)
 			}
