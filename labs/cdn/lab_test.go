@@ -81,7 +81,7 @@ func TestGuaranteesHoldWhenWritesShareAnEntry(t *testing.T) {
 	o.Settings = labs.NewSettings(map[string]string{"raft-entries-in-flight": "4"})
 	o.Plan = nemesis.Schedule{{
 		Kind: "disk", Form: "slow", Nodes: design.Groups(top)[0].Voters, At: 2 * time.Second, For: 12 * time.Second,
-		Damage: &nodes.Damage{Form: nodes.SlowFsync, Delay: 300 * time.Millisecond},
+		Damage: &nodes.Damage{Form: nodes.SlowFsync, Delay: 600 * time.Millisecond},
 	}}
 	run := trial.Do(t, o)
 	if run.Verdict != history.Pass {

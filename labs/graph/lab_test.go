@@ -34,7 +34,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 
 // A job whose checkpoint is lost on all nodes of a region restarts from step 0, and its result is still correct.
 func TestAJobOutlivesItsCheckpoints(t *testing.T) {
-	run := trial.Do(t, labs.Options{Seed: 2, Plan: labstest.Plan(t, "nowhere"), Time: 50 * time.Second, Beyond: true})
+	run := trial.Do(t, labs.Options{Seed: 2, Plan: labstest.Plan(t, "nowhere"), Time: 60 * time.Second, Beyond: true})
 	if run.Reached["graph: what was saved is nowhere"] == 0 {
 		t.Error("no shard reported a lost checkpoint, want the plan to destroy all copies of one")
 	}

@@ -50,7 +50,7 @@ var bugs = []nodes.Bug{
 	}, {
 		Name:    eighthServer,
 		About:   "a server that lacks the new program runs the old program with the new flags (Knight Capital, 2012)",
-		Refutes: []string{"V1"}, Nemesis: "partition:region,ops:rollback", Seeds: 4,
+		Refutes: []string{"V1"}, Nemesis: "partition:region,ops:rollback", Seeds: 16,
 	}, {
 		Name:    goneUnchanged,
 		About:   "a flag that the new configuration omits keeps its old value (PostHog JS #1656)",
