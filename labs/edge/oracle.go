@@ -252,6 +252,8 @@ func (f *facts) leaves() (all []leave) {
 				acked = w.Start + drainedIn
 			}
 			all = append(all, leave{w.Nodes[0], w.Start + shownWithin, w.End, acked})
+		} else if w.Form == "drain" && w.Undone > 0 { // an abandoned drain may take effect without an acknowledgement
+			all = append(all, leave{w.Nodes[0], w.Start + shownWithin, w.Undone, w.Undone})
 		}
 	}
 	for i := range f.h.Ops {
