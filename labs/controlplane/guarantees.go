@@ -48,7 +48,7 @@ func safety(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		}, {
 			ID: "H5", Name: "volumes-durable",
 			Statement: "Every acknowledged write to a storage volume appears exactly once in all later reads of that " +
-				"volume, at the acknowledged position. A volume's epoch never decreases.",
+				"volume. Built-in nodes keep it at the acknowledged position. A volume's epoch never decreases.",
 			Checker: durable(t),
 		}, {
 			ID: "H6", Name: "shadow-is-silent", Inside: true, Exercised: has("ops:shadow"),

@@ -44,11 +44,11 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			"Reusing a spent token ends the session, but retrying a refresh does not.", oneLiveRefresh),
 		claim("I3", "no-forgery", "Forged credentials are rejected. Access requires an unexpired token "+
 			"for that user, organisation and scope. Only the intended client can redeem an authorization code, "+
-			"within "+judging.Limit(codeLives)+". A published key never changes.", noForgery),
+			"within "+judging.Limit(codeLives)+". A key that built-in nodes publish never changes.", noForgery),
 		byDates(claim("I4", "silent-rotation", "An unexpired token of a live session is never rejected, even while keys "+
-			"are rotated. The published keys verify it.", silentRotation)),
+			"are rotated. The keys that built-in nodes publish verify it.", silentRotation)),
 		byDates(claim("I5", "revoked-means-out", fmt.Sprintf("After a session's revocation is acknowledged, "+
-			"the session gets no new tokens, and is published as ended. "+
+			"the session gets no new tokens, and built-in nodes publish it as ended. "+
 			"Servers reject its existing tokens within %s, or within %s during a fault.",
 			judging.Limit(revokedSoon), judging.Limit(revokedSurely)), revokedMeansOut)),
 		claim("I6", "rights-shrink", "A token exchange never grants a scope that the original token lacked. "+

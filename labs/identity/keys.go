@@ -26,7 +26,11 @@ type keySet struct {
 	op  *history.Op
 }
 
+// keySets returns the replies of built-in nodes. The protocol lets other nodes omit fields, and reply from a cache.
 func (f *facts) keySets() (all []keySet) {
+	if len(f.h.Events) == 0 {
+		return nil
+	}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		in, requests := op.In.(identity.Keys)

@@ -33,7 +33,7 @@ func TestPublishedKeysMatchTokensAndSessions(t *testing.T) {
 		"a live session":            {keysAdmitValidTokens, reply(6, signing, "A1", "A3")},
 		"a missing revoked session": {keysListRevoked, reply(6, signing)},
 	} {
-		s := &story{}
+		s := &story{h: history.History{Events: []history.Event{{Node: "a1"}}}}
 		buy, got := s.login("u1")
 		s.ask(buy, got)
 		s.ask(s.login("u2"))
@@ -42,5 +42,7 @@ func TestPublishedKeysMatchTokensAndSessions(t *testing.T) {
 		s.judge(t, "before "+what, c.judge, history.Pass)
 		s.ask(identity.Keys{Org: "A"}, c.wrong)
 		s.judge(t, what, c.judge, history.Fail)
+		s.h.Events = nil
+		s.judge(t, what+" from a third-party node", c.judge, history.Pass)
 	}
 }
