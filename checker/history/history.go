@@ -149,8 +149,13 @@ func (w Window) Felt() Window {
 }
 
 // EffectEnd returns when the fault last affected its nodes. That is after End if a membership change was undone late, or if
-// an fsync outlasted the heal. End may already include that fsync, so its delay counts from the heal.
-func (w Window) EffectEnd() time.Duration { return max(w.Felt().End, w.Surely().End+w.FsyncDelay) }
+// an fsync outlasted the heal.
+func (w Window) EffectEnd() time.Duration {
+	if w.Surely().End+w.FsyncDelay <= w.End { // End already includes the last fsync
+		return w.Felt().End
+	}
+	return w.Felt().End + w.FsyncDelay // the heal may have taken effect as late as End
+}
 
 // Steady reports whether the fault stayed on for its whole window. A periodic fault is switched off after half a period.
 func (w Window) Steady() bool {

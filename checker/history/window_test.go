@@ -16,6 +16,7 @@ func TestEffectEndCountsAnFsyncDelayOnce(t *testing.T) {
 		"no delay":                  {history.Window{Healing: 9 * s, End: 10 * s}, 10 * s},
 		"a delay after the end":     {history.Window{End: 10 * s, FsyncDelay: s}, 11 * s},
 		"a delay that End includes": {history.Window{Healing: 10 * s, End: 40 * s, FsyncDelay: 30 * s}, 40 * s},
+		"a slow heal":               {history.Window{Healing: 9 * s, End: 10 * s, FsyncDelay: 2 * s}, 12 * s},
 		"a late undo":               {history.Window{End: 10 * s, Undone: 15 * s}, 15 * s},
 	} {
 		if got := c.w.EffectEnd(); got != c.want {
