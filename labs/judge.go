@@ -87,11 +87,16 @@ func (j *judgment) whySkipped(g Guarantee) string {
 		}
 		return onlySafety
 	}
-	if run.unfinished && !g.holdsOnPrefixes() || run.lacksRecovery() && g.WholeRun {
+	if run.unfinished && !g.holdsOnPrefixes() || run.Stopped && g.WholeRun {
 		return "this check needs a run that has ended normally"
+	}
+	if g.WholeRun && run.lostNodes() {
+		return noRecovery
 	}
 	return ""
 }
+
+const noRecovery = "a run that loses nodes permanently has no recovery phase and no final reads"
 
 // lacksRecovery reports whether the run ended without a recovery phase and final reads.
 func (run *Run) lacksRecovery() bool { return run.Stopped || run.lostNodes() }
@@ -209,7 +214,7 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 	if r.Verdict == history.Undetermined && run.lacksRecovery() && !r.Doubt && !disputed {
 		r.Verdict, r.Chance, r.Reason, r.Ops = history.NotJudged, false, "the run was interrupted", nil
 		if !run.Stopped {
-			r.Reason = "a run that loses nodes permanently has no recovery phase and no final reads"
+			r.Reason = noRecovery
 			r.Inapplicable = true
 		}
 	}
