@@ -12,6 +12,8 @@ import (
 // This file has the rows in which the operator of a built-in design is impatient, or a fault does not heal. In other
 // rows, the next step or the final heal may cure a stuck system before any check sees it.
 
+const restFactor = 3 // see operatedBy
+
 // drilling returns a generator of admin operations and step-triggered faults that shares the adversary's random numbers.
 func (a *adversary) drilling() *drill {
 	return &drill{seed: a.seed, r: a.r, g: a.g, specs: a.listed, cluster: a.cluster, over: a.over}
@@ -27,17 +29,23 @@ func (a *adversary) procedures() []Operation {
 func (a *adversary) hasProcedures() bool { return len(a.procedures()) > 0 }
 
 // operatedBy returns the generator of a row of consecutive operations with the given [Fault.Operator].
-// accompany adds the other faults of an operation.
+// accompany adds the other faults of an operation. The group of an abandoned operation gets no other operation for
+// restFactor times as long as the operation takes, so that checks can see whether the group is stuck.
 func operatedBy(operator string, accompany func(*adversary, Fault) Schedule) func(*adversary) Schedule {
 	return func(a *adversary) (s Schedule) {
 		d, procedures := a.drilling(), a.procedures()
-		at := min(lead, a.over/5)
+		at, restsUntil := min(lead, a.over/5), map[string]time.Duration{}
 		for range a.over / time.Second {
 			op := d.operation(oneOf(a.r, procedures))
+			if at < restsUntil[op.Group] {
+				continue
+			}
 			op.Operator, op.For = operator, max(a.g.takes(op), operationLasts)
 			act := accompany(a, op)
 			act.sort()
-			s, at = d.add(s, act, at)
+			if s, at = d.add(s, act, at); operator == Abandons {
+				restsUntil[op.Group] = at + restFactor*a.g.takes(op)
+			}
 			at += a.duration(time.Millisecond, 4*time.Second)
 		}
 		return s
@@ -54,7 +62,7 @@ func (a *adversary) atSomeStep(op Fault) Fault {
 	f := d.pick(stepFaults[:]...)
 	if a.canSelectTypes() && a.chance(50) {
 		f = a.onTypes(loss.Name, 0)
-		f.Types, f.For = []string{triggeringType}, a.duration(4*time.Second, 8*time.Second)
+		f.Types, f.For = []string{triggeringType}, a.g.takes(op)+a.duration(2*time.Second, 6*time.Second)
 	} else if a.chance(60) {
 		f = d.pick(dies, losesPower)
 		f.Step.On = Sender
@@ -144,7 +152,7 @@ func (a *adversary) replaceDisks() Schedule {
 // consensus, so data outside the log takes much longer to copy than the log, as in a large system.
 func (a *adversary) delayCopying() int {
 	f := a.onTypes(slow.Name, 0)
-	if f.Kind == "" || !a.canSelectTypes() || a.chance(50) {
+	if f.Kind == "" || !a.canSelectTypes() || a.chance(25) {
 		return -1
 	}
 	f.Types = []string{fmt.Sprintf("50%%/%d", a.r.IntN(1000))}
