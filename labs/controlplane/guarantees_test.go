@@ -283,3 +283,18 @@ func TestAClockFaultInTheRegionIsAnotherFaultBesideWear(t *testing.T) {
 		}
 	}
 }
+
+func TestLatencyIsJudgedFromTheRestartOfAWornMachine(t *testing.T) {
+	for death, want := range map[time.Duration]history.Verdict{13: history.Fail, 14: history.Pass} {
+		h := silence(p.Fleet{})
+		h.Healed = 5 * time.Second
+		for i := range h.Ops {
+			h.Ops[i].Phase = history.Recovery
+		}
+		h.Windows = []history.Window{{Kind: "ops", Form: "wear", Nodes: []string{"am1"}, End: h.Healed, Took: true}}
+		h.Events = []history.Event{{At: death * time.Second, Node: "am1", Event: p.Died{}}}
+		if got := judge("A8", h); got.Verdict != want {
+			t.Errorf("death at %d s, no replies from 15 s to 17 s: got %+v, want %v", int(death), got, want)
+		}
+	}
+}

@@ -47,10 +47,13 @@ func latency(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 				"The bound is at most %s within a region, and one round trip plus %s across regions. "+
 				"Nodes exchange at most %d messages per second, plus %d per request.",
 				judging.Limit(judging.Recovery), judging.Limit(writeWithin), judging.Limit(farWithin), idle, messagesPerRequest),
-			Checker: checker.Calm{
-				Class: "requests", Within: l.budget, PerSecond: idle, PerOperation: messagesPerRequest,
-				Served: func(op *history.Op) bool { _, wants := op.In.(p.Want); return wants || op.Outcome == history.OK },
-			},
+			Checker: checker.Func(func(h *history.History) history.Result {
+				return checker.Calm{
+					Class: "requests", Within: l.budget, PerSecond: idle, PerOperation: messagesPerRequest,
+					Served: func(op *history.Op) bool { _, wants := op.In.(p.Want); return wants || op.Outcome == history.OK },
+					After:  max(judging.Recovery, wearEnds(h)-h.Healed),
+				}.Check(h)
+			}),
 		}, {
 			ID: "A9", Name: "moves-on", Timed: true, Exercised: downsMachine(2 * avoidsAfter),
 			Statement: fmt.Sprintf("From %s after a machine goes down, at most 20%% of its region's calls to "+

@@ -61,6 +61,17 @@ func withWear(h *history.History) *history.History {
 	return &c
 }
 
+// wearEnds returns the time at which the last simulated memory failure ends with the restart of its machine, or 0 if
+// there is no such failure. The time may be later than the healing of all faults: see withWear.
+func wearEnds(h *history.History) (end time.Duration) {
+	for _, w := range withWear(h).Windows {
+		if wears(w) && w.Felt().Took {
+			end = max(end, w.End)
+		}
+	}
+	return end
+}
+
 // besidesWear returns the faults that may affect a region in the interval from..to. It omits simulated memory failures
 // (ops:wear).
 func (f *facts) besidesWear(region string, from, to time.Duration) []history.Window {
