@@ -11,6 +11,8 @@
 package controlplane
 
 import (
+	"cmp"
+
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
@@ -67,7 +69,10 @@ func (r *role) Start(env nodes.Env) {
 func (r *role) Receive(env nodes.Env, m nodes.Message) {
 	if _, member := env.Topology().Member(m.From); !member {
 		_, controls := r.Node.(*controller)
-		switch m.Body.(type) {
+		switch b := m.Body.(type) {
+		case Drain:
+			r.drain(env, m.From, b)
+			return
 		case Call, Store, Read, Wear:
 			if controls {
 				env.Send(m.From, replicated.Refused{Why: "a controller runs nothing: ask a machine"})
@@ -83,4 +88,21 @@ func (r *role) Receive(env nodes.Env, m nodes.Message) {
 		}
 	}
 	r.Node.Receive(env, m)
+}
+
+// drain forwards an administrator's Drain to the machine's region. The forwarded request may be delayed until after the
+// end of the drain, so a controller of that region adds the generation that it knows: see Drain.Seen.
+func (r *role) drain(env nodes.Env, client nodes.ID, b Drain) {
+	region := cmp.Or(regionOf(b.Machine), "?")
+	switch node := r.Node.(type) {
+	case *controller:
+		if s := node.state(); s != nil && region == node.region && b.Seen == 0 {
+			b.Seen = s.Generation
+		}
+	case *machine:
+		if b.Off && b.Machine == env.ID() {
+			node.wantsDrain = false
+		}
+	}
+	r.n.Pass(env, client, region, b)
 }

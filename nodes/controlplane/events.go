@@ -118,6 +118,7 @@ var bodies = []any{
 	Pass{}, Passed{}, Mirror{}, Mirrored{}, Fetch{}, Copy{},
 	Planned{}, Deleted{}, Repairs{}, Repaired{}, Undrained{}, Learned{}, Opened{}, Closed{}, Granted{}, Switched{}, Decided{},
 	Enacted{}, Overtaken{}, Runs{}, Asks{}, Stopped{}, Died{},
+	findGeneration{},
 }
 
 // requests lists the types of request that the Raft groups handle.

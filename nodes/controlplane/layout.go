@@ -83,7 +83,8 @@ func Groups(t nodes.Topology) (all []replicated.Group) {
 	return all
 }
 
-// groupOf returns the name of the Raft group that handles a client request, or "" if no group does.
+// groupOf returns the name of the Raft group that handles a client request, or "" if no group does. It also
+// returns "" for a Drain, which role.drain forwards.
 func groupOf(request any) string {
 	switch b := request.(type) {
 	case Want:
@@ -92,8 +93,6 @@ func groupOf(request any) string {
 		return home(b.Service)
 	case Drill:
 		return home(b.Service)
-	case Drain:
-		return cmp.Or(regionOf(b.Machine), "?")
 	case Switch:
 		return cmp.Or(b.Region, "?")
 	}

@@ -83,6 +83,8 @@ type (
 	Drain struct {
 		Machine nodes.ID `json:"machine" doc:"The machine."`
 		Off     bool     `json:"off,omitempty" doc:"Ends the drain."`
+		// Seen keeps a delayed request from starting a drain again after its end.
+		Seen uint64 `json:"seen,omitempty" doc:"If not 0, no drain starts if a drain of the machine has ended after this generation. A controller fills it in."`
 	}
 	// Drill requests a test restart of one replica of a service. Requests with the same ID cause only one restart.
 	Drill struct {
@@ -226,6 +228,9 @@ type (
 type findVolume struct {
 	Volume string `json:"volume"`
 }
+
+// findGeneration queries a region's latest generation. The reply is Entered.
+type findGeneration struct{}
 
 // Lost is a request for the current placement plans. A machine sends it after starting with an empty disk. The machine
 // cannot know whether it had another disk before, so the controllers determine whether it has lost volumes.

@@ -168,6 +168,12 @@ func (s *state) drain(env nodes.Env, b Drain) any {
 	if m == nil {
 		return refused("there is no machine %.80s", b.Machine)
 	}
+	if b.Off {
+		s.Generation++
+		m.Undrained = s.Generation
+	} else if b.Seen != 0 && b.Seen < m.Undrained {
+		return replicated.NotYet{Why: "a drain of the machine has ended since the request was made"}
+	}
 	m.Wished = !b.Off
 	switch {
 	case b.Off && m.Out == asked:

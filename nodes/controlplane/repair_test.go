@@ -37,3 +37,17 @@ func TestARepairThatTheCircuitBreakerRefusesRecordsTheClock(t *testing.T) {
 		t.Errorf("the answer is %+v and the clock is %d ms, want a refusal and %d ms", answer, s.Clock, clockEveryMs)
 	}
 }
+
+func TestADelayedRequestDoesNotRestartADrainThatHasEnded(t *testing.T) {
+	env, s := &recorder{}, newState("", "A", NewLayout(yard()))
+	delayed := Drain{Machine: "am1", Seen: s.Generation}
+	s.Do(env, Drain{Machine: "am1", Off: true})
+	s.Do(env, delayed)
+	if s.machine("am1").Wished {
+		t.Error("a request from before the end of the drain started a drain")
+	}
+	s.Do(env, Drain{Machine: "am1", Seen: s.Generation})
+	if !s.machine("am1").Wished {
+		t.Error("a request from after the end of the drain started no drain")
+	}
+}

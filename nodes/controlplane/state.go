@@ -20,7 +20,7 @@ type state struct {
 	region string
 	layout *Layout
 
-	Generation uint64 // the generation of the last plan or Want
+	Generation uint64 // the generation of the last plan, Want or end of a drain
 	// Clock is the time in milliseconds, as counted by the timers of successive leaders. The time between two leaders is
 	// not counted, so Clock never runs ahead of real time, except by the drift of those timers.
 	Clock     int64
@@ -60,6 +60,8 @@ type Condition struct {
 	Out    string  // the symptom for which the machine is out of use, or ""
 	Wished bool    // an administrator has requested a drain
 	Failed []int64 // the values of Clock at the last three failed repairs
+
+	Undrained uint64 `json:",omitempty"` // the generation of the last request to end a drain
 }
 
 // A Repair is the application of a remedy to one machine.
@@ -283,8 +285,11 @@ func (s *state) turn(env nodes.Env, b Switch) any {
 	return replicated.Done{}
 }
 
-// Read answers the read-only requests findVolume and Why.
+// Read answers the read-only requests findGeneration, findVolume and Why.
 func (s *state) Read(request any) (answer any, reads bool) {
+	if _, finds := request.(findGeneration); finds {
+		return Entered{s.Generation}, true
+	}
 	if b, finds := request.(findVolume); finds {
 		wants := func(x Service) bool { return slices.Contains(x.Want.Volumes, b.Volume) }
 		if s.owner(b.Volume) == "" && !slices.ContainsFunc(s.Services, wants) {

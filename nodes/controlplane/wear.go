@@ -19,6 +19,8 @@ type wear struct {
 	worn  int // 1 plus the number of reports since wear started; 0 on a healthy machine
 	burst int // counts down in reports; a harmless burst of errors lasts while it is above quietFor
 	dead  bool
+
+	wantsDrain bool // a Wear request included a drain, and this machine has received no request to end the drain
 }
 
 // begin handles a Wear request. It starts a simulated memory failure if the request lists this machine. If the sender
@@ -27,7 +29,7 @@ func (m *machine) begin(env nodes.Env, from nodes.ID, b Wear) {
 	if m.worn == 0 && slices.Contains(b.Machines, env.ID()) {
 		m.worn = 1
 		if b.Drain {
-			m.n.Ask(env, m.region, Drain{Machine: env.ID()}, func(nodes.Env, any) {})
+			m.drainSelf(env)
 		}
 	}
 	if _, member := m.layout.topology.Member(from); member {
@@ -39,6 +41,18 @@ func (m *machine) begin(env nodes.Env, from nodes.ID, b Wear) {
 		}
 	}
 	env.Send(from, replicated.Done{})
+}
+
+// drainSelf requests a drain of this machine. Wear is acknowledged immediately, so the administrator may end the drain
+// before it has started. If this machine forwards that request before it has read the generation, it requests no drain.
+// Otherwise the generation makes the controllers reject a drain that arrives after its end.
+func (m *machine) drainSelf(env nodes.Env) {
+	m.wantsDrain = true
+	m.n.Ask(env, m.region, findGeneration{}, func(env nodes.Env, answer any) {
+		if b, found := answer.(Entered); found && m.wantsDrain {
+			m.n.Ask(env, m.region, Drain{Machine: env.ID(), Seen: b.Generation}, func(nodes.Env, any) {})
+		}
+	})
 }
 
 // errors returns the number of memory errors since the last report. Once a simulated memory failure has lasted for
