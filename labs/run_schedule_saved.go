@@ -37,7 +37,7 @@ func (run *Run) named() (s nemesis.Schedule, places []int) {
 }
 
 // Resolved is like Named, but replaces each role with the nodes that had it in this run. Faults whose role no node had are
-// omitted.
+// omitted. A [nemesis.Client] fault keeps its role, because the run records the clients that it struck.
 func (run *Run) Resolved() nemesis.Schedule {
 	s := nemesis.Schedule{}
 	named, places := run.named()
@@ -47,7 +47,9 @@ func (run *Run) Resolved() nemesis.Schedule {
 			if i >= len(run.Struck) || len(run.Struck[i]) == 0 {
 				continue
 			}
-			f.Nodes = run.Struck[i]
+			if !f.Is(nemesis.Client) {
+				f.Nodes = run.Struck[i]
+			}
 		}
 		s = append(s, f)
 	}

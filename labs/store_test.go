@@ -164,6 +164,13 @@ func TestFaultWithoutTargetIsNotReplayed(t *testing.T) {
 	}
 }
 
+func TestReplayDoesNotTakeStruckClientsForNodes(t *testing.T) {
+	run := &labs.Run{Schedule: nemesis.Schedule{{Kind: nemesis.Client, Role: "keeper"}}, Struck: [][]nodes.ID{{"c8"}}}
+	if got := run.Resolved(); len(got) != 1 || got[0].Role != "keeper" || len(got[0].Nodes) > 0 {
+		t.Errorf("the faults are %v", got)
+	}
+}
+
 func TestADamagedFolderIsRefused(t *testing.T) {
 	whole := save(t, do(t, options("none")))
 	for _, test := range []struct {
