@@ -104,5 +104,8 @@ func (r *role) drain(env nodes.Env, client nodes.ID, b Drain) {
 			node.wantsDrain = false
 		}
 	}
+	if b.Off {
+		b.Seen = max(b.Seen, 1) // see state.drain
+	}
 	r.n.Pass(env, client, region, b)
 }

@@ -168,10 +168,12 @@ func (s *state) drain(env nodes.Env, b Drain) any {
 	if m == nil {
 		return refused("there is no machine %.80s", b.Machine)
 	}
-	if b.Off {
+	switch {
+	case b.Seen == 0: // the entry may be from an earlier release, whose generations must not change
+	case b.Off:
 		s.Generation++
 		m.Undrained = s.Generation
-	} else if b.Seen != 0 && b.Seen < m.Undrained {
+	case b.Seen < m.Undrained:
 		return replicated.NotYet{Why: "a drain of the machine has ended since the request was made"}
 	}
 	m.Wished = !b.Off

@@ -38,10 +38,18 @@ func TestARepairThatTheCircuitBreakerRefusesRecordsTheClock(t *testing.T) {
 	}
 }
 
+func TestTheEndOfADrainInAReleasedLogTakesNoGeneration(t *testing.T) {
+	s := newState("", "A", NewLayout(yard()))
+	before := s.Generation
+	if s.Do(&recorder{}, Drain{Machine: "am1", Off: true}); s.Generation != before {
+		t.Errorf("the generation is %d, want %d", s.Generation, before)
+	}
+}
+
 func TestADelayedRequestDoesNotRestartADrainThatHasEnded(t *testing.T) {
 	env, s := &recorder{}, newState("", "A", NewLayout(yard()))
 	delayed := Drain{Machine: "am1", Seen: s.Generation}
-	s.Do(env, Drain{Machine: "am1", Off: true})
+	s.Do(env, Drain{Machine: "am1", Off: true, Seen: 1})
 	s.Do(env, delayed)
 	if s.machine("am1").Wished {
 		t.Error("a request from before the end of the drain started a drain")
