@@ -14,6 +14,9 @@ func (c *control) list(env nodes.Env, cloud string, v *sight, seconds int) {
 	c.call(env, cloud, c.adapter(cloud).list(), func(env nodes.Env, s said) {
 		v.listing = false
 		if s.err != errSilent {
+			if c.ticks-v.answered > badAfter {
+				v.settles = c.ticks + sureAfter
+			}
 			v.answered = c.ticks
 		}
 		if state := c.state(); s.err == "" && c.tender == t && state != nil {
@@ -95,7 +98,7 @@ func (c *control) miss(k Key, x *Made, there map[Key]bool, v *sight, learn *Lear
 		l.first = v.listed
 	}
 	switch {
-	case x.Leaving && (x.Tries == 0 || v.second-x.Tried > goneAfter):
+	case x.Leaving && (x.Tries == 0 || v.second-x.Tried > goneAfter && v.listed >= v.settles):
 		learn.Gone = append(learn.Gone, k)
 		if c.bug == returnDeletesAll {
 			delete(c.unsure, k.Resource)

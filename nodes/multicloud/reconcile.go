@@ -47,6 +47,7 @@ type sight struct {
 	listed   int // the tick at which the last listing was requested
 	second   int // state.Seconds at that tick
 	answered int // the tick of the last reply to a listing
+	settles  int // the tick from which listings show the create calls that the provider held while it was silent
 	heard    uint64
 	worked   int // the tick at which the cloud's machines last requested work
 	telling  bool
