@@ -14,6 +14,7 @@ import (
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	p "faultlab/nodes/multicloud"
+	"faultlab/nodes/raftlog"
 )
 
 const (
@@ -217,7 +218,8 @@ func avoidsSilentAPI(f *facts) history.Result {
 		judged++
 		cloud := w.Nodes[0]
 		for _, e := range f.log {
-			if placed := e.What == p.LogPlaced && e.Where == "any" && e.Cloud == cloud; placed && e.at > w.Start+noticed && e.at < w.End {
+			placed := e.What == p.LogPlaced && e.Where == "any" && e.Cloud == cloud
+			if placed && e.at < w.End && e.at > w.Start+noticed && e.at > f.lastElection(e.at)+noticed {
 				return history.Refuted(nil, "instance %v was placed in %s at %s, although that cloud's API had been down since %s",
 					e.Key, cloud, seconds(e.at), seconds(w.Start))
 			}
@@ -231,6 +233,16 @@ func avoidsSilentAPI(f *facts) history.Result {
 	}
 	r := history.Passed("new resources avoided the affected provider during %s", judging.Count(judged, "API outage"))
 	return judging.EnoughInFault(r, judged, 1, "API outages occurred while no other fault was active")
+}
+
+// lastElection returns the time of the last election before at. A new leader has no observations of the providers.
+func (f *facts) lastElection(at time.Duration) (last time.Duration) {
+	for _, e := range f.h.Events {
+		if _, won := e.Event.(raftlog.Leads); won && e.At < at {
+			last = max(last, e.At)
+		}
+	}
+	return last
 }
 
 // A staleRead is a Get that was answered while two control nodes were down.

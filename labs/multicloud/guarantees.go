@@ -104,8 +104,8 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		Checker: known.Judge(logIsSound),
 	}, labs.Guarantee{
 		ID: "M18", Name: "avoids-silent-api", Inside: true, Timed: true, Exercised: hasOutage,
-		Statement: fmt.Sprintf("From %s after a provider's API goes down, new resources that may run in any cloud "+
-			"are placed in other clouds. Machines that already run at that provider still get work.",
+		Statement: fmt.Sprintf("Once a provider's API has been down for %s under one leader, new resources that may run "+
+			"in any cloud are placed in other clouds. Machines that already run at that provider still get work.",
 			judging.Limit(noticed)),
 		Checker: known.Judge(avoidsSilentAPI),
 	}, labs.Guarantee{
