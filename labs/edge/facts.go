@@ -29,10 +29,19 @@ type facts struct {
 
 // A move is the period in which an object moves between regions. It starts when the old region stops accepting calls.
 // It ends when the control nodes record the new region. The field region is "" if the move never finished.
+//
+// An object can leave its new region before the control nodes have recorded that region. If they record only the later
+// region, both transfers form one move.
 type move struct {
 	object   string
 	region   string
 	from, to time.Duration
+}
+
+// A seal is the start of a move: the epoch of the object that the move ends, and the time.
+type seal struct {
+	epoch uint64
+	at    time.Duration
 }
 
 func factsOf(t nodes.Topology, h *history.History) *facts {
@@ -47,7 +56,7 @@ func factsOf(t nodes.Topology, h *history.History) *facts {
 	}
 	// These sets remove duplicates: each replica emits an event, and emits it again after a restart.
 	acted, sealed, moved := map[p.Acted]bool{}, map[p.Moving]bool{}, map[p.Moved]bool{}
-	open := map[string]time.Duration{} // the start of each unfinished move, by object
+	open := map[string][]seal{} // the unfinished moves of each object, oldest first
 	for i := range h.Events {
 		e := &h.Events[i]
 		switch b := e.Event.(type) {
@@ -61,18 +70,25 @@ func factsOf(t nodes.Topology, h *history.History) *facts {
 			f.failed[b.Version] = b.Why
 		case p.Moving:
 			if !sealed[b] {
-				sealed[b], open[b.Object] = true, e.At
+				sealed[b] = true
+				open[b.Object] = append(open[b.Object], seal{b.Epoch, e.At})
 			}
 		case p.Moved:
 			if !moved[b] {
 				moved[b] = true
-				f.moves = append(f.moves, move{b.Object, b.Region, open[b.Object], e.At})
-				delete(open, b.Object)
+				from := e.At
+				if seals := open[b.Object]; len(seals) > 0 {
+					from = seals[0].at
+				}
+				f.moves = append(f.moves, move{b.Object, b.Region, from, e.At})
+				open[b.Object] = slices.DeleteFunc(open[b.Object], func(s seal) bool { return s.epoch < b.Epoch })
 			}
 		}
 	}
-	for object, from := range open {
-		f.moves = append(f.moves, move{object, "", from, h.End})
+	for object, seals := range open {
+		if len(seals) > 0 {
+			f.moves = append(f.moves, move{object, "", seals[0].at, h.End})
+		}
 	}
 	return f
 }
