@@ -12,7 +12,7 @@ import (
 // description implements [replicated.Design.Describe].
 func description(v any) (d nodes.Description) {
 	switch v := v.(type) {
-	case Ping, Assign, Wholes:
+	case Ping, Assign, indirectAssign, Wholes:
 		d.Routine = true
 	case Beat:
 		d.Routine = len(v.Deaf) == 0

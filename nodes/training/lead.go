@@ -110,7 +110,11 @@ func (d *leader) Told(env nodes.Env, message any) {
 		return
 	}
 	d.heard[b.Worker], d.said[b.Worker] = d.ticks, b
-	env.Send(b.Worker, d.assignment())
+	if b.Via == "" {
+		env.Send(b.Worker, d.assignment())
+	} else {
+		env.Send(b.Via, indirectAssign{b.Worker, d.assignment()})
+	}
 	if b.Generation != d.s.Generation {
 		return
 	}

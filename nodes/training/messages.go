@@ -102,6 +102,16 @@ type (
 		Deaf       []nodes.ID `json:"deaf,omitempty"` // the workers and stores from which this worker gets no messages
 		Saved      []Stored   `json:"saved,omitempty"`
 		Serial     uint64     `json:"serial,omitempty"` // a sequence number, for dropping outdated heartbeats
+		Via        nodes.ID   `json:"via,omitempty"`    // the coordinator that forwarded this heartbeat, if any
+	}
+	// indirectBeat asks a coordinator to forward a heartbeat to its leader.
+	indirectBeat struct {
+		Beat Beat `json:"beat"`
+	}
+	// indirectAssign is the reply to a forwarded heartbeat. The same coordinator forwards it to the worker.
+	indirectAssign struct {
+		Worker nodes.ID `json:"worker"`
+		Assign Assign   `json:"assign"`
 	}
 	// Assign is the reply to Beat. It names the current generation, the host of each rank, and the checkpoint to load.
 	Assign struct {

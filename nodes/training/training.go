@@ -103,6 +103,7 @@ func System() nodes.System {
 		Bodies: []any{
 			Accepted{}, At{}, Weights{}, Summed{}, Next{}, Letter{}, Fit{}, Layout{},
 			Beat{}, Assign{}, Ping{}, Piece{}, Load{}, Chunk{}, Stored{}, Wholes{}, Queued{}, Resized{}, Formed{}, Loaded{}, Stepped{}, Kept{}, Found{},
+			indirectBeat{}, indirectAssign{},
 		},
 		DigestEvery: digests,
 
@@ -116,7 +117,7 @@ func System() nodes.System {
 	})
 }
 
-// beside is the unreplicated part of a node. It wraps a worker, a store or, on a coordinator, an idle node.
+// beside is the unreplicated part of a node. It wraps a worker, a store or, on a coordinator, a forwarder.
 type beside struct {
 	bug string
 	n   *replicated.Node
@@ -128,7 +129,7 @@ func (b *beside) Start(env nodes.Env) {
 	t := env.Topology()
 	switch {
 	case slices.Contains(PerRack(t, 0), env.ID()):
-		b.Node = idle{}
+		b.Node = forwarder{b.n}
 	case slices.Contains(PerRack(t, 1), env.ID()):
 		b.Node = &store{}
 	default:
@@ -156,9 +157,21 @@ func (b *beside) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// idle is the unreplicated part of a coordinator. It does nothing.
-type idle struct{}
+// A forwarder is the unreplicated part of a coordinator. It forwards heartbeats and their replies between the leader and
+// the workers that cannot reach the leader. In a partial partition, these may be the only workers that can train.
+type forwarder struct{ n *replicated.Node }
 
-func (idle) Start(nodes.Env)                  {}
-func (idle) Receive(nodes.Env, nodes.Message) {}
-func (idle) Wake(nodes.Env, string)           {}
+func (forwarder) Start(nodes.Env)        {}
+func (forwarder) Wake(nodes.Env, string) {}
+
+func (f forwarder) Receive(env nodes.Env, m nodes.Message) {
+	switch b := m.Body.(type) {
+	case indirectBeat:
+		if leader := f.n.Leader(Coordinators); leader != env.ID() {
+			b.Beat.Via = env.ID()
+			env.Send(leader, b.Beat)
+		}
+	case indirectAssign:
+		env.Send(b.Worker, b)
+	}
+}

@@ -23,6 +23,7 @@ type worker struct {
 	links   map[nodes.ID]*link
 	beats   int // the heartbeat intervals since the worker started, which serve as its clock
 	led     int // the beat of the last reply from the leader, or of the last timeout
+	direct  int // the beat of the last reply that came directly from the leader
 	life    uint64
 	serials serial.Counter
 	stores  []nodes.ID // the first one gets the next Load
@@ -64,8 +65,10 @@ func (w *worker) Receive(env nodes.Env, m nodes.Message) {
 	}
 	switch b := m.Body.(type) {
 	case Assign:
-		w.led = w.beats
+		w.led, w.direct = w.beats, w.beats
 		w.assigned(env, b)
+	case indirectAssign:
+		w.assigned(env, b.Assign)
 	case Ping:
 		if b.Generation == w.Generation {
 			w.links[m.From].acked(env, m.From, b.Got, w.beats)
@@ -121,7 +124,8 @@ func (w *worker) rank(number int) *rank {
 	return nil
 }
 
-// beat sends heartbeats to the peers and to the leader. It also requests any missing checkpoint chunks again.
+// beat sends heartbeats to the peers and to the leader. If the leader does not reply, beat also sends a heartbeat through
+// the other coordinators. It then requests any missing checkpoint chunks again.
 func (w *worker) beat(env nodes.Env) {
 	w.beats++
 	for _, id := range w.peers {
@@ -132,6 +136,12 @@ func (w *worker) beat(env nodes.Env) {
 		w.led = w.beats
 	}
 	w.n.Tell(env, Coordinators, w.report(env))
+	if w.beats-w.direct > deafAfter {
+		b := indirectBeat{w.report(env)} // a new serial number, because only the replies may be lost
+		for _, id := range PerRack(env.Topology(), 0) {
+			env.Send(id, b)
+		}
+	}
 	if w.loading() {
 		w.fetch(env)
 	}
