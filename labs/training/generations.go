@@ -144,7 +144,7 @@ func endsForAReason(f *facts) history.Result {
 			cause := degrades(w) || (judging.SkewsClocks | judging.Reorders).Has(w.Kind) || hits(w, isWorker)
 			return cause && w.Took && w.Start <= g.at && until(w) > since
 		})
-		if g.Lost && !hit {
+		if g.Lost && !hit && !f.crashedIn(f.generation(g.Generation-1), g.at) {
 			return history.Refuted(nil,
 				"the workers were reassigned (generation %d) at %s, although no worker had a fault",
 				g.Generation, seconds(g.at))
@@ -158,6 +158,16 @@ func endsForAReason(f *facts) history.Result {
 	r := history.Passed("workers were reassigned only after a fault or for a planned change (%s)",
 		judging.Count(len(f.generations), "worker generation"))
 	return judging.EnoughFaultFree(f.h, r, len(f.generations), 3, "worker generations started")
+}
+
+// crashedIn reports whether a worker of g crashed between the start of g and the given time. The worker's weights were
+// only in memory, so g must be replaced, however long the coordinators are unable to do so. g may be nil.
+func (f *facts) crashedIn(g *generation, by time.Duration) bool {
+	hosts := func(id string) bool { return slices.Contains(g.Hosts, nodes.ID(id)) }
+	return g != nil && slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
+		during := w.Took && w.Start <= by && w.End > g.at
+		return during && judging.Crashes.Has(w.Kind) && slices.ContainsFunc(w.Down, hosts)
+	})
 }
 
 // idle checks the part of the run that starts judging.Recovery after the last heal. It describes one period in which an

@@ -148,6 +148,27 @@ func TestLostStepsAreJudgedWhenTheJobIsInterrupted(t *testing.T) {
 	}
 }
 
+func TestWorkerCrashJustifiesOnlyTheEndOfItsOwnGeneration(t *testing.T) {
+	o := &oracle{jobs: map[task]*process{}}
+	replacedLate := func(crashed string) *story {
+		s := newStory(o).form(0, 8).do(1, 10).planned(10, 8).gone(time.Second, crashed)
+		return s.gone(5*time.Second, "kx", "ky", "kz").wait(7*time.Second).form(10, 8)
+	}
+	for name, c := range map[string]struct {
+		story *story
+		want  history.Verdict
+	}{
+		"a worker of the generation":        {replacedLate("x1"), history.Pass},
+		"an idle worker":                    {replacedLate("z4"), history.Fail},
+		"a worker of an earlier generation": {replacedLate("x1").do(11, 20).form(20, 8), history.Fail},
+	} {
+		c.story.End = c.story.now
+		if r := endsForAReason(factsOf(nodes.Topology{})(&c.story.History)); r.Verdict != c.want {
+			t.Errorf("%s: got verdict %v, want %v: %s", name, r.Verdict, c.want, r.Reason)
+		}
+	}
+}
+
 // Each guarantee passes a short, correct history, and fails the same history with one violation added.
 func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
 	o := &oracle{jobs: map[task]*process{}}
