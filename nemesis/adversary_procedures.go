@@ -89,9 +89,11 @@ func (a *adversary) compete(op Fault) (act Schedule) {
 	act = append(act, op)
 	if op.Kind == ops.Name && a.chance(60) { // two membership changes together could leave a group without a quorum
 		o := a.g.Operations[slices.IndexFunc(a.g.Operations, func(o Operation) bool { return o.requestedBy(op) })]
-		rivals := only(o.Aims, func(aim Aim) bool { return aim.Group == op.Group && !slices.Equal(aim.Nodes, op.Nodes) })
-		if len(rivals) > 0 {
+		o.Aims = only(o.Aims, func(aim Aim) bool { return aim.Group != op.Group || !slices.Equal(aim.Nodes, op.Nodes) })
+		if rivals := only(o.Aims, func(aim Aim) bool { return aim.Group == op.Group }); len(rivals) > 0 {
 			o.Aims = rivals
+		} else if len(o.Aims) == 0 {
+			return act
 		}
 		rival := a.drilling().operation(o)
 		rival.At, rival.For = a.duration(time.Millisecond, 500*time.Millisecond), op.For
