@@ -132,12 +132,12 @@
 
         // moving is the timer of promotions.
     - file: nodes/queue/promote.go
-      old: "n.moves[i].now = n.moves[i].now || now"
+      old: "m.now = m.now || now"
       new: |-
         for _, id := range n.suspects {
           now = now || slices.Contains(env.Topology().In(k.Region), id)
         }
-        n.moves[i].now = n.moves[i].now || now
+        m.now = m.now || now
 
 - name: snapshot-hides-seal-from-mirrors
   about: A replica that starts from a snapshot treats its shards as unchanged, so a mirror that was behind misses a seal or a commit.
