@@ -11,6 +11,8 @@ import (
 	"encoding/pem"
 	"fmt"
 	"math/big"
+	"strconv"
+	"strings"
 	"sync"
 )
 
@@ -24,6 +26,13 @@ type key struct {
 }
 
 func (k key) kid(org string) string { return fmt.Sprint(org, k.Number) }
+
+// keyNumber is the inverse of key.kid.
+func keyNumber(org, kid string) (number int, ok bool) {
+	digits, ok := strings.CutPrefix(kid, org)
+	number, err := strconv.Atoi(digits)
+	return number, ok && err == nil
+}
 
 // A JWK is a JSON Web Key (RFC 7517), the form in which groups publish their public keys.
 type JWK struct {

@@ -26,6 +26,8 @@ type server struct {
 // PollInterval is the time between two requests of a server for a group's keys and revocations.
 const PollInterval = time.Second
 
+const unknownKey = "invalid_token: its key is not known"
+
 var everybody = append(slices.Clone(Orgs), Authority)
 
 // A trust is a server's cached copy of one group's public keys and ended sessions.
@@ -104,6 +106,17 @@ func (t *trust) learn(b KeysOk, bug string) {
 	}
 }
 
+// hasLater reports whether the cache has a later key of org than kid. If the cache lacks kid, org has then retired that key.
+func (t *trust) hasLater(org, kid string) bool {
+	number, ok := keyNumber(org, kid)
+	for name := range t.keys {
+		if other, _ := keyNumber(org, name); ok && other > number {
+			return true
+		}
+	}
+	return false
+}
+
 // Receive decides or forwards access requests, and relays Revoke and Disable requests to their organisation.
 func (s *server) Receive(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
@@ -176,7 +189,7 @@ func (s *server) decide(env nodes.Env, asked []string, verify func(now time.Time
 	case lacks == "":
 		then(env, c, Decided{Refused: why})
 	case slices.Contains(asked, lacks):
-		then(env, c, Decided{Refused: "invalid_token: its key is not known"})
+		then(env, c, Decided{Refused: unknownKey})
 	default:
 		s.fetch(env, lacks, func(env nodes.Env, heard bool) {
 			if heard {
@@ -218,6 +231,8 @@ func (s *server) verify(now time.Time, token string, typ tokenType, audience []s
 		}
 	}
 	switch {
+	case key == nil && s.trusts[v.Issuer].hasLater(v.Issuer, v.kid):
+		return v.Claims, "", unknownKey
 	case key == nil:
 		return v.Claims, v.Issuer, ""
 	case !signed(key):

@@ -33,3 +33,15 @@ func TestAServerAcceptsATokenOnlyAsItsOwnType(t *testing.T) {
 		t.Errorf("login: got token_type %q and issued_token_type %q, want Bearer and none", tokens.TokenType, tokens.IssuedTokenType)
 	}
 }
+
+func TestAServerFetchesKeysOnlyForAKeyThatMayBeNew(t *testing.T) {
+	seed := []byte(strings.Repeat("k", 32))
+	s := newServer("", nil)
+	s.trusts["A"].learn(KeysOk{Keys: []JWK{newKey("A", 9, seed).jwk("A")}, Version: 1}, "")
+	for number, want := range map[int][2]string{8: {"", unknownKey}, 10: {"A", ""}} {
+		tokens := answer("A", "A 1", newKey("A", number, seed), reply{Session: "A1", Sub: "A/u1", Client: "A", Audience: "A"}).(Tokens)
+		if _, lacks, why := s.verify(issued, tokens.AccessToken, accessJWT, []string{"A"}); [2]string{lacks, why} != want {
+			t.Errorf("key %d: got lacks %q and refusal %q, want %q", number, lacks, why, want)
+		}
+	}
+}
