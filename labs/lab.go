@@ -363,6 +363,8 @@ type Client struct {
 	Number       uint64     // number of operations invoked under all identities; incremented before each Next
 	Rand         *rand.Rand // the client's own generator
 
+	Now time.Duration // the time of the call of Next, since the start of the run
+
 	upcoming *behavior  // of the next request; may be nil
 	team     *rand.Rand // see [Client.Contender]; may be nil
 

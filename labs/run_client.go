@@ -183,6 +183,7 @@ func (c *client) invoke() bool {
 		return false
 	}
 	c.Number++
+	c.Now = e.cluster.Now()
 	c.upcoming = c.nextBehavior()
 	c.team = c.teamRand()
 	var r Request

@@ -76,6 +76,7 @@ func (e *engine) manualRequest(c *client, words []string) (r Request, err error)
 		if c.busy { // the next request may depend on the reply
 			return r, nil
 		}
+		c.Now = e.cluster.Now()
 		c.callWorkload(func() {
 			if next, ok := e.work.Next(&c.Client, e.phase); ok && !c.Omits(next.Body) {
 				r = next

@@ -45,7 +45,7 @@ type workload struct {
 	watched     bool // in this run, operators take over the keyspace of a region that is cut off
 	phase       history.Phase
 	healed      time.Duration       // when the last fault ended
-	now         time.Duration       // when the last operation returned
+	now         time.Duration       // when the last operation returned, but at most 1 s ago
 	raced       string              // a keyspace that both other regions race for in the recovery phase; "" in half of the runs
 	seized      string              // a keyspace that the next region takes by a forced promotion in the recovery phase
 	promoting   time.Duration       // when a request for a promotion last returned
@@ -149,6 +149,7 @@ func (w *workload) rank(c *labs.Client) int {
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	var body any
 	w.phase = phase
+	w.now = max(w.now, c.Now-time.Second) // no reply advances the time while the clients are idle
 	if phase == history.Final && w.rank(c)%2 == 1 && w.consumer(c).visitor.inside { // the group holds back retention
 		return w.request(c, w.consumer(c).visitor.leave(c)), true
 	}
