@@ -71,8 +71,8 @@ func (j *judge) planned(h *history.History) history.Result {
 		judging.Count(followed, "failover"), judging.Count(sent, "send")))
 }
 
-// lossySince is the first edition in which all nodes set Done.Lossy.
-const lossySince = 7
+// doneSince is the first edition whose replies to promotions are judged. Earlier nodes may not set Done.Lossy.
+const doneSince = 7
 
 // promotionsDone judges, for Q26, the reply Done to a promotion. The region must have served the keyspace at some time during
 // the request. Without Lossy, the promotion that made it serve must have kept every acknowledged record. The same holds
@@ -95,7 +95,7 @@ func (j *judge) promotionsDone(h *history.History) history.Result {
 			in, is = q.Promote(forced), true
 		}
 		out, done := op.Out.(q.Done)
-		if !is || !done {
+		if !is || !done || h.Edition < doneSince {
 			continue
 		}
 		serving := f.servingDuring(in, op)
@@ -105,7 +105,7 @@ func (j *judge) promotionsDone(h *history.History) history.Result {
 				in.Home, in.To, region)
 		}
 		kept := func(g keyspaceGeneration) bool { _, lost := leftOut[g]; return !lost }
-		if h.Edition >= lossySince && !out.Lossy && !slices.ContainsFunc(serving, kept) {
+		if !out.Lossy && !slices.ContainsFunc(serving, kept) {
 			send := leftOut[serving[0]]
 			return refute(h, []int{send, i}, "to move keyspace %s to region %s got done without lossy, but left out %s",
 				in.Home, in.To, cite(&h.Ops[send]))
@@ -137,7 +137,7 @@ func (j *judge) generationsAreTrue(h *history.History) history.Result {
 			continue
 		case q.Reported:
 			home, shown = op.In.(q.Report).Home, out.Generation
-			if h.Edition >= lossySince {
+			if h.Edition >= doneSince {
 				least = f.generation(home, op.Call)
 			}
 		default:
