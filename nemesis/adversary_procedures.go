@@ -43,7 +43,8 @@ func operatedBy(operator string, accompany func(*adversary, Fault) Schedule) fun
 			op.Operator, op.For = operator, max(a.g.takes(op), operationLasts)
 			act := accompany(a, op)
 			act.sort()
-			if s, at = d.add(s, act, at); operator == Abandons {
+			s, at = d.add(s, act, at)
+			if operator == Abandons {
 				restsUntil[op.Group] = at + restFactor*a.g.takes(op)
 			}
 			at += a.duration(time.Millisecond, 4*time.Second)

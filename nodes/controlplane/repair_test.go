@@ -41,7 +41,8 @@ func TestARepairThatTheCircuitBreakerRefusesRecordsTheClock(t *testing.T) {
 func TestTheEndOfADrainInAReleasedLogTakesNoGeneration(t *testing.T) {
 	s := newState("", "A", NewLayout(yard()))
 	before := s.Generation
-	if s.Do(&recorder{}, Drain{Machine: "am1", Off: true}); s.Generation != before {
+	s.Do(&recorder{}, Drain{Machine: "am1", Off: true})
+	if s.Generation != before {
 		t.Errorf("the generation is %d, want %d", s.Generation, before)
 	}
 }
