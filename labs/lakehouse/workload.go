@@ -36,6 +36,9 @@ const (
 	// over is the minimum delay before a commit with an unknown outcome is retried. By then a stable leader has applied
 	// or aborted the commit.
 	over = l.Open + 3*time.Second
+	// rejectedMost is the number of rejected retries after which the recovery phase sends no more retries. A retry of an
+	// aborted commit is always rejected. After a long fault, such retries would displace the new writes that R1 needs.
+	rejectedMost = 5
 )
 
 // listing is the query that returns the sale numbers of both tables, in row order.
@@ -51,6 +54,8 @@ type workload struct {
 	left  map[nodes.ID]bool   // clients whose last query got NotNow, and that fall back to a recent snapshot
 	calm  map[nodes.ID]int
 	final map[nodes.ID]int
+
+	rejected int // retries that were rejected in the recovery phase
 
 	made    map[uint64]bool // snapshots of acknowledged commits
 	scanned uint64          // the last snapshot that was checked for being a compaction
@@ -261,6 +266,10 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	switch out := op.Out.(type) {
 	case l.Committed:
 		w.findCompactions(c, out.Snapshot)
+	case replicated.Refused:
+		if repeats(op) && w.calm[c.ID] > 0 {
+			w.rejected++
+		}
 	case replicated.NotNow:
 		w.left[c.ID] = isReadOnly(op.In)
 	case l.Rows:
@@ -297,8 +306,12 @@ func commitOf(in any) string {
 }
 
 // due reports whether client c should retry the oldest commit with an unknown outcome. The commit must come from another
-// client. It must also be old enough: its age at the last answered query must exceed the constant "over".
+// client. It must also be old enough: its age at the last answered query must exceed the constant "over". No commit
+// is due once rejectedMost retries have been rejected in the recovery phase.
 func (w *workload) due(c *labs.Client) bool {
+	if w.rejected >= rejectedMost {
+		return false
+	}
 	return len(w.lost) > 0 && len(w.past) > 0 && w.past[len(w.past)-1].when > w.lost[0].when+over && !strings.HasPrefix(commitOf(w.lost[0].body), string(c.ID)+"/")
 }
 
