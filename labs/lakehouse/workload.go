@@ -48,6 +48,7 @@ const listing = "select 1,sale from sales union all select 2,sale from stock"
 type workload struct {
 	t     nodes.Topology
 	sales int
+	size  tableSize
 	asked map[string][]pinned // recently answered queries, by the engine's region; "" has all regions
 	past  []pinned            // all answered queries
 	lost  []pinned            // commits with an unknown outcome, to be retried
@@ -71,7 +72,7 @@ type pinned struct {
 func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{
 		t: t, asked: map[string][]pinned{}, left: map[nodes.ID]bool{}, calm: map[nodes.ID]int{}, final: map[nodes.ID]int{},
-		made: map[uint64]bool{}, scanned: 1,
+		made: map[uint64]bool{}, scanned: 1, size: tableSize{unlisted: map[string]addition{}},
 	}
 }
 
@@ -102,7 +103,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		x := w.lost[0]
 		w.lost = w.lost[1:]
 		return w.engine(c, x.body), true
-	case n < 15 && w.calm[c.ID] < settled:
+	case n < 15 && w.calm[c.ID] < settled && !w.size.full(): // while the tables are full, clients delete instead
 		return w.engine(c, w.sell(c)), true
 	case n < 18 && w.calm[c.ID] < settled:
 		return w.engine(c, w.delete(c)), true
@@ -164,7 +165,7 @@ func (w *workload) sell(c *labs.Client) l.Append {
 	b := l.Append{ID: fmt.Sprint(c.ID, "/", c.Number), Rows: map[string][][]l.Value{}}
 	both := c.Rand.IntN(3) > 0
 	w.sales += together
-	for i := range 1 + c.Rand.IntN(3) {
+	for i := range 1 + c.Rand.IntN(salesMost) {
 		sale, day := whole(w.sales+i+1), whole(w.sales/aDay)
 		city, price := cities[c.Rand.IntN(len(cities))], l.Value(fmt.Sprintf("%.2f", float64(c.Rand.IntN(10000))/100))
 		switch c.Rand.IntN(40) {
@@ -183,6 +184,7 @@ func (w *workload) sell(c *labs.Client) l.Append {
 	if c.Rand.IntN(20) == 0 {
 		return spoil(c, b)
 	}
+	w.size.add(b)
 	return b
 }
 
@@ -258,8 +260,9 @@ func waitFor(request any) time.Duration {
 }
 
 // Done records the answered queries, which may be repeated, and the commits with an unknown outcome, which will be
-// retried.
+// retried. It also updates the bound on the tables' size.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
+	w.size.update(op)
 	if op.Outcome == history.Unknown && commitOf(op.In) != "" {
 		w.lost = append(w.lost, pinned{body: op.In, when: op.Return})
 	}

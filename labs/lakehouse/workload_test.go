@@ -62,3 +62,29 @@ func TestWorkloadSendsNewAppendsInRecoveryDespiteAbortedCommits(t *testing.T) {
 		t.Error("the recovery phase has no new append")
 	}
 }
+
+func TestWorkloadKeepsListingWithinResultLimit(t *testing.T) {
+	rows, snapshot := 0, uint64(1)
+	drive(testWorkload(t), history.Safety, 8000, func(op *history.Op) any {
+		if isInvalid(op.In) {
+			return replicated.Refused{}
+		}
+		switch in := op.In.(type) {
+		case l.Append:
+			rows += len(in.Rows["sales"]) + len(in.Rows["stock"])
+			snapshot++
+			if snapshot%10 == 0 { // the append takes effect, but its reply is lost
+				return nil
+			}
+			return l.Committed{Snapshot: snapshot}
+		case l.SQL:
+			if in.Text == listing && in.At == 0 {
+				return l.Rows{At: snapshot, Rows: make([][]l.Value, rows)}
+			}
+		}
+		return nil
+	})
+	if rows > resultMost || rows < resultMost*3/4 {
+		t.Errorf("the tables have %d rows; want 75%% to 100%% of %d", rows, resultMost)
+	}
+}
