@@ -12,7 +12,10 @@ import (
 // This file has the rows in which the operator of a built-in design is impatient, or a fault does not heal. In other
 // rows, the next step or the final heal may cure a stuck system before any check sees it.
 
-const restFactor = 3 // see operatedBy
+const (
+	restFactor = 3 // the rest after an abandoned operation lasts this many times as long as the operation takes
+	mostSkips  = 8 // after this many consecutive operations on resting groups, the operator waits for one of them
+)
 
 // drilling returns a generator of admin operations and step-triggered faults that shares the adversary's random numbers.
 func (a *adversary) drilling() *drill {
@@ -29,17 +32,19 @@ func (a *adversary) procedures() []Operation {
 func (a *adversary) hasProcedures() bool { return len(a.procedures()) > 0 }
 
 // operatedBy returns the generator of a row of consecutive operations with the given [Fault.Operator].
-// accompany adds the other faults of an operation. The group of an abandoned operation gets no other operation for
-// restFactor times as long as the operation takes, so that checks can see whether the group is stuck.
+// accompany adds the other faults of an operation. The group of an abandoned operation rests: it gets no other operation
+// for a while, so that checks can see whether the group is stuck.
 func operatedBy(operator string, accompany func(*adversary, Fault) Schedule) func(*adversary) Schedule {
 	return func(a *adversary) (s Schedule) {
 		d, procedures := a.drilling(), a.procedures()
-		at, restsUntil := min(lead, a.over/5), map[string]time.Duration{}
+		at, restsUntil, skips := min(lead, a.over/5), map[string]time.Duration{}, 0
 		for range a.over / time.Second {
 			op := d.operation(oneOf(a.r, procedures))
-			if at < restsUntil[op.Group] {
+			if at < restsUntil[op.Group] && skips < mostSkips {
+				skips++
 				continue
 			}
+			at, skips = max(at, restsUntil[op.Group]), 0
 			op.Operator, op.For = operator, max(a.g.takes(op), operationLasts)
 			act := accompany(a, op)
 			act.sort()

@@ -42,6 +42,21 @@ func TestProcedureRowsWriteValidPlansThatSurviveYAML(t *testing.T) {
 	}
 }
 
+func TestAGroupRestsAfterAnAbandonedOperationAndThenGetsAnother(t *testing.T) {
+	const takes = 4 * time.Second
+	g := ofDesign()
+	g.Operations = []Operation{{Kind: "ops", Name: "move", Aims: []Aim{{Group: "Ga1"}}, Takes: takes}}
+	s := scheduleOf("abandoned procedures", 1, g, []string{"ops"}, time.Minute, withKnobs{fake: newFake()})
+	if len(s) < 2 {
+		t.Fatalf("the schedule is %v, want several operations", s)
+	}
+	for i := 1; i < len(s); i++ {
+		if rest := s[i].At - s[i-1].end(); rest < restFactor*takes {
+			t.Errorf("the group rests for only %s in %v", rest, s)
+		}
+	}
+}
+
 func TestNextWipeStartsAtTheSignalOfTheWipedNode(t *testing.T) {
 	c, _, _ := playFor(t, `{kind: wipe, nodes: [a1], at: 1s, for: 1s},
 		{kind: wipe, nodes: [a2], at: 3s, for: 1s, when: rejoined}`)
