@@ -216,10 +216,9 @@ func avoidsSilentAPI(f *facts) history.Result {
 			continue
 		}
 		judged++
-		cloud := w.Nodes[0]
+		cloud, due := w.Nodes[0], f.noticedBy(w)
 		for _, e := range f.log {
-			placed := e.What == p.LogPlaced && e.Where == "any" && e.Cloud == cloud
-			if placed && e.at < w.End && e.at > w.Start+noticed && e.at > f.lastElection(e.at)+noticed {
+			if placed := e.What == p.LogPlaced && e.Where == "any" && e.Cloud == cloud; placed && e.at > due && e.at < w.End {
 				return history.Refuted(nil, "instance %v was placed in %s at %s, although that cloud's API had been down since %s",
 					e.Key, cloud, seconds(e.at), seconds(w.Start))
 			}
@@ -235,14 +234,16 @@ func avoidsSilentAPI(f *facts) history.Result {
 	return judging.EnoughInFault(r, judged, 1, "API outages occurred while no other fault was active")
 }
 
-// lastElection returns the time of the last election before at. A new leader has no observations of the providers.
-func (f *facts) lastElection(at time.Duration) (last time.Duration) {
+// noticedBy returns the time by which a leader must have logged an outage. An election before that time restarts the
+// timeout, because a new leader knows only the outages in the log.
+func (f *facts) noticedBy(outage history.Window) time.Duration {
+	due := outage.Start + noticed
 	for _, e := range f.h.Events {
-		if _, won := e.Event.(raftlog.Leads); won && e.At < at {
-			last = max(last, e.At)
+		if _, won := e.Event.(raftlog.Leads); won && e.At < due {
+			due = max(due, e.At+noticed)
 		}
 	}
-	return last
+	return due
 }
 
 // A staleRead is a Get that was answered while two control nodes were down.
