@@ -37,7 +37,7 @@ func (run *Run) named() (s nemesis.Schedule, places []int) {
 }
 
 // Resolved is like Named, but replaces each role with the nodes that had it in this run. Faults whose role no node had are
-// omitted. A [nemesis.Client] fault keeps its role, because the run records the clients that it struck.
+// omitted. A [nemesis.Client] fault keeps its role, because the run records the clients that it hit.
 func (run *Run) Resolved() nemesis.Schedule {
 	s := nemesis.Schedule{}
 	named, places := run.named()

@@ -71,7 +71,8 @@ func (j *judge) planned(h *history.History) history.Result {
 		judging.Count(followed, "failover"), judging.Count(sent, "send")))
 }
 
-// doneSince is the first edition whose replies to promotions are judged. Earlier nodes may not set Done.Lossy.
+// doneSince is the first edition in which the replies to admin requests are compared with the promotions. Runs of earlier
+// editions keep their verdicts, and their nodes may not set Done.Lossy.
 const doneSince = 7
 
 // promotionsDone judges, for Q26, the reply Done to a promotion. The region must have served the keyspace at some time during

@@ -45,7 +45,7 @@ type workload struct {
 	watched     bool // in this run, operators take over the keyspace of a region that is cut off
 	phase       history.Phase
 	healed      time.Duration       // when the last fault ended
-	now         time.Duration       // when the last operation returned, but at most 1 s ago
+	now         time.Duration       // when the last operation returned; in Next, it lags by at most 1 s
 	raced       string              // a keyspace that both other regions race for in the recovery phase; "" in half of the runs
 	seized      string              // a keyspace that the next region takes by a forced promotion in the recovery phase
 	promoting   time.Duration       // when a request for a promotion last returned

@@ -45,7 +45,7 @@ func (m *machine) begin(env nodes.Env, from nodes.ID, b Wear) {
 
 // drainSelf requests a drain of this machine. Wear is acknowledged immediately, so the administrator may end the drain
 // before it has started. If this machine forwards that request before it has read the generation, it requests no drain.
-// Otherwise the generation makes the controllers reject a drain that arrives after its end.
+// If the drain ends after that read, the generation makes the controllers reject the request.
 func (m *machine) drainSelf(env nodes.Env) {
 	m.wantsDrain = true
 	m.n.Ask(env, m.region, findGeneration{}, func(env nodes.Env, answer any) {

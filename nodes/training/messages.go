@@ -104,7 +104,7 @@ type (
 		Serial     uint64     `json:"serial,omitempty"` // a sequence number, for dropping outdated heartbeats
 		Via        nodes.ID   `json:"via,omitempty"`    // the coordinator that forwarded this heartbeat, if any
 	}
-	// indirectBeat asks a coordinator to forward a heartbeat to its leader.
+	// indirectBeat carries a heartbeat that a coordinator forwards to its leader.
 	indirectBeat struct {
 		Beat Beat `json:"beat"`
 	}
