@@ -149,7 +149,7 @@ func (w *workload) rank(c *labs.Client) int {
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	var body any
 	w.phase = phase
-	w.now = max(w.now, c.Now-time.Second) // no reply advances the time while the clients are idle
+	w.now = max(w.now, c.Now-time.Second)                                           // no reply advances the time while the clients are idle
 	if phase == history.Final && w.rank(c)%2 == 1 && w.consumer(c).visitor.inside { // the group holds back retention
 		return w.request(c, w.consumer(c).visitor.leave(c)), true
 	}
