@@ -34,7 +34,7 @@ const (
 
 // Holds asserts that without a bug no guarantee fails or stays unknown, under any faults. It runs four seeds with all
 // faults, one without faults, and one for each of the lab's faults. The callback named always reports whether a
-// guarantee must be judged in a given run. If a seed with all faults only lacks samples, one further seed replaces it.
+// guarantee must be judged in a given run. If a seed with faults only lacks samples, one further seed replaces it.
 //
 // With the flag -short, it omits most runs with one fault. If the environment variable LAB_ROTATION is set to a number,
 // that number chooses other seeds and a part of those runs. LAB_ROTATION_SEEDS replaces the number for the seeds.
@@ -67,8 +67,8 @@ func (x Trial) Holds(t *testing.T, always func(id string, c Case) bool) {
 				defects, gaps = x.examine(t, c, always)
 				x.complain(t, c, defects)
 			}
-			if len(gaps) > 0 && c.Nemesis == "all" {
-				// A new build may generate other faults from the fixed seed, and some faults leave too few samples.
+			if len(gaps) > 0 && c.Nemesis != "none" {
+				// A new build may generate other faults and requests from the fixed seed, and some leave too few samples.
 				t.Logf("using seed %d too, because seed %d tested too little: %s", c.Seed+allSeeds, c.Seed, gaps[0])
 				c.Seed += allSeeds
 				defects, gaps = x.examine(t, c, always)
