@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -77,6 +79,17 @@ func randomOpen(r *rand.Rand, slot int) int {
 	return fd
 }
 
+// rename renames a file. A rename to the file's own directory, with a trailing slash, may fail for two reasons. The order
+// in which Linux tests them depends on its version.
+func rename(from, to string) any {
+	err := unix.Rename(from, to)
+	hasSlash := strings.HasSuffix(from, "/") || strings.HasSuffix(to, "/")
+	if hasSlash && strings.HasPrefix(path.Clean(from), path.Clean(to)+"/") {
+		return oneOf(err, unix.ENOTEMPTY, unix.EEXIST, unix.ENOTDIR)
+	}
+	return notEmpty(err)
+}
+
 func randomPathCall(r *rand.Rand) {
 	name, other := randomPath(r), randomPath(r)
 	switch r.IntN(12) {
@@ -87,7 +100,7 @@ func randomPathCall(r *rand.Rand) {
 	case 2, 3:
 		showAs("unlink", name)(unix.Unlink(name))
 	case 4, 5, 6:
-		showAs("rename", name, other)(notEmpty(unix.Rename(name, other)))
+		showAs("rename", name, other)(rename(name, other))
 	case 7:
 		showAs("link", name, other)(unix.Link(name, other))
 	case 8:
