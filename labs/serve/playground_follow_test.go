@@ -3,6 +3,7 @@ package serve
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,15 +29,25 @@ func (s *session) followToEnd(maxSteps int) (messages []string) {
 	return messages
 }
 
+func isRelayLostToA3(message string) bool {
+	return strings.HasPrefix(message, "a3 never gets") && strings.Contains(message, "relay.txn")
+}
+
 func TestFollowedTransactionAcrossRangesTakesAtMost20Steps(t *testing.T) {
 	for _, idle := range []bool{true, false} {
 		for _, before := range []string{"step", "isolate a3"} {
 			for seed := range uint64(3) {
 				t.Run(fmt.Sprintf("idle=%t/%s/%d", idle, before, seed+1), func(t *testing.T) {
 					s := startPlayground(t, multimaster.Lab(), labs.Options{Seed: seed + 1}, Start{Idle: idle})
-					request := s.press(before, "request c1: append A1/l900 B1/l900", "follow").Follow.Request
-					_, id, _ := strings.Cut(strings.TrimSuffix(request, ")"), "(")
+					const send = "request c1: append A1/l900 B1/l900"
+					request := s.press(before, send, "follow").Follow.Request
 					messages := s.followToEnd(20)
+					// A transaction's id chooses its status group. If a3 led that group, the transaction waits for an election.
+					for n := 0; n < 3 && slices.ContainsFunc(messages, isRelayLostToA3); n++ {
+						request = s.press("unfollow", send, "follow").Follow.Request
+						messages = s.followToEnd(20)
+					}
+					_, id, _ := strings.Cut(strings.TrimSuffix(request, ")"), "(")
 					rest := strings.Join(messages, "\n")
 					if lost := strings.Contains(rest, "a3 never gets"); lost != (before == "isolate a3") {
 						t.Errorf("lost messages: %t, in\n%s", lost, rest)
