@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -106,6 +107,7 @@ func agree[S comparable](t *testing.T, s subject[S]) {
 		}
 		if got.Verdict == history.Fail {
 			smallest(t, seed, m, ops, got)
+			citesActualStates(t, seed, m, ops)
 		}
 	}
 	if rotation.Full() && *histories >= 1000 && (verdicts[history.Fail] < *histories/50 || verdicts[history.Pass] < *histories/50) {
@@ -118,8 +120,11 @@ func agree[S comparable](t *testing.T, s subject[S]) {
 func smallest[S comparable](t *testing.T, seed uint64, m Model[S], ops []Op, r Report) {
 	t.Helper()
 	in := map[int]bool{}
-	for _, i := range r.Ops {
-		in[i] = true
+	for _, o := range r.example {
+		in[o.Index] = true
+		if !slices.Contains(r.Ops, o.Index) {
+			t.Fatalf("seed %d: %v lacks operation %d of the counterexample", seed, r.Ops, o.Index)
+		}
 	}
 	var part, small []Op
 	_, parts := partition(m.Key, ops)
@@ -139,7 +144,7 @@ func smallest[S comparable](t *testing.T, seed uint64, m Model[S], ops []Op, r R
 		pm := asPorcupine(&m, steps(1<<40))
 		return porcupine.CheckOperations(pm, operations(ops))
 	}
-	if len(small) != len(r.Ops) || len(small) == 0 || possible(small) {
+	if len(small) != len(r.example) || len(small) == 0 || possible(small) {
 		t.Fatalf("seed %d: %v is no counterexample (%s) in %s", seed, r.Ops, r.Reason, tell(&m, ops))
 	}
 	if r.Reason == "" {

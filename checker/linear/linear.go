@@ -56,8 +56,9 @@ type Model[S comparable] struct {
 	//     need stay. Counterexamples are closed under this rule, so no operation is called impossible because its cause was
 	//     left out.
 	//
-	// The need [Everything] depends on every operation that gives something. If Binds is nil, the checker assumes only that
-	// any operation may be left out of a counterexample.
+	// The need [Everything] depends on every operation that gives something. If Binds is nil, an operation is left out of
+	// a counterexample only if the same operation still fails, in a state that the object really had. If that leaves many
+	// operations, Report.Ops has only those around the failure.
 	Binds func(in, out any) (gives, needs []string)
 
 	// Overwrites means that an operation with an effect (see Binds) and a known output leads to a state that is
@@ -105,6 +106,7 @@ type Finding struct {
 	cut    bool          // until is set
 	closed bool          // Ops is already a complete counterexample
 	named  []int         // positions of the operations that Model.words names, the impossible one first
+	actual any           // for a failure that [judge] found by a search: that search's [found]
 
 	anomaly string // see history.Result
 }
@@ -171,7 +173,7 @@ func (b Budget) orDefault() Budget {
 type Report struct {
 	Verdict history.Verdict // Pass, Undetermined or Fail; NotJudged if there were no operations
 	Reason  string          // a sentence
-	Ops     []int           // for a failure: indices of a counterexample, shrunk as far as possible, in call order
+	Ops     []int           // for a failure: indices of a shrunk counterexample, in call order; see also Model.Binds
 	Key     string          // the object concerned, unless the history passed
 	Engine  string          // what decided it: the name of an exact check, or "search"
 	Steps   int             // operations tried by searches, over all objects
@@ -180,7 +182,7 @@ type Report struct {
 	offender *int
 	times    []time.Duration
 	draw     func(w io.Writer) error
-	example  []Op     // the operations of Ops; nil if they are not a counterexample on their own
+	example  []Op     // operations that are not linearizable on their own; nil for an Opaque model
 	together []string // the keys of the objects that failed as one; nil if the object Key failed alone
 }
 
@@ -312,13 +314,13 @@ func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Re
 		}
 	} else if f.Verdict == history.Fail {
 		b.Race = false // an explanation tries many small parts
-		small, why := m.explained(part, f.Finding, b)
-		r.blame(small, why)
-		for _, o := range small {
+		e := m.explained(part, f.Finding, b)
+		r.blame(e.of, e.why)
+		for _, o := range e.cited {
 			r.Ops = append(r.Ops, o.Index)
 		}
-		r.Reason, r.example = why.Reason, small
-		r.draw = func(w io.Writer) error { return picture(&m, untied(part), untied(small), w) }
+		r.Reason, r.example = e.why.Reason, e.example
+		r.draw = func(w io.Writer) error { return picture(&m, untied(part), untied(e.example), w) }
 	}
 	if r.Key != "" && !(m.named && f.Verdict == history.Fail) {
 		r.Reason = r.Key + ": " + r.Reason
@@ -364,7 +366,9 @@ func judge[S comparable](m *Model[S], ops []Op, b Budget) verdict {
 	}
 	if m.Opaque && f.Verdict == history.Fail {
 		f.Ops = around(ops, f)
-		f.Reason, f.named = m.words(ops, f)
+		f.Reason, f.named = m.words(ops, f, true)
+	} else if f.Verdict == history.Fail {
+		f.actual = f
 	}
 	return verdict{f.Finding, "search"}
 }

@@ -14,29 +14,45 @@ import (
 // of searches. If it runs out, the counterexample is valid but may not be minimal.
 const minimalSteps = 20_000_000
 
+// An explanation describes the failure of one object.
+type explanation struct {
+	example []Op    // they are not linearizable on their own
+	cited   []Op    // for Report.Ops
+	why     Finding // has the reason
+	of      []Op    // the operations to which the positions in why refer
+}
+
+// unexplained is the reason of a failure for which neither a search nor an exact check has one.
+const unexplained = "these operations have no order that respects real time"
+
+// byExample returns the explanation that cites its whole counterexample.
+func byExample(example []Op, why Finding) explanation {
+	return explanation{example: example, cited: example, why: why, of: example}
+}
+
 // explained is like explain, but keeps the failure if explain panics. It then returns the finding's own operations and
 // reason.
-func (m *Model[S]) explained(part []Op, f Finding, b Budget) (small []Op, why Finding) {
+func (m *Model[S]) explained(part []Op, f Finding, b Budget) (e explanation) {
 	defer func() {
 		if what := recover(); what != nil {
-			small = nil
-			for _, i := range f.Ops {
-				small = append(small, part[i])
-			}
-			why.Reason = cmp.Or(f.Reason, "these operations have no order that respects real time") + fmt.Sprintf(" (no smaller example was found: %v)", what)
+			reason := cmp.Or(f.Reason, unexplained) + fmt.Sprintf(" (no smaller example was found: %v)", what)
+			e = byExample(pick(part, f.Ops), Finding{Reason: reason})
 		}
 	}()
+	if m.Binds == nil {
+		return m.explainWithoutBinds(part, f, b)
+	}
 	return m.explain(part, f, b)
 }
 
-// explain returns a minimal counterexample for a failed object, and its description. Removing any single operation would
+// explain finds a minimal counterexample for a failed object of a model with Binds. Removing any single operation would
 // either make the rest linearizable or remove an operation that another depends on.
-func (m *Model[S]) explain(part []Op, f Finding, b Budget) ([]Op, Finding) {
+func (m *Model[S]) explain(part []Op, f Finding, b Budget) explanation {
 	if len(f.Ops) > 0 && !f.closed {
 		if some := m.related(part, f.Ops); len(some) < len(part) {
 			w := newWorld(m, some, b)
 			if set := w.all(); w.fails(set) {
-				return w.tell(w.shrink(set), f)
+				return m.tell(w.pick(w.shrink(set)), part, f, b)
 			}
 		}
 	}
@@ -48,7 +64,7 @@ func (m *Model[S]) explain(part []Op, f Finding, b Budget) ([]Op, Finding) {
 	case f.cut:
 		set = w.before(f)
 	}
-	return w.tell(w.shrink(set), f)
+	return m.tell(w.pick(w.shrink(set)), part, f, b)
 }
 
 // refute looks for a small counterexample near the operation at which a search was stuck when it gave up. A candidate
@@ -96,19 +112,6 @@ func (m *Model[S]) refute(ops []Op, stuck int, b Budget) (Finding, bool) {
 // refuted limits the number of operations among or around which [Model.refute] looks for a counterexample.
 const refuted = 256
 
-// tell returns the operations at the given positions, and the reason why they are not linearizable.
-func (w *world[S]) tell(set []int, f Finding) ([]Op, Finding) {
-	ops := w.pick(set)
-	if v := judge(w.m, ops, w.budget); v.Verdict == history.Fail && v.Reason != "" {
-		return ops, v.Finding
-	}
-	if s := w.m.search(ops, w.budget); s.Verdict == history.Fail {
-		s.Reason, s.named = w.m.words(ops, s)
-		return ops, s.Finding
-	}
-	return ops, Finding{Reason: cmp.Or(f.Reason, "these operations have no order that respects real time")}
-}
-
 // related returns the operations at the given positions and all operations that they may depend on. It does not build
 // the full dependency index, a [world].
 func (m *Model[S]) related(ops []Op, places []int) []Op {
@@ -118,9 +121,6 @@ func (m *Model[S]) related(ops []Op, places []int) []Op {
 	}
 	wanted := map[string]bool{}
 	want := func(i int) bool {
-		if m.Binds == nil {
-			return false
-		}
 		_, needs := m.Binds(ops[i].In, ops[i].known())
 		more := false
 		for _, t := range needs {
@@ -165,7 +165,8 @@ type world[S comparable] struct {
 	gives, needs   [][]int32 // by operation: its effects and needs, as numbers
 	givers, takers [][]int32 // by effect: the operations that give and need it, in call order
 
-	recent *recent // set if the model overwrites
+	recent *recent   // set if the model overwrites
+	actual *found[S] // if not nil, the failure of ops that a subset must repeat
 }
 
 func newWorld[S comparable](m *Model[S], ops []Op, b Budget) *world[S] {
@@ -278,21 +279,30 @@ func (w *world[S]) all() []int {
 	return all
 }
 
-func (w *world[S]) pick(set []int) []Op {
-	ops := make([]Op, len(set))
+func (w *world[S]) pick(set []int) []Op { return pick(w.ops, set) }
+
+// pick returns the operations at the given positions.
+func pick(ops []Op, set []int) []Op {
+	picked := make([]Op, len(set))
 	for i, x := range set {
-		ops[i] = w.ops[x]
+		picked[i] = ops[x]
 	}
-	return ops
+	return picked
 }
 
-// fails reports whether a set of operations is not linearizable. It returns false once the step budget is exhausted.
+// fails reports whether a set of operations is not linearizable, and repeats w.actual. It returns false once the step
+// budget is exhausted.
 func (w *world[S]) fails(set []int) bool {
 	if w.left <= 0 {
 		return false
 	}
 	b := w.budget
 	b.Steps = min(b.Steps, w.left)
+	if w.actual != nil {
+		f := w.m.search(w.pick(set), b)
+		w.left -= f.Steps + len(set)
+		return f.repeats(set, w.actual)
+	}
 	v := judge(w.m, w.pick(set), b)
 	w.left -= v.Steps + len(set)
 	return v.Verdict == history.Fail

@@ -78,8 +78,9 @@ func TestModelPanicInPictureKeepsVerdict(t *testing.T) {
 		t.Errorf("%s; %v", r.Verdict, err)
 	}
 	m.Say = func(_, _ any) string { panic("no words") }
-	small, why := m.explained(ops, Finding{Verdict: history.Fail, Ops: []int{3}, Reason: "it says no"}, Budget{}.orDefault())
-	reason := why.Reason
+	m.Binds = func(_, _ any) (gives, needs []string) { return nil, nil }
+	e := m.explained(ops, Finding{Verdict: history.Fail, Ops: []int{3}, Reason: "it says no"}, Budget{}.orDefault())
+	small, reason := e.cited, e.why.Reason
 	if len(small) != 1 || small[0].Index != 3 || reason != "it says no (no smaller example was found: no words)" {
 		t.Errorf("%v: %s", small, reason)
 	}

@@ -97,23 +97,32 @@ func around[S comparable](ops []Op, f found[S]) []int {
 	return slices.Compact(near)
 }
 
-// words explains why a minimal set of operations is not linearizable. It also returns Finding.named.
-func (m *Model[S]) words(ops []Op, f found[S]) (reason string, named []int) {
+// objection returns the model's clause about a state that rejects o, or "" if the state accepts o.
+func (m *Model[S]) objection(state S, o *Op) string {
+	var err error
+	if m.Branch != nil {
+		_, err = m.Branch(state, o.In, o.Out)
+	} else {
+		_, err = m.Step(state, o.In, o.Out)
+	}
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
+// words explains why operations are not linearizable. They are a minimal set, unless whole says that they are all
+// operations of an object. It also returns Finding.named.
+func (m *Model[S]) words(ops []Op, f found[S], whole bool) (reason string, named []int) {
 	named = []int{f.stuck}
 	o := &ops[f.stuck]
 	said := m.cite(o)
 	var ways []string
 	for _, w := range f.ways {
-		var err error
-		if m.Branch != nil {
-			_, err = m.Branch(w.state, o.In, o.Out)
-		} else {
-			_, err = m.Step(w.state, o.In, o.Out)
-		}
-		if err == nil {
+		way := m.objection(w.state, o)
+		if way == "" {
 			continue
 		}
-		way := err.Error()
 		if w.last >= 0 {
 			l := &ops[w.last]
 			named = append(named, w.last)
@@ -125,7 +134,7 @@ func (m *Model[S]) words(ops []Op, f found[S]) (reason string, named []int) {
 		return said + " cannot happen in any order of these operations that respects real time", named
 	}
 	last := ""
-	if m.Opaque && len(ops) > 2 {
+	if whole && len(ops) > 2 {
 		last = ", and no other order of the earlier operations allows it"
 	} else if len(ops) > 2 {
 		last = fmt.Sprintf(", in whatever order these %d operations happened", len(ops))

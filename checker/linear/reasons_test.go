@@ -116,7 +116,7 @@ func TestEachModelHasMinimalFailureAndNearMiss(t *testing.T) {
 	say(t, Mutex(), []one{
 		{"held by two", []Op{at(0, "1", 0, 10, Acquire{}, true), at(1, "2", 0, 10, Acquire{}, true)}, "the lock is held after acquire", []int{0, 1}},
 		{"handed over by an unknown release", []Op{at(0, "1", 0, 10, Acquire{}, true), at(1, "1", 11, -1, Release{}, nil), at(2, "2", 12, 13, Acquire{}, true)}, "", nil},
-		{"released by another", []Op{at(0, "1", 0, 10, Acquire{"", "p"}, true), at(1, "2", 11, 12, Release{"", "q"}, true)}, "release q", []int{1}},
+		{"released by another", []Op{at(0, "1", 0, 10, Acquire{"", "p"}, true), at(1, "2", 11, 12, Release{"", "q"}, true)}, "after acquire p", []int{0, 1}},
 	})
 	say(t, FencedLease(), []one{
 		{"a token used after a greater one", []Op{at(0, "1", 0, 10, Take{}, int64(1)), at(1, "2", 11, 12, Take{}, int64(2)), at(2, "2", 13, 14, Use{"", 2}, true), at(3, "1", 15, 16, Use{"", 1}, true)}, "token 2 has been used", []int{0, 1, 2, 3}},
