@@ -85,7 +85,7 @@ type Lab struct {
 	// comparison. If it is nil, only the outcome OK counts.
 	Served func(*history.Op) bool
 	// Writes reports whether an operation requests a write, for the cues of faults. If it is nil, each operation counts
-	// both as a read and as a write, and --nemesis all does not use the adversary on the lab's built-in nodes.
+	// both as a read and as a write, and --nemesis all gives the lab's built-in nodes long faults only if Scale is set.
 	Writes func(*history.Op) bool
 	// FailureIsFinal means that each request has a unique id, and the system applies an id at most once. Failed then holds for
 	// all attempts of an operation, not only for the attempt that got the reply.

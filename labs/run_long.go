@@ -50,6 +50,13 @@ func (lab Lab) scale(o Options) nemesis.Scale {
 	}
 }
 
+// withholdsLongFaults reports whether the preset "all" keeps a design's faults at their usual sizes. A design with
+// neither Scale nor Writes has never had long faults, so it may assume shorter outages and smaller clock offsets.
+func (lab Lab) withholdsLongFaults(o Options, g nemesis.Ground) bool {
+	design := lab.System.New != nil && !g.Simulated()
+	return design && lab.Writes == nil && lab.Scale == nemesis.Scale{} && slices.Contains(o.Nemesis, "all")
+}
+
 // thinsOut reports whether a client omits the request that is due now; see nemesis.Fault.Thin.
 func (e *engine) thinsOut(c *client) bool {
 	if e.injector == nil || c.scripted || !e.backingOff && !e.thins() {

@@ -197,7 +197,9 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 	}
 	traits := lab.Traits(o)
 	g.Beyond = o.Beyond
-	g.Scale = lab.scale(o)
+	if !lab.withholdsLongFaults(o, g) {
+		g.Scale = lab.scale(o)
+	}
 	g.Stdio = traits.Stdio
 	if traits.Foreign {
 		g.Roles = nil

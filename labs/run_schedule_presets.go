@@ -28,7 +28,7 @@ func (lab Lab) attacks(o Options, g nemesis.Ground, cluster any) bool {
 		return false
 	}
 	if hasProtocolSteps(lab, g, cluster) {
-		return lab.Writes != nil && !o.thirdParty()
+		return !o.thirdParty()
 	}
 	return g.Stdio || g.Simulated()
 }
@@ -104,7 +104,7 @@ func (lab Lab) table(o Options, g nemesis.Ground, cluster any) (t table) {
 		t.supported = true
 		specs, _ := o.presetFaults(lab.Faults)
 		if (f.Preset == "adversary" || f.Name == situations.Long) && !policyOf(g).OwnFaults && len(o.Nemesis) == 1 {
-			specs = withImpliedFaults(specs)
+			specs = lab.withImpliedFaults(specs, o, g)
 		}
 		for _, s := range nemesis.Situations(f.Name, g, specs, lab.faultPhase(o), cluster) {
 			t.rows = append(t.rows, situations.Row{Family: f.Name, Share: share, Weight: s.Weight})
@@ -115,8 +115,14 @@ func (lab Lab) table(o Options, g nemesis.Ground, cluster any) (t table) {
 }
 
 // withImpliedFaults extends a lab's own list by faults that it must tolerate too, for the adversary. The durations in
-// that list only serve timed faults, and a clog only delays messages.
-func withImpliedFaults(specs []string) []string {
+// that list only serve timed faults, and a clog only delays messages. A clog is not added if it would leave a design's
+// run without a guarantee to judge.
+func (lab Lab) withImpliedFaults(specs []string, o Options, g nemesis.Ground) []string {
+	judgesClog := func() bool {
+		applies := func(x Guarantee) bool { return x.appliesUnder(nemesis.Fault{Kind: "clog"}) }
+		return lab.System.New == nil || slices.Contains(specs, "clog") ||
+			slices.ContainsFunc(lab.Promises(g.Topology, o.Demands), applies)
+	}
 	all := slices.Clone(specs)
 	for _, spec := range specs {
 		kind, _, timed := strings.Cut(spec, ":for=")
@@ -126,7 +132,7 @@ func withImpliedFaults(specs []string) []string {
 		if timed {
 			all = append(all, kind)
 		}
-		if kind == "slow" {
+		if kind == "slow" && judgesClog() {
 			all = append(all, "clog")
 		}
 	}

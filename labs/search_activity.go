@@ -38,6 +38,9 @@ type Activity struct {
 	Situations []SituationCount `json:"situations,omitempty"`
 	// TimeBound means that a fixed length of the fault phase ruled out long outages.
 	TimeBound bool `json:"time_bound,omitempty"`
+	// LeftOut describes the parts of the preset "all" that a design did not get, each with the field of its [Lab] that
+	// would enable the part.
+	LeftOut []string `json:"left_out,omitempty"`
 
 	mostDown map[string]int // of one run, by kind of fault: the most nodes that one fault took down
 }
@@ -75,6 +78,11 @@ func (a *Activity) plus(b *Activity) *Activity {
 		TimeBound:     a.TimeBound && b.TimeBound,
 	}
 	sum.NoDependencies = a.NoDependencies && b.NoDependencies
+	for _, part := range a.LeftOut {
+		if slices.Contains(b.LeftOut, part) {
+			sum.LeftOut = append(sum.LeftOut, part)
+		}
+	}
 	for _, c := range slices.Concat(a.Situations, b.Situations) {
 		sum.addSituation(c)
 	}

@@ -134,7 +134,7 @@ func TestOnlyTheFirstSeedsOfARangeWithoutAKnownBugArePlanned(t *testing.T) {
 	varied := func(o labs.Options, count int) (all [][]uint64) {
 		set, _ := setAndSchedules(t, o, count)
 		for _, line := range set.Runs {
-			if len(line.Vary) > 0 {
+			if len(line.Vary) > 0 && line.Vary[0] != 0 { // 0 marks the choice of a situation
 				all = append(all, line.Vary)
 			}
 		}

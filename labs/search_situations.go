@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"faultlab/internal/situations"
+	"faultlab/nemesis"
 )
 
 // This file gives each run of a set its row of the table of situations, and records that choice in Options.Vary.
@@ -16,15 +17,17 @@ const unweighedRuns = 20
 // A search has the rows of a set.
 type search struct {
 	table
-	timeBound bool // see Activity
+	timeBound bool     // see Activity
+	leftOut   []string // see Activity
 
 	picker  *situations.Picker // nil if the set does not choose rows
 	started []int              // by run: its row
 	weighed int                // the number of runs whose work the picker knows
 }
 
-// newSearch returns the search of a set whose runs share the options and the topology of shared.
-func newSearch(lab Lab, shared *Run) (s *search) {
+// newSearch returns the search of a set whose runs share the options and the topology of shared. knobs is the set's
+// own Options.Knobs.
+func newSearch(lab Lab, shared *Run, knobs string) (s *search) {
 	s, o := &search{}, shared.Options
 	if o.Real || o.Plan != nil || o.named() || lab.Job != nil {
 		return s
@@ -40,11 +43,39 @@ func newSearch(lab Lab, shared *Run) (s *search) {
 	defer release()
 	g := lab.ground(shared.Topology, o)
 	s.table = lab.table(o, g, cluster)
-	s.timeBound = o.Nemesis[0] == "all" && lab.attacks(o, g, cluster) && !s.has(situations.Long)
+	if o.Nemesis[0] == "all" {
+		s.timeBound = lab.attacks(o, g, cluster) && !s.has(situations.Long) && !lab.withholdsLongFaults(o, g)
+		if hasProtocolSteps(lab, g, cluster) && !o.thirdParty() {
+			s.leftOut = lab.leftOut(o, g, knobs)
+		}
+	}
 	if len(s.rows) > 1 && len(o.Vary) == 0 {
 		s.picker = situations.NewPicker(s.rows, o.Seed)
 	}
 	return s
+}
+
+// leftOut returns Activity.LeftOut for a design.
+func (lab Lab) leftOut(o Options, g nemesis.Ground, knobs string) (parts []string) {
+	loaded, picksKnobs := lab.Workload != nil, knobs == "" || knobs == KnobsAuto
+	for _, part := range []struct {
+		missing     bool
+		name, field string
+	}{
+		{!loaded, "the adversary", "Workload"},
+		{loaded && lab.Writes == nil, "faults timed by writes", "Writes"},
+		{loaded && lab.withholdsLongFaults(o, g), "long outages and large clock jumps", "Scale"},
+		{loaded && len(lab.ClientForms) == 0, "client faults and conflicting requests", "ClientForms"},
+		{len(g.Roles) == 0, "faults aimed at roles", "Ground"},
+		{len(g.Roles) > 0 && lab.Resolve == nil && !lab.PollsLeader, "faults aimed at roles", "Resolve"},
+		{len(lab.Operations) == 0, "admin operations", "Operations"},
+		{picksKnobs && len(lab.System.Knobs) > 0 && !lab.RandomKnobs, "random knobs", "RandomKnobs"},
+	} {
+		if part.missing {
+			parts = append(parts, part.name+" (set Lab."+part.field+")")
+		}
+	}
+	return parts
 }
 
 func (t table) has(family string) bool {
@@ -95,6 +126,7 @@ func (r *runner) next(i int, plan func(own []uint64) []uint64) pendingRun {
 // report records in a how many of the runs each row had.
 func (s *search) report(runs []Line, a *Activity) {
 	a.TimeBound = s.timeBound
+	a.LeftOut = s.leftOut
 	for row := range s.rows {
 		a.addSituation(SituationCount{Name: s.name(row)})
 	}

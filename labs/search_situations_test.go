@@ -6,12 +6,14 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/designs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -20,7 +22,6 @@ import (
 
 func TestRaceSetIsTheSameOnOneProcessor(t *testing.T) {
 	lab := register.Lab()
-	lab.Writes = func(*history.Op) bool { return true }
 	lab.System.Probes = []string{"lowered", "raised"}
 	o := labs.Options{Seed: 1, Time: 3 * time.Second, Start: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }}
 	schedules := func(processors int) (*labs.Set, map[uint64]nemesis.Schedule) {
@@ -119,5 +120,70 @@ func TestVaryWithAnUnknownRowIsInvalid(t *testing.T) {
 	_, _, err := labs.Plan(composeLike(), labs.Options{Start: simulated, Vary: []uint64{0, 1, 1 << 63, 0}})
 	if !errors.As(err, new(*labs.Invalid)) {
 		t.Errorf("got %v", err)
+	}
+}
+
+// generated returns the faults of the first seeds of "all", and whether some schedule has cues.
+func generated(t *testing.T, lab labs.Lab) (all nemesis.Schedule, cued bool) {
+	t.Helper()
+	for seed := range uint64(30) {
+		s, _, err := labs.Plan(lab, labs.Options{Seed: seed + 1, Long: true, Start: simulated})
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, s...)
+		cued = cued || s.Cued()
+	}
+	return all, cued
+}
+
+func TestDesignGetsTheAdversaryAndMustAcceptLongOutages(t *testing.T) {
+	plain, scaled, writing := register.Lab(), register.Lab(), register.Lab()
+	scaled.Scale.Outage = 5 * time.Minute
+	writing.Writes = func(*history.Op) bool { return true }
+	for name, lab := range map[string]labs.Lab{"plain": plain, "scaled": scaled, "writing": writing} {
+		if faults, cued := generated(t, lab); !cued || faults.Thinned() != (name != "plain") {
+			t.Errorf("%s: cues %t, long outages %t", name, cued, faults.Thinned())
+		}
+	}
+}
+
+func TestSlowImpliesClogOnlyIfAGuaranteeApplies(t *testing.T) {
+	for _, under := range []string{"slow", "clog"} {
+		lab := register.Lab()
+		lab.Faults = []string{"slow", "partition"}
+		lab.Guarantees = func(nodes.Topology) []labs.Guarantee { return []labs.Guarantee{{ID: "X1", Under: []string{under}}} }
+		faults, _ := generated(t, lab)
+		if got := slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Is("clog") }); got != (under == "clog") {
+			t.Errorf("a guarantee under %s: some schedule has a clog: %t", under, got)
+		}
+	}
+}
+
+func TestSetNamesTheFieldsThatADesignLacks(t *testing.T) {
+	activity := func(lab labs.Lab, knobs string) *labs.Activity {
+		o := labs.Options{Seed: 1, Time: time.Second, Calm: time.Second, Rate: 10, Knobs: knobs, Start: simulated}
+		set, err := labs.DoSet(t.Context(), lab, o, 1, nil, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return set.Sum.Activity
+	}
+	lab := register.Lab()
+	lab.Resolve = nil
+	lab.System.Knobs = designs.Labs()[0].System.Knobs
+	a := activity(lab, labs.KnobsAuto)
+	for _, field := range []string{"Writes", "Scale", "ClientForms", "Resolve", "Operations", "RandomKnobs"} {
+		if !strings.Contains(strings.Join(a.LeftOut, ", "), "Lab."+field) || a.TimeBound {
+			t.Errorf("without %s: %+v", field, a)
+		}
+	}
+	if random := activity(lab, labs.KnobsRandom); len(random.LeftOut) != len(a.LeftOut)-1 {
+		t.Errorf("with random knobs: %q", random.LeftOut)
+	}
+	for _, lab := range designs.Labs() {
+		if a := activity(lab, labs.KnobsAuto); a.LeftOut != nil {
+			t.Errorf("%s: %q", lab.Name, a.LeftOut)
+		}
 	}
 }

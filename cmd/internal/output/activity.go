@@ -41,6 +41,9 @@ func activityLines(v history.Verdict, a *labs.Activity) (lines []string) {
 		lines = append(lines,
 			fmt.Sprintf("during faults: %d of %s succeeded", ops.OK, phrase.Count(ops.Asked, "operation")))
 	}
+	if len(a.LeftOut) > 0 {
+		lines = append(lines, "not tried: "+strings.Join(a.LeftOut, ", "))
+	}
 	if len(a.UntriedOfAll) > 0 {
 		lines = append(lines, "not injected, although in --nemesis all: "+strings.Join(a.UntriedOfAll, ", "))
 	}
@@ -80,10 +83,10 @@ func situationLines(v history.Verdict, a *labs.Activity, all bool) []string {
 	count := fmt.Sprintf("tried %d of %d combinations of faults", len(tried), len(a.Situations))
 	lines := []string{count + "; --verbose lists them"}
 	if all {
-		lines = []string{
-			count + ": " + cmp.Or(strings.Join(tried, "; "), "none"),
-			"combinations not tried: " + cmp.Or(strings.Join(untried, "; "), "none"),
-		}
+		lines = []string{count + ": " + cmp.Or(strings.Join(tried, "; "), "none")}
+	}
+	if all && len(untried) > 0 { // the line would otherwise deny the combinations that the subject cannot get
+		lines = append(lines, "combinations not tried: "+strings.Join(untried, "; "))
 	}
 	if a.TimeBound {
 		lines = append(lines, "not tried: long outages (fixed --time, no --long)")

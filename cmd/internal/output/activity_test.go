@@ -17,6 +17,7 @@ func TestActivityOmitsFiguresThatWereNotObserved(t *testing.T) {
 		},
 		"during faults: 0 of 5 operations succeeded":                     {DuringFaults: labs.Operations{Asked: 5}},
 		"faults not tried: clock, wipe; to try one, use --nemesis clock": {Untried: []string{"clock", "wipe"}},
+		"not tried: random knobs (set Lab.RandomKnobs)":                  {LeftOut: []string{"random knobs (set Lab.RandomKnobs)"}},
 		"faults not tried: wipe, http; to test timeouts and 5xx replies, set x-lab.dependencies": {
 			Untried: []string{"wipe", "http"}, NoDependencies: true,
 		},
@@ -48,5 +49,9 @@ func TestSituationsAreNamedOnlyIfVerbose(t *testing.T) {
 	}
 	if got := situationLines(history.Fail, a, false); got != nil {
 		t.Errorf("a failed set prints %q", got)
+	}
+	a = &labs.Activity{Situations: a.Situations[1:2]}
+	if got := situationLines(history.Pass, a, true); len(got) != 1 {
+		t.Errorf("without an untried situation, got %q", got)
 	}
 }
