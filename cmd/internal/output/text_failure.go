@@ -38,6 +38,10 @@ type failure struct {
 	statement, seen string
 	others          []string // the names of the other violations
 
+	// safety is the first violation of safety if the main one is declared as liveness. It is often the cause, because
+	// a wrong reply also counts against availability.
+	safety *labs.Judged
+
 	busy bool // see tooBusy
 }
 
@@ -79,6 +83,11 @@ func failureOf(run *labs.Run) failure {
 		main := all[0]
 		f.name, f.where = spelling.Guarantee(main.ID, main.Name), duringFault(run, main)
 		f.statement, f.seen, all = main.Statement, main.Reason, all[1:]
+		certain := func(j labs.Judged) bool { return j.Safety() && j.Verdict == history.Fail }
+		if i := slices.IndexFunc(all, certain); i >= 0 && main.Liveness {
+			f.safety = new(all[i])
+			all = slices.Delete(all, i, i+1)
+		}
 	}
 	f.others = names(all)
 	return f
@@ -123,6 +132,10 @@ func (p *printer) failure(f failure, verbose bool) {
 		p.Prefixed(ruleLabel, phrase.OneLine(f.statement))
 		p.Prefixed(seenLabel, phrase.OneLine(phrase.Sentence(f.seen)))
 		failed = " also" + failed
+	}
+	if j := f.safety; j != nil {
+		p.Paragraph(spelling.Guarantee(j.ID, j.Name) + " was violated too, which may be the cause.")
+		p.Prefixed(seenLabel, phrase.OneLine(phrase.Sentence(j.Reason)))
 	}
 	if f.whole != "" {
 		if !verbose {

@@ -25,6 +25,24 @@ func TestViolationNamesTheActiveFaultAndNoManualAction(t *testing.T) {
 	}
 }
 
+func TestViolationOfAvailabilityIsPrintedWithTheFirstOfSafety(t *testing.T) {
+	failed := func(id string, tier labs.Tier) labs.Judged {
+		g := labs.Guarantee{ID: id, Tier: tier, Liveness: id == "A1"}
+		return labs.Judged{Guarantee: g, Result: history.Refuted(nil, "evidence of %s", id)}
+	}
+	for main, want := range map[string]int{"A1": 2, "L1": 1} {
+		run := &labs.Run{History: &history.History{}, Judged: []labs.Judged{
+			failed(main, labs.TierGuarantee), failed("R1", labs.TierGuarantee), failed("L18", labs.TierImplementation),
+		}}
+		var out strings.Builder
+		newPrinter(&out, terminal.Screen{Width: 80}).failure(failureOf(run), false)
+		got := out.String()
+		if strings.Count(got, seenLabel) != want || strings.Contains(got, "of L18") != (want == 2) || !strings.Contains(got, "R1") {
+			t.Errorf("with %s first:\n%s", main, got)
+		}
+	}
+}
+
 func TestCommandsOfASetSelectTheNewViolationBesideAKnownOne(t *testing.T) {
 	line := labs.Line{Verdict: history.Fail, First: "Q2", Signatures: []string{"Q1", "Q2"}, Folder: "run"}
 	for want, known := range map[string]labs.Known{"run\n": nil, "run --check Q2\n": {{Signature: "Q1"}}} {
