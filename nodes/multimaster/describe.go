@@ -66,15 +66,21 @@ func description(v any) (d nodes.Description) {
 	case Pulled:
 		d.Text = fmt.Sprintf("%s to range %s up to entry %d, closed at mark %d",
 			describe.Count(len(v.Changes), "change"), v.Range, v.Index, v.Closed)
-		d.Text += describe.If(v.Whole, ", full copy") + describe.If(v.More, ", more follow") +
-			describe.If(len(v.Changes) > 0, ": "+describe.Join(v.Changes, ", ", Change.text))
+		if v.Whole {
+			d.Text = fmt.Sprintf("full copy of range %s from %s to %s", v.Range,
+				cmp.Or(v.Key, "its start"), cmp.Or(describe.If(v.NextKey != "", "before "+v.NextKey), "its end"))
+		}
+		d.Text += describe.If(v.More && !v.Whole, " (more follow)") +
+			describe.If(len(v.Changes) > 0, ": "+describe.Clauses(v.Changes, Change.text))
 		d.Group, d.Routine = v.Group, len(v.Changes) == 0
 	case Scan:
 		d.Text = fmt.Sprintf("keys %s, at watermark %d or later", describe.Join(v.Spans, ", ", Span.text), v.After)
 	case Aggregate:
 		d.Text = fmt.Sprintf("keys %s, at watermark %d or later", describe.Join(v.Spans, ", ", Span.text), v.After)
 	case Scanned:
-		d.Text = fmt.Sprintf("at watermark %d: %s", v.Watermark, describe.Join(v.Pages, ", ", rowsText))
+		d.Text = fmt.Sprintf("at watermark %d: %s", v.Watermark, rowsText(slices.Concat(v.Pages...)))
+	case Owns:
+		d.Text = fmt.Sprintf("%s, with the keys %s", v.Place.text(), Span{v.From, v.To}.text())
 	case Digest:
 		d.Text = fmt.Sprintf("state checksum %s after entry %d", describe.Sum(v.Sum), v.Index)
 		d.Group, d.Routine = v.Group, true
@@ -175,7 +181,7 @@ func programKeys(ops []Op) (keys []string) {
 	return keys
 }
 
-func programText(ops []Op) string { return cmp.Or(describe.Join(ops, ", ", Op.text), "no steps") }
+func programText(ops []Op) string { return cmp.Or(describe.Clauses(ops, Op.text), "no steps") }
 
 func (op Op) text() string {
 	switch op.F {
@@ -202,21 +208,25 @@ func (r Reply) text() string {
 	return "committed" + resultsText(r.Results)
 }
 
-// resultsText returns the result of each step. A step that writes has an empty result, as a read of an empty key has.
+// resultsText returns the results that are not empty, with the numbers of their steps. A step that writes has an empty
+// result, as a read of an empty key has.
 func resultsText(results []Result) string {
-	if !slices.ContainsFunc(results, func(r Result) bool { return len(r.Rows)+len(r.List) > 0 || r.Int != 0 }) {
-		return describe.If(len(results) > 0, ", no values returned")
-	}
-	return ", results by step: " + describe.Join(results, ", ", func(r Result) string {
+	var texts []string
+	for i, r := range results {
 		if len(r.Rows) > 0 {
-			return "rows " + rowsText(r.Rows)
+			texts = append(texts, fmt.Sprintf("step %d finds %s", i+1, rowsText(r.Rows)))
+		} else if len(r.List) > 0 || r.Int != 0 {
+			texts = append(texts, fmt.Sprintf("step %d reads %s", i+1, valueText(r.List, r.Int)))
 		}
-		return valueText(r.List, r.Int)
-	})
+	}
+	if texts == nil {
+		return describe.If(len(results) > 0, ", any reads are empty")
+	}
+	return ", " + describe.Clauses(texts, func(text string) string { return text })
 }
 
 func rowsText(rows []Row) string {
-	return "{" + describe.Join(rows, " ", func(r Row) string { return r.Key + "=" + valueText(r.List, r.Int) }) + "}"
+	return cmp.Or(describe.Clauses(rows, func(r Row) string { return r.Key + "=" + valueText(r.List, r.Int) }), "no rows")
 }
 
 func (s Span) text() string { return s.From + ".." + strings.Trim(strconv.Quote(s.To), `"`) }

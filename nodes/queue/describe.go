@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/describe"
@@ -17,9 +18,11 @@ func description(v any) (d nodes.Description) {
 	case command:
 		return commandDescription(v)
 	case Send:
-		d = describe.Text("%s to key %s of keyspace %s", namesText(v.Producer, v.Number, len(v.Values)), v.Key, v.Home)
-		d.Text += describe.If(slices.ContainsFunc(v.Values, func(s string) bool { return s != "" }),
-			": "+describe.Join(v.Values, " ", describe.Short))
+		d = describe.Text("%s to key %s", namesText(v.Producer, v.Number, len(v.Values)), v.Key)
+		d.Text += describe.If(!strings.HasPrefix(v.Key, v.Home+"/"), " of keyspace "+v.Home)
+		if len(v.Values) == 1 && v.Values[0] != "" {
+			d.Text += ": " + valueText(v.Values[0])
+		}
 	case SendOK:
 		d = onShard(v.Shard, "stored at offset %d of %s", v.Seq, v.Shard)
 	case Taken:
@@ -29,8 +32,8 @@ func description(v any) (d nodes.Description) {
 	case Read:
 		d = onShard(v.Shard, "%s after offset %d", v.Shard, v.After)
 	case Records:
-		d = onShard(v.Shard, "%s of %s, which ends at %d", offsetsText(v.Records), v.Shard, v.End)
-		d.Text += describe.If(v.Sealed, ", sealed") + describe.If(v.Copy, ", from a mirror") + recordsText(v.Records)
+		d = onShard(v.Shard, "%s%s ends at %d", describe.If(v.Copy, "the mirror of "), v.Shard, v.End)
+		d.Text += describe.If(v.Sealed, " and is sealed") + recordsText(v.Records)
 		d.Keys = recordKeys(d.Keys, v.Records)
 	case Gone:
 		d = onShard(v.Shard, "retention has dropped the records of %s before offset %d", v.Shard, v.First)
@@ -39,16 +42,62 @@ func description(v any) (d nodes.Description) {
 	case Committed:
 		d = describe.Text("the consumer group is at offset %d", v.Seq)
 	case Join:
-		d = describe.Text("%s joins consumer group %s of keyspace %s", v.Member, v.Group, v.Home)
+		d = describe.Text("%s as a member of consumer group %s of keyspace %s", v.Member, v.Group, v.Home)
 	case Leave:
-		d = describe.Text("%s leaves consumer group %s of keyspace %s", v.Member, v.Group, v.Home)
+		d = describe.Text("%s as a member of consumer group %s of keyspace %s", v.Member, v.Group, v.Home)
 	case Assigned:
 		d = describe.Text("generation %d: %s", v.Generation, cursorsText(v.Shards))
 	case Described:
 		d = describe.Text("region %s serves the keyspace in generation %d; region %s has %s", v.Served, v.Generation, v.Region,
-			describe.Join(v.Shards, ", ", func(s State) string { return Cursor{s.Shard, s.End}.text() }))
+			describe.Clauses(v.Shards, func(s State) string { return Cursor{s.Shard, s.End}.text() }))
 	case Delivered:
 		d = describe.Text("%s delivered for the first time", describe.Count(v.Fresh, "record"))
+	case Deliver:
+		d = describe.Text("the records %s to the sink of keyspace %s", describe.List(v.Names), v.Home)
+	case Promote:
+		d = describe.Text("region %s for keyspace %s", v.To, v.Home)
+	case PromoteNow:
+		d = describe.Text("region %s for keyspace %s, by force", v.To, v.Home)
+	case Takeover:
+		d = describe.Text("keyspace %s by region %s, from generation %d: ", v.Home, v.Region, v.Generation)
+		d.Text += describe.Clauses(v.Lineage, func(s Stretch) string { return Cursor{s.At.Shard, s.End}.text() })
+	case Frozen:
+		d.Text = "takes no more sends, and has " + cursorsText(v.Shards)
+	case Surveyed:
+		d.Text = cmp.Or(describe.Clauses(v.Held, func(h Held) string {
+			return Cursor{h.At.Shard, h.End}.text() + describe.If(h.Sealed, " (sealed)")
+		}), "no shards")
+	case Elsewhere:
+		d.Text = "this group takes no sends for the key" + describe.If(v.Frozen, " until a promotion is decided") +
+			describe.If(len(v.Known) > 0, "; it knows "+locationsText(v.Known))
+	case Finish:
+		d = onShard(v.Shard, "has consumer group %s finished %s?", v.Consumer, v.Shard)
+	case SealRight:
+		d = onShard(v.Right, "%s, to merge it with %s into %s", v.Right, v.Left.Shard, v.Child.Shard)
+	case Reported:
+		d.Text = tailsText(v.Tail)
+	case TailHeld:
+		d.Text = tailsText(v.Tail)
+	case Stand:
+		d.Text = "are these records on the lineage? " + describe.Clauses(v.Names, func(n Name) string {
+			return namesText(n.Producer, n.Number, 1)
+		})
+	case PutBack:
+		d = describe.Text("records that were set aside in keyspace %s%s", v.Home, recordsText(v.Records))
+	case tentativeRefusal:
+		d.Text = v.Refusal.Why + " (not confirmed yet)"
+	case Report:
+		d.Text = "the records set aside in keyspace " + v.Home + afterText(v.After)
+	case TailOf:
+		d.Text = "the records set aside in keyspace " + v.Home + afterText(v.After)
+	case SumsAt:
+		d.Text = "the checksums of " + cursorsText(v.Places)
+	case Sums:
+		d.Text = describe.Count(len(v.Sums), "checksum")
+	case Reconciled:
+		d.Text = comparedText(v.Compared, v.Repaired)
+	case Compared:
+		d.Text = comparedText(v.Compared, v.Repaired)
 	case Adopt:
 		d = onShard(v.Child, "shard %s", v.Child)
 		describe.Try(func() { d = commandDescription(decode(v.Entry)) })
@@ -135,7 +184,20 @@ func commandDescription(c command) (d nodes.Description) {
 	case *enlist:
 		d = describe.Text("consumers %v of group %s, for the shards %s", c.Members, c.Group, describe.List(c.Shards))
 	case *deliver:
+		d = description(Deliver{c.Home, c.Names})
 		d.Body = Deliver{c.Home, c.Names}
+	case *takeover:
+		d = description(c.Takeover)
+	case *putBack:
+		d = description(c.PutBack)
+	case *startMerge:
+		d = onShard(c.Shard, "of %s and %s into %s", c.Shard, c.Right.Shard, c.Child)
+	case *expire:
+		d.Text = "old records" + describe.If(len(c.Copied) > 0, "; all mirrors have "+cursorsText(c.Copied))
+	case *rewrite:
+		d = broughtDescription("the serving region", []Brought{{Shards: c.Shards}})
+	case *repair:
+		d.Text = comparedText(c.Compared, c.Firsts)
 	}
 	return d
 }
@@ -156,15 +218,15 @@ func broughtDescription(from string, keyspaces []Brought) nodes.Description {
 			for i := range records {
 				records[i].Seq = u.After + 1 + uint64(i) // the log does not store it
 			}
-			parts = append(parts, offsetsText(records)+" of "+u.Shard.String()+describe.If(u.Sealed, ", sealed")+
-				recordsText(records))
+			parts = append(parts, u.Shard.String()+describe.If(u.Sealed, " (sealed)")+recordsText(records))
 		}
 		if len(k.Names) > 0 {
 			parts = append(parts, "delivered names "+describe.List(k.Names))
 		}
 	}
 	d.Routine = len(parts) == 0
-	d.Text = "from " + from + ": " + cmp.Or(describe.Join(parts, nodes.BatchSeparator, func(s string) string { return s }), "nothing new")
+	brought := describe.Join(parts, nodes.BatchSeparator, func(s string) string { return s })
+	d.Text = "from " + from + ": " + cmp.Or(brought, "nothing new")
 	return d
 }
 
@@ -173,20 +235,56 @@ func namesText(producer string, first uint64, n int) string {
 	return fmt.Sprintf("%s/%d", producer, first) + describe.If(n > 1, fmt.Sprintf("..%d", first+uint64(n)-1))
 }
 
-func offsetsText(records []Record) string {
-	switch len(records) {
-	case 0:
-		return "no records"
-	case 1:
-		return fmt.Sprintf("offset %d", records[0].Seq)
+// valueText returns a short value, or the size of a long one.
+func valueText(value string) string {
+	const most = 24
+	if len(value) > most {
+		return describe.Count(len(value), "byte")
 	}
-	return fmt.Sprintf("offsets %d..%d", records[0].Seq, records[len(records)-1].Seq)
+	return describe.Short(value)
 }
 
+// recordsText returns the offsets and names of records as a suffix, with one clause for each series of a producer:
+// ": offset 1=c3/2, 2..10=c1/2..10".
 func recordsText(records []Record) string {
-	return describe.If(len(records) > 0, ": ") + describe.Join(records, " ", func(r Record) string {
-		return fmt.Sprintf("%d=%s", r.Seq, namesText(r.Producer, r.Number, 1))
+	if len(records) == 0 {
+		return ": no records"
+	}
+	var series [][]Record
+	for start, i := 0, 1; i <= len(records); i++ {
+		last := records[i-1]
+		if i == len(records) || !records[i].follows(last) {
+			series, start = append(series, records[start:i]), i
+		}
+	}
+	return ": offset " + describe.Clauses(series, func(s []Record) string {
+		offsets := fmt.Sprint(s[0].Seq) + describe.If(len(s) > 1, fmt.Sprint("..", s[len(s)-1].Seq))
+		return offsets + "=" + namesText(s[0].Producer, s[0].Number, len(s))
 	})
+}
+
+// follows reports whether r has the offset and the name after those of last.
+func (r Record) follows(last Record) bool {
+	return r.Producer == last.Producer && r.Number == last.Number+1 && r.Seq == last.Seq+1
+}
+
+func tailsText(tails []Tail) string {
+	return cmp.Or(describe.Join(tails, nodes.BatchSeparator, func(t Tail) string {
+		return "set aside from " + t.Shard.String() + recordsText(t.Records)
+	}), "no records are set aside")
+}
+
+func afterText(c Cursor) string {
+	return describe.If(c.Seq > 0, fmt.Sprintf(", after offset %d of %s", c.Seq, c.Shard))
+}
+
+func comparedText(compared int, repaired []Cursor) string {
+	return describe.Count(compared, "mirror") + " compared" + describe.If(len(repaired) > 0, "; differences in ") +
+		describe.Clauses(repaired, func(c Cursor) string { return fmt.Sprintf("%s from offset %d", c.Shard, c.Seq) })
+}
+
+func locationsText(all []Location) string {
+	return describe.Clauses(all, func(l Location) string { return l.Shard.String() })
 }
 
 func recordKeys(keys []string, records []Record) []string {
@@ -203,7 +301,7 @@ func consumerText(member, group string, generation uint64) string {
 func (c Cursor) text() string { return fmt.Sprintf("%s up to offset %d", c.Shard, c.Seq) }
 
 func cursorsText(cursors []Cursor) string {
-	return cmp.Or(describe.Join(cursors, ", ", Cursor.text), "no shards")
+	return cmp.Or(describe.Clauses(cursors, Cursor.text), "no shards")
 }
 
 func (k Keyspace) text() string {

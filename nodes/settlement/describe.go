@@ -67,10 +67,30 @@ func description(v any) (d nodes.Description) {
 		d = description(v.Rules)
 	case Rules:
 		d = describe.Text("version %d of the rules of region %s", v.Version, v.Region)
+	case GetHead:
+		d.Text, d.Group = "of "+v.Shard+describe.If(v.Size > 0, fmt.Sprintf(" at %d entries", v.Size)), v.Shard
+	case WindowClosed:
+		d = describe.Text("window %d of region %s%s", v.Window, v.Region, netsText(v.Nets))
+	case ShardClosed:
+		d = describe.Text("window %d in shard %s%s", v.Window, v.Part, netsText(v.Nets))
+	case Reconciled:
+		d.Text = cmp.Or(describe.Clauses(v.Breaks, Break.text), "no breaks")
+	case Items:
+		d.Text = cmp.Or(describe.Clauses(v.All, Break.text), "no unmatched items")
+	case CorrectBreak:
+		d.Text = v.Break.text()
+	case Damaged:
+		d = describe.Text("%s from %d in %s: %s", describe.Count(int(v.Count), "ledger entry"), v.First, v.Log, v.How)
+		d.Group = v.Shard
+	case Repaired:
+		d.Text, d.Group = fmt.Sprintf("segment %d of %s, with the copy of %s", v.Segment, v.Shard, v.From), v.Shard
 	case Consistency:
 		d.Text, d.Group = fmt.Sprintf("proof that %s extends %s", v.New.text(), v.Old.text()), v.Shard
 	case Entries:
 		d = entriesDescription(v.Shard, v.Entries)
+		if n := uint64(len(v.Entries)); n > 1 { // the body has the first and the last entries
+			d.Text = fmt.Sprintf("%d to %d of %s", v.First, v.First+n-1, v.Shard)
+		}
 	case Fetched:
 		d = entriesDescription(v.Shard, v.Entries)
 		d.Text = fmt.Sprintf("segment %d, %s", v.Segment, d.Text) +
@@ -83,15 +103,19 @@ func description(v any) (d nodes.Description) {
 			d = onPayment(v.Payment, "is refused by %s%s", v.Participant, whyText(v.Why))
 		}
 	case Resolve:
-		d = onPayment(v.Payment, "%s", outcomeText(v.Commit))
+		d = onPayment(v.Payment, "with %s", outcomeText(v.Commit))
 	case Resolved:
 		d = onPayment(v.Payment, "is finished in %s", v.Participant)
 	case Query:
 		d = onPayment(v.Payment, "is still reserved in %s, which asks for the outcome", v.Participant)
 	case Screen:
-		d = onPayment(v.Payment, "of %d from %s to %s, in region %s", v.Amount, v.From, v.To, v.Region)
+		rules := "without rules"
+		if v.Rules != nil {
+			rules = "by " + description(*v.Rules).Text
+		}
+		d = onPayment(v.Payment, "in region %s %s, %d from %s to %s", v.Region, rules, v.Amount, v.From, v.To)
 	case Screening:
-		d = onPayment(v.Payment, "in region %s: %s", v.Region, v.Verdict)
+		d = onPayment(v.Payment, "in region %s: %s", v.Region, verdictText(v.Verdict, v.Version, v.Report))
 	case Screened:
 		d = onPayment(v.Payment, "in region %s: %s", v.Region, v.Verdict)
 	case Durable:
@@ -135,19 +159,20 @@ func (c *command) description() (d nodes.Description) {
 		d.Type, d.Body = describe.Type(request), request
 		return d
 	case screen:
-		d = description(Screening{Payment: c.Payment, Region: c.Region, Verdict: c.Verdict})
+		d = description(Screening{Payment: c.Payment, Region: c.Region, Verdict: c.Verdict, Version: c.Version, Report: c.Report})
 	case quote:
-		d = onPayment(c.Payment, "gets %s", c.Quote.text())
+		d = onPayment(c.Payment, "with %s", c.Quote.text())
 	case decide:
-		d = description(Paid{Payment: c.Payment, State: c.State, Why: c.Why})
+		// The state is a proposal: the payment may have ended or expired when the command is applied.
+		d = onPayment(c.Payment, "with the proposed state %s%s", c.State, whyText(c.Why))
 	case forget:
 		d.Text = "the finished payments " + describe.List(c.IDs)
 	case prepare:
 		d = c.Order.description()
 	case resolve:
-		d = onPayment(c.Payment, "%s", outcomeText(c.Commit))
+		d = onPayment(c.Payment, "with %s", outcomeText(c.Commit))
 	case closing, settle:
-		d = describe.Text("window %d of region %s", c.Window, c.Region)
+		d = describe.Text("window %d of region %s%s", c.Window, c.Region, netsText(c.Nets))
 	case plant, correct:
 		d = describe.Text("the break %s: %d on %s", c.Item, c.Amount, c.From)
 	case match:
@@ -157,7 +182,9 @@ func (c *command) description() (d nodes.Description) {
 	case adopt:
 		d = description(*c.Rules)
 	case expire, expireNext:
-		d = describe.Text("the ledger entries before %d, after the retention period", c.Base)
+		d = describe.Text("the ledger entries before %d", c.Base)
+	case export:
+		d = describe.Text("of the ledger entries before %d is confirmed", c.Base)
 	}
 	d.Type = deedNames[c.Do]
 	d.Body = struct {
@@ -173,7 +200,7 @@ func (c *command) description() (d nodes.Description) {
 var deedNames = map[deed]string{
 	screen: "screen", quote: "quote", decide: "decide", forget: "forget", prepare: "prepare", resolve: "resolve",
 	closing: "close", settle: "settle", plant: "plant", match: "match", correct: "correct", compact: "compact",
-	adopt: "adopt", expire: "expire", expireNext: "expire",
+	adopt: "adopt", expire: "expire", expireNext: "expire", export: "export", snapshot: "snapshot", agree: "agree",
 }
 
 // recordDescription describes a record of the ledger's own logs. Their names are a shard, a dot and a suffix.
@@ -236,19 +263,23 @@ func (e *Entry) description() nodes.Description {
 		d.Text += ", " + description(Pay{Client: e.Client, Key: e.Key, From: e.From, To: e.To, Amount: e.Amount}).Text
 		d.Text += describe.If(e.Reverses != "", ", reverses "+e.Reverses)
 	case KindScreened:
-		d.Text += fmt.Sprintf(" in region %s, %s", e.Region, e.Verdict)
+		d.Text += fmt.Sprintf(" in region %s, %s", e.Region, verdictText(e.Verdict, e.Size, e.Why == Reported))
 	case KindQuoted:
 		d.Text += ", " + e.Quote.text()
 	case KindDecided:
 		d.Text += ", " + string(e.State) + whyText(e.Why)
 	case KindClosed, KindSettled:
-		d.Text += fmt.Sprintf(" window %d of region %s", e.Size, e.Region)
+		d.Text += fmt.Sprintf(" window %d of region %s%s", e.Size, e.Region, netsText(e.Nets))
 	case KindPlanted, KindCorrected:
 		d.Text += " the break " + e.Item
 	case KindRuled:
 		d.Text += ", " + description(Rules{Region: e.Region, Version: e.Size}).Text
 	case KindCompacted:
-		d.Text += fmt.Sprintf(" the entries before %d", e.Size)
+		d.Text += fmt.Sprintf(" the entries before %d", e.Size) + whyText(e.Why)
+	case KindPosted:
+		d.Text += describe.If(len(e.Windows) > 0, " in ") + describe.Join(e.Windows, " and ", func(p Place) string {
+			return fmt.Sprintf("window %d of %s", p.Window, p.Region)
+		})
 	}
 	for _, leg := range e.Legs {
 		d.Text, d.Keys = fmt.Sprintf("%s, %s %+d", d.Text, leg.Account, leg.Amount), describe.AddKeys(d.Keys, leg.Account)
@@ -262,7 +293,7 @@ func onPayment(payment, format string, args ...any) nodes.Description {
 }
 
 func (o Order) description() nodes.Description {
-	d := onPayment(o.Payment, "takes %d from %s and gives %d to %s", o.Out, o.From, o.In, o.To)
+	d := onPayment(o.Payment, "to take %d from %s and give %d to %s", o.Out, o.From, o.In, o.To)
 	d.Keys = describe.AddKeys(d.Keys, o.From, o.To)
 	return d
 }
@@ -275,11 +306,26 @@ func (h Head) text() string {
 	return fmt.Sprintf("the tree of %s with %d entries and root #%x", h.Shard, h.Size, h.Root[:4])
 }
 
+func (b Break) text() string {
+	return fmt.Sprintf("item %s of %d on %s", b.Item, b.Amount, b.Account) + describe.If(b.Matched, " (matched)")
+}
+
+// netsText returns the totals of a window as a suffix.
+func netsText(nets []Net) string {
+	return describe.If(len(nets) > 0, ": ") + describe.Clauses(nets, func(n Net) string {
+		return fmt.Sprintf("%s %d out and %d in", n.Currency, n.Out, n.In)
+	})
+}
+
+func verdictText(v Verdict, version uint64, report bool) string {
+	return fmt.Sprintf("%s%s under rules version %d", v, describe.If(report, " and report"), version)
+}
+
 func outcomeText(commit bool) string {
 	if commit {
-		return "commits"
+		return "a commit"
 	}
-	return "aborts"
+	return "an abort"
 }
 
 func whyText(why string) string { return describe.If(why != "", ": "+why) }

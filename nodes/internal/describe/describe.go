@@ -123,6 +123,21 @@ func Join[T any](items []T, sep string, text func(T) string) string {
 	return strings.Join(parts, sep)
 }
 
+// Clauses is like [Join] with commas, but abridges only a list that would not fit into the text of an event. A reader of
+// the text can then choose the clauses that it needs.
+func Clauses[T any](items []T, text func(T) string) string {
+	const maxBytes = 340
+	var parts []string
+	size := 0
+	for _, item := range items {
+		parts = append(parts, text(item))
+		if size += len(parts[len(parts)-1]) + len(", "); size > maxBytes {
+			return Join(items, ", ", text)
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
 // List returns the items in brackets, abridged as by [Join].
 func List[T any](items []T) string {
 	return "[" + Join(items, " ", func(item T) string { return fmt.Sprint(item) }) + "]"
