@@ -116,6 +116,10 @@ type Group struct {
 //     the snapshot is loaded.
 //   - Complete() bool reports whether the state has the data that its snapshots leave out. A learner gets no vote until
 //     then. It is called for each reply to the leader, so it must be fast.
+//   - DescribeState(about []any, say func(subject, value string)) words the parts of the state that some requests, replies
+//     and names (strings) refer to, the most important first: say("account anna", "90 posted, 10 reserved"). lab explain
+//     prints how these values change. The method must change nothing, and give equal values on all replicas. The result
+//     of Design.Beside may have it too.
 //   - Lead(env nodes.Env, l *Lead) Leader creates the leader-only logic when the member starts to lead: see [Leader].
 type State interface {
 	// Do executes a request, in log order, and returns the reply. Its effect must depend only on the state and the request.

@@ -111,7 +111,7 @@ func Load(ctx context.Context, root string, folders []string, env ...string) (*C
 	}
 	slices.SortFunc(c.Files, func(a, b *File) int { return strings.Compare(a.Name, b.Name) })
 	for _, f := range c.Files {
-		if HoldsInvariants(f.Name) || path.Base(f.Name) == "describe.go" { // only a trace uses describe.go
+		if HoldsInvariants(f.Name) || strings.HasPrefix(path.Base(f.Name), "describe") { // only a trace uses these
 			continue
 		}
 		for _, d := range f.Tree.Decls {
