@@ -155,7 +155,9 @@ func (r *record) judge(*history.History) history.Result {
 // detailed returns a violation with the details of the assertion.
 func (a Assertion) detailed(result history.Result) history.Result {
 	if a.Details != "" {
-		result.Reason += "; its details: " + cut(a.Details, 600)
+		details := history.Phrasef("%s", cut(a.Details, 600))
+		result.Reason += "; its details: " + details.Text
+		result.Keys = append(result.Keys, details.Keys...)
 	}
 	result.Evidence = map[string]any{"message": a.Message, "location": a.Location, "details": a.Details}
 	return result
