@@ -180,7 +180,7 @@ func (x *Explanation) tellStory(r *replayer) {
 	}
 	in := x.incident()
 	if r != nil {
-		in.passing, in.calls, in.appliers = &r.passing, r.calls, r.appliers
+		in.passing, in.states = &r.passing, r.states
 	}
 	x.Story = tellIncident(x.Trace, in)
 }

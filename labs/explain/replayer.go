@@ -8,7 +8,6 @@ import (
 
 	"faultlab/internal/pool"
 	"faultlab/labs"
-	"faultlab/labs/inspect"
 )
 
 // The default budgets, in the estimated CPU time of [labs.Run.Work].
@@ -28,10 +27,9 @@ type replayer struct {
 	budget, left time.Duration
 	originalWork time.Duration // of one replay of the original run
 	progress     Progress
-	outcomes     map[fork]Share    // of the continuations so far
-	passing      passingLogs       // of the shrinker's attempts and all later replays
-	calls        []inspect.Step    // of a design, at the moments of the story
-	appliers     map[string][]call // by log entry
+	outcomes     map[fork]Share // of the continuations so far
+	passing      passingLogs    // of the shrinker's attempts and all later replays
+	states       states
 }
 
 func newReplayer(ctx context.Context, lab labs.Lab, x *Explanation, o Options) *replayer {

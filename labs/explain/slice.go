@@ -8,7 +8,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/inspect"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -19,12 +18,15 @@ import (
 //   - the life of their requests and of the violated key: the events that mention them, on any node (slice_life.go);
 //   - the faults, admin actions, leaders and uncommon events of that period (slice_context.go).
 //
-// Each event has a weight, which decides only whether there is room for it. No weight is a claim about a cause.
+// The role of a step decides its rank (story_rank.go). The weight of an event only orders the steps of one role.
 type slice struct {
 	*index
 	matcher *matcher
 	ops     []*operation         // the most important first
 	weights map[trace.ID]float64 // of the events in the slice
+	roles   map[trace.ID]role    // of the events whose role does not follow from their kind
+	groups  map[string]service   // that served the cited operations
+	keys    []string             // of the violation
 	remarks map[trace.ID]string  // facts to add to the step of an event
 	names   []string             // the keys, values and ids that the slice follows, the most specific first
 	key     string               // see Story.Key
@@ -49,21 +51,20 @@ type incident struct {
 	cited  []int         // operations, by their index in the history
 	broken *nodes.Broken // the node that crashed, if no guarantee was violated
 
-	evidence []history.Op      // the cited operations in the order of [labs.Run.Evidence]; may be nil
-	progress bool              // the guarantee is about recovery or availability
-	crashes  []*nodes.Broken   // all of the run
-	faults   []Fault           // with the results of their tests; may be nil
-	calls    []inspect.Step    // of a design's nodes, with their changes of state; may be nil
-	appliers map[string][]call // by log entry, in the order of time; may be nil
-	run      *labs.Run         // is needed only with passing
-	passing  *passingLogs      // may be nil
+	evidence []history.Op    // the cited operations in the order of [labs.Run.Evidence]; may be nil
+	progress bool            // the guarantee is about recovery or availability
+	crashes  []*nodes.Broken // all of the run
+	faults   []Fault         // with the results of their tests; may be nil
+	run      *labs.Run       // is needed only with passing
+	passing  *passingLogs    // may be nil
+	states
 }
 
 func emptySlice(t *trace.Trace) *slice {
 	x, end := newIndex(t), trace.ID(len(t.Events))
 	return &slice{
 		index: x, matcher: newMatcher(x), weights: map[trace.ID]float64{}, remarks: map[trace.ID]string{},
-		evident: end, horizon: end,
+		roles: map[trace.ID]role{}, evident: end, horizon: end,
 	}
 }
 
@@ -75,8 +76,12 @@ func newSlice(t *trace.Trace, in incident) *slice {
 	if len(in.keys) == 0 && len(s.ops) > 0 { // the checker gave only a text
 		in.keys = slices.DeleteFunc(s.clues(s.dataOf(in.reason)), func(w string) bool { return !mentions(s.ops[0].invoke.Text, w) })
 	}
+	s.keys = in.keys
 	s.addOperations(in.keys)
+	s.addFurtherCited(in.evidence)
 	s.addKeys(in.keys)
+	s.addNumbered(in.keys)
+	s.addOrigin()
 	s.addLastRead(in.cited)
 	s.addMoments(in.times, in.keys)
 	if in.broken != nil {

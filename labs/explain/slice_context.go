@@ -48,6 +48,43 @@ func (s *slice) scope() scope {
 	return sc
 }
 
+// A service says which cited operations a consensus group has served.
+type service int
+
+const (
+	servesOther service = iota + 1
+	servesFirst
+)
+
+// findGroups sets s.groups to the groups that handled a cited request before its end. If the trace does not show any
+// for a request, those with a replica on the node that replied count.
+func (s *slice) findGroups(replicas []replica) {
+	s.groups = map[string]service{}
+	for i, op := range slices.Backward(s.ops) {
+		groups := lanesOf(within(op.carriers, 0, op.last().ID), func(e *trace.Event) string { return e.Group })
+		if reply := s.reply(op); groups == nil && reply != nil {
+			for _, r := range replicas {
+				if r.node == reply.Node {
+					groups = append(groups, r.group)
+				}
+			}
+		}
+		for _, group := range groups {
+			if op.cited && i == 0 {
+				s.groups[group] = servesFirst
+			} else if op.cited {
+				s.groups[group] = servesOther
+			}
+		}
+	}
+}
+
+// involves reports whether a group may bear on the violation: it served a cited operation, the violation names it, or
+// nothing is known. Any event without a group may.
+func (s *slice) involves(group string) bool {
+	return group == "" || len(s.groups) == 0 || s.groups[group] != 0 || slices.Contains(s.keys, group)
+}
+
 // core returns the events of the slice that have much weight, in the order of time.
 func (s *slice) core() []*trace.Event {
 	return slices.DeleteFunc(s.sorted(), func(e *trace.Event) bool { return s.weights[e.ID] < 0.7*major })
@@ -139,37 +176,47 @@ func (s *slice) addUncommon(alike, core []*trace.Event) {
 }
 
 // addFaults adds the faults and admin actions before the horizon. tested has the results of the replays without them.
+// Those test a kind of admin action as a whole, so the action that is nearest to the violation's data stands for its kind.
 func (s *slice) addFaults(sc scope, core []*trace.Event, tested []Fault) {
+	nearest := map[string]int{} // by needed kind of admin action: an index in s.faults
+	injected := len(slices.DeleteFunc(slices.Clone(s.Faults), func(w history.Window) bool { return w.Kind == trace.AdminAction }))
 	for _, w := range s.Faults {
 		if w.Start > s.Event(s.horizon).At || isLoad(w) {
 			continue
 		}
-		weight := 0.9 * essential * nearness(core, w.Start, w.End)
-		named := func(name string) bool { return mentions(w.Why, name) }
+		c := candidate{role: upsetRole, form: w.Kind + w.Form, fault: &w, weight: 0.9 * essential * nearness(core, w.Start, w.End)}
+		named := func(name string) bool { return !isNumber(name) && mentions(w.Why, name) }
 		isAdmin := w.Kind == trace.AdminAction
-		if isAdmin && !slices.ContainsFunc(slices.Concat(sc.groups, s.names), named) || !isAdmin && !hits(w, sc.nodes) {
-			weight *= 0.4
+		apart := isAdmin && !slices.ContainsFunc(slices.Concat(sc.groups, s.names, s.keys), named) || !isAdmin && !hits(w, sc.nodes)
+		need := needOf(w, tested)
+		if apart || need == Unnecessary || w.Start > s.Event(s.evident).At {
+			c.role, c.weight = contextRole, 0.4*c.weight
 		}
-		if isAdmin && w.Start > s.Event(s.evident).At {
-			weight *= 0.5
-		}
-		for _, f := range tested {
-			switch {
-			case !f.Kept || trace.FaultName(f.Window) != trace.FaultName(w) || !isAdmin && f.Window.Start != w.Start:
-			case f.Need == Unnecessary:
-				weight *= 0.5
-			case f.Need != Untested && isAdmin: // the test does not say which action of that kind matters
-				weight *= 1.3
-			case f.Need != Untested:
-				weight += minor
-			case !isAdmin: // the fewer faults a run has, the more likely each one matters
-				weight += minor / float64(len(tested))
+		if need == Necessary || need == Unclear || need == Untested && !isAdmin && injected == 1 {
+			if other, has := nearest[w.Form]; !isAdmin {
+				c.role = needRole
+			} else if !has || c.weight >= s.faults[other].weight {
+				nearest[w.Form] = len(s.faults)
 			}
 		}
-		for i, step := range s.faultSteps(w) {
-			s.faults = append(s.faults, candidate{Step: step, form: w.Kind + w.Form, weight: weight / float64(1+3*i), fault: &w})
+		for _, c.Step = range s.faultSteps(w) {
+			s.faults = append(s.faults, c)
+			c.role, c.weight = contextRole, c.weight/4 // the step of its start has the time of its end
 		}
 	}
+	for _, i := range nearest {
+		s.faults[i].role = needRole
+	}
+}
+
+// needOf returns the result of the replays without a fault or without the kind of an admin action.
+func needOf(w history.Window, tested []Fault) Need {
+	for _, f := range tested {
+		if f.Kept && trace.FaultName(f.Window) == trace.FaultName(w) && (w.Kind == trace.AdminAction || f.Window.Start == w.Start) {
+			return f.Need
+		}
+	}
+	return Untested
 }
 
 // hits reports whether a fault affects one of the nodes. A fault that names no node may affect any.

@@ -2,20 +2,24 @@ package explain
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs/trace"
+	"faultlab/nodes"
 )
 
 // This file chooses the operations and keys that a story follows.
 
 const (
-	maxFocus   = 4 // cited operations
-	maxRelated = 3 // other operations on the same data
-	maxClues   = 8 // names in a reason; each costs a pass over the trace
+	maxFocus   = 4  // cited operations that are followed
+	maxCited   = 12 // a violation that cites more operations only counts them
+	maxRelated = 3  // other operations on the same data
+	maxClues   = 8  // names in a reason; each costs a pass over the trace
 
 	digits = "0123456789"
 )
@@ -28,11 +32,15 @@ func (x *index) focus(in incident) []*operation {
 		return slices.ContainsFunc(in.times, func(at time.Duration) bool { return (at - e.At).Abs() < time.Millisecond })
 	}
 	for _, i := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(in.cited)))) {
-		switch op := x.byIndex[i]; {
-		case op == nil:
+		op := x.byIndex[i]
+		if op == nil {
+			continue
+		}
+		op.timed = isNamed(op.invoke) || isNamed(op.last())
+		switch {
 		case len(in.evidence) > 0 && in.evidence[0].Index == i:
 			named = slices.Insert(named, 0, op)
-		case !isNamed(op.invoke) && !isNamed(op.last()):
+		case !op.timed:
 			others = append(others, op)
 		case op.ok():
 			named = append(named, op)
@@ -101,6 +109,7 @@ func (s *slice) addOperations(keys []string) {
 		s.follow(op, share)
 	}
 	for i, op := range cited {
+		op.cited = true
 		share := [maxFocus]float64{1, 1, 0.7, 0.5}[i]
 		if len(cited) == maxFocus && op.ok() && !cited[1].ok() {
 			share *= 0.7 // of many operations, the one that met a fault says most
@@ -139,6 +148,16 @@ func (s *slice) addOperations(keys []string) {
 			}
 			share *= 0.6
 			added++
+		}
+	}
+}
+
+// addFurtherCited adds the requests and results of the cited operations that are not followed.
+func (s *slice) addFurtherCited(evidence []history.Op) {
+	for _, cited := range evidence[:min(len(evidence), maxCited)] {
+		if op := s.byIndex[cited.Index]; op != nil {
+			op.cited = true
+			s.add(marginal, op.invoke, op.end, s.reply(op))
 		}
 	}
 }
@@ -246,6 +265,10 @@ func (s *slice) addKeys(keys []string) {
 		if len(found) == 0 {
 			continue
 		}
+		if isPosition(name) {
+			s.roles[found[0].ID] = violationRole
+			s.add(major, found[0])
+		}
 		s.names = append(s.names, name)
 		s.key = cmp.Or(s.key, name)
 		texts, forms := map[string]bool{}, map[string]float64{}
@@ -282,6 +305,31 @@ func (s *slice) addKeys(keys []string) {
 	if rest := slices.Concat(clues, s.names); len(rest) > 0 {
 		s.key = cmp.Or(s.key, strings.TrimPrefix(rest[0], "key "))
 		s.names = slices.Insert(s.names, 0, s.key)
+	}
+}
+
+// addNumbered follows the first number of a violation that identifies a request, as in "order 23 has 2 charges". It does
+// so only if the violation of a user's program cites no operation and has no other name.
+func (s *slice) addNumbered(keys []string) {
+	if len(s.ops) > 0 || s.key != "" || s.exactCauses() {
+		return
+	}
+	for _, key := range keys {
+		ops := slices.DeleteFunc(slices.Clone(s.index.ops), func(op *operation) bool {
+			return !slices.ContainsFunc(s.matcher.fields(op), func(f field) bool { return f.value == key })
+		})
+		if !isNumber(key) || len(ops) == 0 || len(ops) > maxRetries {
+			continue
+		}
+		s.key, s.names, s.ops = key, []string{key}, ops[:1]
+		ops[0].cited = true
+		s.add(essential, ops[0].invoke, ops[0].end, s.reply(ops[0]))
+		isKey := func(word string) bool { return path.Base(word) == key } // also at the end of a URL
+		found := slices.DeleteFunc(s.mentioning(key), func(e *trace.Event) bool {
+			return e.Kind == nodes.ActionWrite || !slices.ContainsFunc(words(textOf(e)), isKey) // a file has all small numbers
+		})
+		s.addLife(found, func(*trace.Event) float64 { return 1 })
+		return
 	}
 }
 

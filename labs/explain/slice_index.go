@@ -31,7 +31,9 @@ type operation struct {
 
 	// These fields are set only for the operations that are being explained.
 	carriers []*trace.Event // messages between nodes, writes and events that contain the request
-	related  bool           // the violation does not cite it
+	cited    bool           // by the violation
+	timed    bool           // the violation gives the time of its start or end
+	related  bool           // it is followed, although the violation does not cite it
 }
 
 func newIndex(t *trace.Trace) *index {
@@ -132,6 +134,11 @@ func (x *index) matching(from, to trace.ID, match func(*trace.Event) bool) (foun
 // lastAt returns the id of the last event at or before that time.
 func (x *index) lastAt(at time.Duration) trace.ID {
 	return trace.ID(sort.Search(len(x.Events), func(i int) bool { return x.Events[i].At > at }))
+}
+
+// instant returns the events of one kind that a node has at one time.
+func (x *index) instant(c call, kind trace.Kind) []*trace.Event {
+	return x.matching(x.lastAt(c.at-1), x.lastAt(c.at), func(e *trace.Event) bool { return e.Node == c.node && e.Kind == kind })
 }
 
 // previous returns the last event before that id which matches, or nil.

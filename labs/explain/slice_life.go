@@ -18,9 +18,6 @@ import (
 // follow adds an operation and the life of its request. share scales their weights.
 func (s *slice) follow(op *operation, share float64) {
 	s.findCarriers(op)
-	if !op.isStored() && len(op.last().Text) > trace.MaxText*3/4 {
-		share *= 0.6 // the reason has the relevant part of a long reply
-	}
 	s.add(essential*share, op.invoke, op.end, s.reply(op))
 	for _, e := range op.own {
 		s.add(0.9*major*share, e)
@@ -36,35 +33,10 @@ func (s *slice) follow(op *operation, share float64) {
 	}) {
 		share *= 0.75 // its many steps may only reveal the fate of the earlier request
 	}
-	lost := s.lostWrite(op)
-	s.addLife(slices.Compact(life), func(e *trace.Event) float64 {
-		switch {
-		case lost == nil || op.related:
-		case e == lost:
-			return 1.2 * share // its loss may explain the violation
-		case e.ID > op.end.ID && e.Group != "" && e.Group != lost.Group:
-			return 0.6 * share // later copies in other groups explain little
-		}
-		return share
-	})
+	s.addLife(slices.Compact(life), func(*trace.Event) float64 { return share })
 	if reply := s.reply(op); reply != nil {
 		s.addCauses(reply, op.invoke.ID, 0.75*major*share)
 	}
-}
-
-// lostWrite returns the first write of an acknowledged request, if it preceded the reply and all writes of the request
-// in its group were lost. Otherwise it returns nil.
-func (s *slice) lostWrite(op *operation) (first *trace.Event) {
-	for _, e := range op.carriers {
-		if e.Kind != nodes.ActionWrite || first != nil && e.Group != first.Group {
-			continue
-		}
-		first = cmp.Or(first, e)
-		if !op.ok() || first.ID > op.end.ID || len(s.effects(e, nodes.ActionLost)) == 0 {
-			return nil
-		}
-	}
-	return first
 }
 
 // findsStored finds the carriers of an operation, and reports whether one is a write.
@@ -130,10 +102,13 @@ func (s *slice) mentioning(name string) []*trace.Event {
 	})
 }
 
+// maxAlike is the most events of one form and the same nodes that the life of a request or key has.
+const maxAlike = 4
+
 // addLife adds the events that mention one request or key. Of those with the same form and nodes, it adds the first
 // few, and the first after a restart.
 func (s *slice) addLife(events []*trace.Event, share func(*trace.Event) float64) {
-	const maxAlike, maxAdded, longList = 4, 300, 16
+	const maxAdded, longList = 300, 16
 	type likeness struct{ form, node, peer string }
 	counts, last, added := map[likeness]int{}, map[likeness]trace.ID{}, 0
 	for _, e := range events {
@@ -188,7 +163,7 @@ func (s *slice) addHandling(input *trace.Event, weight float64) {
 	for _, e := range all[:min(len(all), most)] {
 		switch {
 		case e.Routine || isClient(e.Peer) || e.At-input.At > foldWithin/10, tracetext.IsNote(e.Text):
-		case e.Kind == nodes.ActionClock && e.Detail == "" && len(s.effects(input, nodes.ActionWrite)) > 0:
+		case e.Kind == nodes.ActionClock && e.Detail == "" && !s.answersAtOnce(input):
 		case e.Kind == nodes.ActionSend && e.Peer != input.Peer:
 			s.add(0.8*weight, e)
 		default:
@@ -196,6 +171,12 @@ func (s *slice) addHandling(input *trace.Event, weight float64) {
 			s.add(weight, s.effects(e, nodes.ActionLost)...)
 		}
 	}
+}
+
+// answersAtOnce reports whether a node replied to a message without writing anything.
+func (x *index) answersAtOnce(input *trace.Event) bool {
+	replies := func(e *trace.Event) bool { return e.Peer == input.Peer }
+	return x.effects(input, nodes.ActionWrite) == nil && slices.ContainsFunc(x.effects(input, nodes.ActionSend), replies)
 }
 
 // addCauses adds the chain of inputs that led to an event, with falling weights. It ends at the event "since".
@@ -237,6 +218,7 @@ func (s *slice) addMoments(times []time.Duration, keys []string) {
 			report = s.Content(input)
 		}
 		s.add(essential, report)
+		s.roles[report.ID] = violationRole
 		s.addCauses(report, s.lastAt(at-time.Second), major)
 		alike := func(e *trace.Event) bool {
 			return e.Node == report.Node && e.Kind == report.Kind && e.Type == report.Type
@@ -254,6 +236,7 @@ func (s *slice) addCrash(node string) {
 	const last = 3
 	if input := s.previous(s.horizon+1, func(e *trace.Event) bool { return e.Node == node && inputRank(e) == 1 }); input != nil {
 		s.add(essential, input)
+		s.roles[s.Content(input).ID] = violationRole
 		s.addCauses(input, s.lastAt(input.At-time.Second), major)
 		s.addKeys(s.Content(input).Keys)
 	}

@@ -2,11 +2,9 @@ package explain
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
-	"math"
+	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/internal/state"
@@ -15,7 +13,7 @@ import (
 	"faultlab/nodes"
 )
 
-// This file replays the run of a design to read what the calls of its nodes changed, as lab inspect changes does.
+// This file replays the run of a design to read what the calls of its nodes changed.
 
 // A call identifies the calls of a node at one instant.
 type call struct {
@@ -23,18 +21,17 @@ type call struct {
 	at   time.Duration
 }
 
-// readStates sets r.calls. Reading a state is slow, so a first replay finds the calls that apply log entries, and a
-// second one reads the state around the most relevant calls.
+// readStates sets r.states. A first replay finds the transitions. Reading all of a node's memory is slow, so a second
+// replay does that only around the steps of the story.
 func (r *replayer) readStates() error {
 	x := r.x
 	if x.Run.Traits().UserCode() || x.Trace == nil || len(x.Trace.Events) == 0 {
 		return nil
 	}
 	r.begin("reading states", 2)
-	s := newSlice(x.Trace, x.incident())
-	sc, entries := s.scope(), s.entryWeights()
-	weights := s.callWeights(sc)
-	replay := func(watch func(*inspect.Cursor)) bool {
+	in := x.incident()
+	s := newSlice(x.Trace, in)
+	replay := func(until time.Duration, watch func(*inspect.Cursor)) bool {
 		cursor, err := inspect.Open(r.ctx, r.lab, r.again(x.Run))
 		if err != nil {
 			if r.ctx.Err() == nil {
@@ -44,108 +41,118 @@ func (r *replayer) readStates() error {
 		}
 		defer cursor.Close()
 		watch(cursor)
-		_ = cursor.RunTo(s.Event(s.horizon).At) // a run that a crash has ended keeps the calls before it
+		_ = cursor.RunTo(until) // a run that a crash has ended keeps the calls before it
 		r.advance(x.Run.Work())
 		return true
 	}
-	r.appliers = map[string][]call{}
-	forms := map[string]float64{} // the number of entries with each wording
-	applied := func(a nodes.Action, entry string) {
-		c, weight := call{string(a.Node), a.At}, entries[entryID(entry)]
-		r.appliers[entry] = append(r.appliers[entry], c)
-		if group, _, _ := strings.Cut(entry, ","); !slices.Contains(sc.groups, group) {
-			return
-		} else if len(r.appliers[entry]) > 1 {
-			weight *= 0.75
-		} else if a.At+aftermath >= s.Event(sc.first).At { // any entry may change the key, and most likely an uncommon one
-			chance := major
-			if mentions(entry, s.key) {
-				chance = essential
+	w := newWatch(in.about(), trace.Describer(r.lab.System))
+	until := s.Event(s.horizon).At + 2*time.Second // a cited request may end later than its operation
+	if !replay(min(until, x.Run.History.End), func(c *inspect.Cursor) {
+		w.attach(c)
+		for _, op := range in.evidence {
+			if traced := s.byIndex[op.Index]; traced != nil && s.leads(traced) {
+				r.states.requests = append(r.states.requests, c.Names(op)...)
 			}
-			form := fmt.Sprint(chance, wording(entry))
-			forms[form]++
-			weight = max(weight+marginal, chance/math.Pow(forms[form], 0.3))
 		}
-		weights[c] = max(weights[c], weight)
-	}
-	if !replay(func(c *inspect.Cursor) { c.WatchEntries(applied) }) {
+	}) {
 		return nil
 	}
-	const work, fewest, most = 60_000, 60, 500 // a state grows with the number of operations
-	wanted := heaviest(weights, min(max(work/(len(x.Run.History.Ops)+1), fewest), most))
+	r.states.transitions, r.states.replicas = w.found, slices.Collect(maps.Keys(w.last))
+	in.states = r.states
+	steps := s.story(nil, in).Steps
+	if len(steps) == 0 {
+		return nil
+	}
+	wanted := s.callsOf(steps)
 	selects := func(a nodes.Action) bool { return wanted[call{string(a.Node), a.At}] }
-	replay(func(c *inspect.Cursor) {
+	replay(steps[len(steps)-1].At, func(c *inspect.Cursor) {
 		c.Watch(state.Filter{}, selects, func(changed bool, step func() inspect.Step) {
 			if changed {
-				r.calls = append(r.calls, s.withBestChanges(step()))
+				r.states.calls = append(r.states.calls, step())
 			}
 		})
 	})
 	return nil
 }
 
-// callWeights returns the calls with events or admin requests of the slice. It includes the calls on both sides of a
-// restart, so that the states can be compared.
-func (s *slice) callWeights(sc scope) map[call]float64 {
-	weights := map[call]float64{}
-	raise := func(e *trace.Event, weight float64) {
-		if e != nil && slices.Contains(sc.nodes, e.Node) {
-			weights[call{e.Node, e.At}] = max(weights[call{e.Node, e.At}], weight)
+// states holds what replays have read from the nodes of a design.
+type states struct {
+	requests    []string // the names of the leading requests in log entries
+	transitions []transition
+	replicas    []replica      // in no order
+	calls       []inspect.Step // with the changes of all memory, as Go values
+}
+
+// described reports whether the design has worded a change of its state.
+func (s states) described() bool {
+	return slices.ContainsFunc(s.transitions, func(t transition) bool { return len(t.changes) > 0 })
+}
+
+// about returns the first names, requests and replies that the violation cites.
+func (in incident) about() (all []any) {
+	const maxNames = 24
+	var names []string
+	for _, key := range in.keys {
+		if !isNumber(key) && !slices.Contains(names, key) && len(names) < maxNames {
+			names, all = append(names, key), append(all, key)
 		}
 	}
-	for _, e := range s.sorted() {
-		weight := s.weights[e.ID]
-		isInput := func(o *trace.Event) bool { return o.Node == e.Node && inputRank(o) == 1 }
-		switch {
-		case e.Kind == nodes.ActionCrash:
-			raise(s.previous(e.ID, isInput), weight)
-			raise(s.following(e.ID, isInput), weight)
-		case e.Kind == nodes.ActionWrite && e.Group != "", isRaft(s.Content(e)):
-			raise(e, weight/4) // an entry changes the state when it is applied
-		default:
-			raise(e, weight)
-		}
+	for _, op := range in.evidence[:min(len(in.evidence), maxFocus)] {
+		all = append(all, op.In, op.Out)
 	}
-	for _, f := range s.faults {
-		i := slices.IndexFunc(s.index.ops, func(op *operation) bool { return op.invoke.At == f.At })
-		if i >= 0 && f.fault.Kind == trace.AdminAction {
-			for _, e := range s.index.ops[i].own {
-				raise(e, f.weight)
+	return all
+}
+
+// callsOf returns the calls of the steps. It includes the calls on both sides of a restart, so that the states can be
+// compared.
+func (s *slice) callsOf(steps []Step) map[call]bool {
+	calls := map[call]bool{}
+	for _, step := range steps {
+		for _, lane := range step.Lanes {
+			calls[call{lane, step.At}] = true
+		}
+		for _, id := range step.Events {
+			if crash := s.Event(id); crash.Kind == nodes.ActionCrash {
+				isInput := func(e *trace.Event) bool { return e.Node == crash.Node && inputRank(e) == 1 }
+				calls[call{crash.Node, cmp.Or(s.previous(id, isInput), crash).At}] = true
+				calls[call{crash.Node, cmp.Or(s.following(id, isInput), crash).At}] = true
 			}
 		}
 	}
-	return weights
+	return calls
 }
 
-// heaviest returns at most n calls, those with the most weight. Of equal ones, it takes the earliest.
-func heaviest(weights map[call]float64, n int) map[call]bool {
-	all := slices.SortedFunc(maps.Keys(weights), func(a, b call) int {
-		return cmp.Or(cmp.Compare(weights[b], weights[a]), cmp.Compare(a.at, b.at), cmp.Compare(a.node, b.node))
-	})
-	chosen := map[call]bool{}
-	for _, c := range all[:min(len(all), n)] {
-		chosen[c] = weights[c] > 0
+// bookkeeping matches the paths of Raft's own state, of waiting clients, and of copies of the last command.
+var bookkeeping = regexp.MustCompile(`\]\.(log\.|(state\.)?index$)|\.(last\[|writing\b|waiting\[)`)
+
+// addChanges sets the field Changes of the steps. The changes of a restart belong to the last step of the node's outage.
+func (s *slice) addChanges(steps []Step, calls []inspect.Step) {
+	const most = 8 // of one call
+	order := func(c state.Change) int {
+		if bookkeeping.MatchString(c.Path) {
+			return 2
+		} else if s.isNamedIn(c.Path + " " + c.Before + " " + c.After) {
+			return 0
+		}
+		return 1
 	}
-	return chosen
-}
-
-// entryID returns the description of a log entry from its index on, without the group and the term before it.
-func entryID(text string) string {
-	head, _, _ := strings.Cut(text, ": ")
-	text, _, _ = strings.Cut(text[strings.LastIndex(head, ",")+1:], nodes.BatchSeparator)
-	return strings.TrimSpace(text)
-}
-
-// entryWeights returns the weights of the log entries that the slice's writes have, by [entryID].
-func (s *slice) entryWeights() map[string]float64 {
-	weights := map[string]float64{}
-	for _, e := range s.sorted() {
-		parts := strings.Split(e.Text, nodes.BatchSeparator)
-		for _, part := range parts {
-			if e.Kind == nodes.ActionWrite && (len(parts) == 1 || s.isNamedIn(part)) {
-				weights[entryID(part)] = max(weights[entryID(part)], s.weights[e.ID])
+	for _, c := range calls {
+		node, boot := c.Cause.Node, c.Cause.Kind == nodes.ActionBoot
+		for i, step := range slices.Backward(steps) {
+			outage := boot && step.Kind == FaultStep && step.At < c.Cause.At
+			if !slices.Contains(step.Lanes, node) || step.At != c.Cause.At && !outage {
+				continue
 			}
+			c.Changes = slices.Clone(c.Changes)
+			slices.SortStableFunc(c.Changes, func(a, b state.Change) int { return order(a) - order(b) })
+			lines := c.Lines(most)
+			if boot {
+				lines = slices.Insert(lines, 0, "at its restart, before it has caught up with its log")
+			}
+			for _, line := range lines {
+				steps[i].Changes = append(steps[i].Changes, node+": "+line)
+			}
+			break
 		}
 	}
-	return weights
 }

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,9 +17,14 @@ import (
 // maxExcerpt is the usual limit on the length of an excerpt, in bytes. A step then takes two lines of a terminal.
 const maxExcerpt = 90
 
+// maxWhole is the length up to which the text of a design is not cut, because a design words only the fields that matter.
+const maxWhole = 160
+
 var (
 	// compactJSON removes quotation marks, and separates elements by spaces so that a line can be wrapped.
-	compactJSON  = strings.NewReplacer(", ", ", ", ",", " ", `""`, `""`, `\"`, "", `"`, "")
+	compactJSON = strings.NewReplacer(", ", ", ", ",", " ", `""`, `""`, `\"`, "", `"`, "")
+	// plainJSON turns a flat object into words.
+	plainJSON    = strings.NewReplacer(", ", ", ", ",", " ", ":", " ", `"`, "", "{", "", "}", "")
 	recordHeader = regexp.MustCompile(`^(\d+ bytes at offset \d+: )?([0-9a-f]{8} )?`) // the position and a checksum
 	nextRecord   = regexp.MustCompile(`\s[0-9a-f]{8} \{`)
 	randomID     = regexp.MustCompile(`\b\w+:[\w-]*-[0-9a-f]{10}[\w-]* `) // a field with its value
@@ -38,10 +44,16 @@ func textOf(e *trace.Event) string {
 
 // excerpt returns the text of an event. Of a batch or a long text, it returns the part with a name of the slice.
 func (s *slice) excerpt(e *trace.Event) string {
-	text := s.withoutRequests(compactJSON.Replace(textOf(e)))
+	text := textOf(e)
+	if len(e.Text) > trace.MaxText-utf8.UTFMax && strings.HasSuffix(text, "…") { // the trace has cut its last value
+		if i := cmp.Or(strings.LastIndexByte(text, ',')+1, strings.LastIndexByte(text, ' ')+1); i > 0 {
+			text = strings.TrimSpace(text[:i]) + " …"
+		}
+	}
+	text = s.withoutRequests(compactJSON.Replace(text))
 	if gap := listGap.FindString(text); gap != "" && slices.Contains(e.Keys, s.key) && !mentions(text, s.key) {
 		items := regexp.MustCompile(`\{[^{}]*`+regexp.QuoteMeta(strconv.Quote(s.key))+`[^{}]*\}`).FindAllString(e.Body, 2)
-		text = strings.Replace(text, gap, "… "+compactJSON.Replace(strings.Join(append(items, "…"), " ")), 1)
+		text = strings.Replace(text, gap, "…, "+plainJSON.Replace(strings.Join(append(items, "…"), ", ")), 1)
 	}
 	return s.shortened(text)
 }
@@ -58,19 +70,85 @@ func (s *slice) withoutRequests(text string) string {
 	return text
 }
 
+// relevance counts the names of the slice in a part of a text. A name that the violation gives counts with its length,
+// because a longer one is less likely to occur by chance.
+func (s *slice) relevance(part string) (n int) {
+	has := func(name string) bool {
+		return mentions(part, name) && (!isNumber(name) || slices.Contains(words(part), name))
+	}
+	for _, name := range s.keys {
+		if has(name) {
+			n += len(name)
+		}
+	}
+	if has(s.key) {
+		n += len(s.key)
+	}
+	if slices.ContainsFunc(s.names, has) {
+		n++
+	}
+	return n
+}
+
+// bestClauses leaves out clauses of a long enumeration. It keeps the first, the last and the most relevant clause, and
+// further relevant ones that fit.
+func (s *slice) bestClauses(text string) string {
+	start := strings.Index(text[:min(len(text), maxLabel)], ": ") + 1 // "term 2, entry 6:" belongs to the first clause
+	clauses := strings.Split(text[start:], ", ")
+	clauses[0] = text[:start] + clauses[0]
+	if len(text) <= maxExcerpt || len(clauses) < 4 {
+		return text
+	}
+	kept := map[int]bool{0: true, len(clauses) - 1: true}
+	joined := func() string {
+		var parts []string
+		for i, clause := range clauses {
+			if kept[i] {
+				parts = append(parts, clause)
+			} else if kept[i-1] {
+				parts = append(parts, "…")
+			}
+		}
+		return strings.Join(parts, ", ")
+	}
+	var order []int
+	for i := 1; i < len(clauses)-1; i++ {
+		order = append(order, i)
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return s.relevance(clauses[b]) - s.relevance(clauses[a]) })
+	most := s.relevance(clauses[order[0]])
+	for n, i := range order {
+		kept[i] = most == 0 || s.relevance(clauses[i]) > 0
+		if utf8.RuneCountInString(joined()) > maxExcerpt && (n > 0 || most == 0) {
+			kept[i] = false
+		}
+	}
+	return joined()
+}
+
 // shortened returns about maxExcerpt characters of a text. They include the first name of the slice that the text
 // has, and the start of its entry, which says what the entry does.
 func (s *slice) shortened(text string) string {
 	if short := randomID.ReplaceAllString(text, "… "); len(text) > 80 && mentions(short, s.key) == mentions(text, s.key) {
 		text = short
 	}
+	text = nextRecord.ReplaceAllString(text, nodes.BatchSeparator+"{")
+	if parts := strings.Split(text, nodes.BatchSeparator); len(parts) > 1 && len(text) > maxExcerpt {
+		text = slices.MaxFunc(parts, func(a, b string) int { return s.relevance(a) - s.relevance(b) })
+		if text == parts[0] {
+			text += " …"
+		} else {
+			text = "… " + text
+		}
+	}
+	text = s.bestClauses(text)
+	if utf8.RuneCountInString(text) <= maxWhole && s.index != nil && s.exactCauses() {
+		return text
+	}
+	text = listGap.ReplaceAllString(text, "…") // a further cut would make its count wrong
 	name := ""
 	if i := slices.IndexFunc(s.names, func(name string) bool { return mentions(text, name) }); i >= 0 {
 		name = s.names[i]
-	}
-	text = nextRecord.ReplaceAllString(text, nodes.BatchSeparator+"{")
-	if start := strings.LastIndex(text[:max(0, position(text, name))], nodes.BatchSeparator); start >= 0 && len(text) > maxExcerpt {
-		text = "… " + text[start+len(nodes.BatchSeparator):]
 	}
 	const headBytes, lead = maxExcerpt / 2, 15 // lead is the context before the name
 	at := position(text, name)

@@ -121,7 +121,7 @@ func TestExcerptKeepsCommandAndKey(t *testing.T) {
 		wantText(t, s.excerpt(&trace.Event{Text: record}), want)
 	}
 	abridged := &trace.Event{Text: "read A/1, …9 more…, read A/3", Body: record, Keys: []string{"B/2"}}
-	wantText(t, s.excerpt(abridged), "{f:append key:B/2 value:2}")
+	wantText(t, s.excerpt(abridged), "f append key B/2 value 2")
 }
 
 func TestStepClaimsNoMissingFsyncAtEndOfTrace(t *testing.T) {

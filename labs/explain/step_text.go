@@ -141,7 +141,10 @@ func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
 	st.Kind, st.Label = ResultStep, s.content(end)
 	if end.Type == "" && end.Text == "" {
 		st.Label = "no reply"
-		st.Text = fmt.Sprintf("%s gets no reply, so the outcome of its request is %s", name(end.Node), end.Detail)
+		st.Text = fmt.Sprintf("%s gets no reply (outcome: %s)", name(end.Node), end.Detail)
+		if request := s.Event(end.Ref); request != nil {
+			st.Text += " to its request of " + moment(request.At) + ": " + s.content(request)
+		}
 		return
 	}
 	from := cmp.Or(end.Peer, "The node")
@@ -154,7 +157,7 @@ func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
 	}
 	if end.Detail != string(history.OK) {
 		st.Text += " (outcome: " + end.Detail + ")"
-	} else if op := s.byIndex[end.Op]; op != nil && !op.related && s.answeredAlone(op) {
+	} else if op := s.byIndex[end.Op]; op != nil && (s.leads(op) || s.ops == nil) && s.answeredAlone(op) {
 		st.Text += " (no message from other nodes since the request)"
 	}
 	st.Text += ": " + st.Label
@@ -169,6 +172,8 @@ func (s *slice) wordMessage(st *Step, d *draft) {
 	}
 	if op := s.byIndex[h.Op]; op != nil && isClient(h.Node) && len(op.own) > 0 && op.own[0].Text == h.Text {
 		st.Label = "the same request again"
+	} else if s.roles[h.ID] == requestRole { // see addOrigin
+		st.Label = "the reply that " + name(s.ops[0].invoke.Node) + " then gets"
 	}
 	st.Text = s.list(st.Lanes) + " -> " + to + s.trigger(d) + s.deliveries(d) + ": " + st.Label
 }

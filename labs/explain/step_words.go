@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"faultlab/internal/spelling"
 	"faultlab/labs/trace"
@@ -81,18 +82,21 @@ func span(d time.Duration) string {
 	return moment(d)
 }
 
-// clip returns at most n characters of a text. It leaves out the middle, because a list grows at its end.
+// clip returns at most n characters of a text. It leaves out whole words in the middle, because a list grows at its end.
 func clip(text string, n int) string {
 	runes := []rune(text)
 	if len(runes) <= n {
 		return text
 	}
-	head, tail := string(runes[:n-n/3-1]), string(runes[len(runes)-n/3:])
-	if i := strings.LastIndexByte(head, ' '); i > len(head)/2 { // whole words, where that loses little
-		head = head[:i+1]
-	}
-	if i := strings.IndexByte(tail, ' '); i >= 0 && i < len(tail)/2 {
+	tail := string(runes[len(runes)-n/3:])
+	if i := strings.IndexByte(tail, ' '); i >= 0 {
 		tail = tail[i:]
+	} else {
+		tail = ""
+	}
+	head := string(runes[:max(0, n-1-utf8.RuneCountInString(tail))])
+	if i := strings.LastIndexByte(head, ' '); i >= 0 || tail != "" { // a text of one word keeps its start
+		head = head[:i+1]
 	}
 	return head + "…" + tail
 }

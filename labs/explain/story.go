@@ -39,7 +39,7 @@ type Step struct {
 	Text   string     // "a2 -> a1 and a3: MsgApp: entry 57, append 5202"; further lines are indented
 	Events []trace.ID // what it stands for; a fault may have none. A message has its sends, receives and drops.
 	Site   []trace.Frame
-	// Changes has the handler of a design's node, and what the step changed in that node's state.
+	// Changes has the handler of a design's node, and what the step changed in that node's memory, as Go values.
 	Changes []string
 	// Key marks the few steps that tell the story by themselves.
 	Key bool
@@ -99,11 +99,13 @@ func (s *slice) story(observations []observation, in incident) Story {
 		}
 		s.add(marginal, o.events...)
 	}
-	all := s.withStates(s.candidates(), in)
+	s.findGroups(in.replicas)
+	all := s.candidates(in)
 	for i, c := range all {
 		all[i].cited = slices.ContainsFunc(observations, func(o observation) bool { return o.cites(c.Step) })
 	}
-	story := Story{Steps: rank(all)}
+	story := Story{Steps: rank(all, in.described())}
+	s.addChanges(story.Steps, in.calls)
 	for _, circumstance := range []bool{false, true} {
 		for _, o := range observations {
 			if o.circumstance == circumstance {

@@ -25,6 +25,23 @@ func (s *slice) suspect(in incident) (node, forwarder string) {
 	return "", ""
 }
 
+// addOrigin adds how the wrong reply to a read was made: the reply of the node from which it came, and what that node
+// noted or read from its clock at that instant.
+func (s *slice) addOrigin() {
+	if len(s.ops) == 0 || s.ops[0].isStored() || s.reply(s.ops[0]) == nil {
+		return
+	}
+	reply := s.reply(s.ops[0])
+	origin := s.origin(s.ops[0], reply)
+	made := call{origin.Node, origin.At}
+	for _, e := range slices.Concat(s.instant(made, nodes.ActionClock), s.instant(made, trace.Probe), []*trace.Event{origin}) {
+		if e != reply {
+			s.add(major, e)
+			s.roles[e.ID] = requestRole
+		}
+	}
+}
+
 // origin returns the message in which the content of an operation's reply first appeared. It follows the messages that
 // had all values of the reply, and that a node passed on from the peer to which it had forwarded the request.
 func (s *slice) origin(op *operation, reply *trace.Event) *trace.Event {

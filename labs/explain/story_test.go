@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -12,13 +13,18 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/designs"
+	"faultlab/labs/inspect"
 	"faultlab/labs/multimaster"
 	"faultlab/labs/queue"
 	"faultlab/labs/settlement"
+	"faultlab/labs/trace"
 	"faultlab/nemesis"
 )
 
-var everyDesign = flag.Bool("every-design", false, "tell stories about all designs, not about three")
+var (
+	everyDesign = flag.Bool("every-design", false, "tell stories about all designs, not about three")
+	watchedTime = flag.Duration("watched-time", 5*time.Second, "compare the states of replicas under faults for this long")
+)
 
 // wantSteps checks that the story has steps with these texts, in this order.
 func wantSteps(t *testing.T, story Story, want ...string) {
@@ -109,8 +115,10 @@ func TestKeyStepsShowMechanismOfKnownBug(t *testing.T) {
 		want []string
 	}{
 		{multimaster.Lab(), "lease-on-wall-clock", []string{"Admin request: remove", "append", "reads its wall clock"}},
-		{queue.Lab(), "cursor-goes-back", []string{"commit: offset", " -> Seq:"}},
-		{settlement.Lab(), "reconcile-rewrites", []string{"plant the break", "-> removed"}},
+		{queue.Lab(), "cursor-goes-back", []string{"commit: offset", "cursor of group "}},
+		{queue.Lab(), "geo-dedup-ignores-producer", []string{"none -> at offset", "copied from", "the mirror of"}},
+		{settlement.Lab(), "rules-of-payer-only", []string{"adopt version 1", "under rules version"}},
+		{settlement.Lab(), "reconcile-rewrites", []string{"plant the break", " -> none"}},
 	} {
 		o := labs.Options{Seed: 1, Start: startSim, Bug: test.bug, Nemesis: []string{"none"}, Time: time.Second}
 		run, err := labs.Do(t.Context(), test.lab, o)
@@ -123,6 +131,10 @@ func TestKeyStepsShowMechanismOfKnownBug(t *testing.T) {
 		}
 		wantSteps(t, keyStory(x.Story), test.want...)
 		wantFirstFinding(t, x.Story)
+		wantNoStep(t, x.Story, "{", "[#")
+		if !slices.ContainsFunc(x.Story.Steps, func(s Step) bool { return s.Changes != nil }) {
+			t.Errorf("%s: no step has the changes of memory for the page", test.bug)
+		}
 	}
 }
 
@@ -148,5 +160,75 @@ func TestAdminActionsAreTestedByReplays(t *testing.T) {
 	}
 	if needs["membership"] != Necessary || needs["snapshot"] != Unnecessary {
 		t.Errorf("the faults are %+v", x.Faults)
+	}
+}
+
+func TestCorrectReplicasDescribeEqualStates(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs three designs twice")
+	}
+	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} {
+		o := labs.Options{Seed: 1, Start: startSim, Nemesis: []string{"kill", "wipe"}, Time: *watchedTime, Brief: true}
+		run, err := labs.Do(t.Context(), lab, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var about []any
+		for i, ops := 0, run.History.Ops; i < len(ops); i += 1 + len(ops)/16 {
+			about = append(about, ops[i].In, ops[i].Out)
+		}
+		cursor, err := inspect.Open(t.Context(), lab, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w := newWatch(about, trace.Describer(lab.System))
+		w.attach(cursor)
+		watched, err := cursor.Finish()
+		if err != nil || !reflect.DeepEqual(watched.History.Ops, run.History.Ops) {
+			t.Errorf("%s: the watch has changed the run: %v", lab.Name, err)
+		}
+		if !(states{transitions: w.found}).described() {
+			t.Errorf("%s: no change has words", lab.Name)
+		}
+		for _, found := range w.found {
+			if found.differs != "" {
+				t.Errorf("%s: %s differs from %s at %v: %v", lab.Name, found.node, found.differs, found.at, found.changes)
+			}
+		}
+	}
+}
+
+// fill gives every exported field of v a value that is not zero, and every list one element, down to a depth.
+func fill(v reflect.Value, depth int) {
+	switch kind := v.Kind(); {
+	case !v.CanSet() || depth == 0:
+	case kind == reflect.String:
+		v.SetString("A")
+	case v.CanInt():
+		v.SetInt(1)
+	case v.CanUint():
+		v.SetUint(1)
+	case kind == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		fill(v.Elem(), depth-1)
+	case kind == reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		fill(v.Index(0), depth-1)
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			fill(v.Field(i), depth-1)
+		}
+	}
+}
+
+func TestMessagesOfTheMainDesignsHaveWords(t *testing.T) {
+	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} {
+		for _, body := range lab.System.Bodies {
+			v := reflect.New(reflect.TypeOf(body)).Elem()
+			fill(v, 6)
+			if d, _ := lab.System.Describe(v.Interface()); !d.Routine && strings.Contains(d.Text, "{") {
+				t.Errorf("%s: %T is described as %q", lab.Name, body, d.Text)
+			}
+		}
 	}
 }

@@ -67,7 +67,7 @@ func Reduction(x *explain.Explanation) string {
 		parts = append(parts, fmt.Sprintf("clients from %d to %d", was.Clients, is.Clients))
 	}
 	if was.Time != is.Time {
-		parts = append(parts, fmt.Sprintf("load from %s to %s", asFlag(was.Time), asFlag(is.Time)))
+		parts = append(parts, fmt.Sprintf("fault phase from %s to %s", asFlag(was.Time), asFlag(is.Time)))
 	}
 	_, partial := is.WithFullLoad()
 	if x.Original.History != nil && x.Run.History != nil {
@@ -143,8 +143,13 @@ func Faultless(x *explain.Explanation) string {
 	if !Failed(x) || len(x.Run.Schedule) > 0 || slices.ContainsFunc(x.Faults, injected) {
 		return ""
 	}
-	if kinds := x.Run.ActionKinds(); len(kinds) > 0 {
-		return "No injected fault is needed. The run has the admin actions: " + strings.Join(kinds, ", ") + "."
+	kinds := slices.DeleteFunc(x.Run.ActionKinds(), func(kind string) bool {
+		return slices.ContainsFunc(x.Faults, func(f explain.Fault) bool {
+			return f.Window.Kind == trace.AdminAction && f.Window.Form == kind && f.Need == explain.Unnecessary
+		})
+	})
+	if len(kinds) > 0 {
+		return "No injected fault is needed. These admin actions may matter: " + strings.Join(kinds, ", ") + "."
 	}
 	return "No fault is needed: the run fails without any."
 }
