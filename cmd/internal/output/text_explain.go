@@ -95,7 +95,7 @@ func (p *printer) fitted(lines int, verbose bool, print func(*printer, detail)) 
 		return
 	}
 	const fewSteps = 5 // below this, the other parts are shortened first
-	d := detail{findings: 2, steps: lines, stepLines: 2, textLines: 4}
+	d := detail{findings: 2, steps: lines, stepLines: 3, textLines: 4}
 	for d.steps > 1 && p.measure(func(p *printer) { print(p, d) }) > lines {
 		switch {
 		case d.steps <= 2*fewSteps && d.findings > 1:
@@ -195,6 +195,7 @@ func needsSummary(faults []explain.Fault) string {
 		for _, f := range faults {
 			switch {
 			case !f.Kept || f.Need != need:
+			case f.Window.Kind == trace.AdminAction && need == explain.Unnecessary: // the story need not show it
 			case f.Window.Kind == trace.AdminAction:
 				names = append(names, "the admin action "+f.Window.Form)
 			default:
@@ -208,7 +209,7 @@ func needsSummary(faults []explain.Fault) string {
 		case need == explain.Unclear:
 			parts = append(parts, "The failure may need "+list+".")
 		case need == explain.Unnecessary && len(names) > 1:
-			parts = append(parts, fmt.Sprintf("%d faults or admin actions can each be left out.", len(names)))
+			parts = append(parts, fmt.Sprintf("%d faults can each be left out.", len(names)))
 		case need == explain.Unnecessary:
 			parts = append(parts, "The run also fails without "+list+".")
 		case len(names) > 2:

@@ -73,9 +73,9 @@ func wrapIndented(line string, width, limit int) []string {
 	width -= margin + hang
 	lines := terminal.Wrap(line, width)
 	if limit > 0 && len(lines) > limit {
-		last := []rune(strings.Join(lines[limit-1:], " "))
+		const gap = " ..."
 		lines = lines[:limit]
-		lines[limit-1] = string(last[:min(len(last), width-3)]) + "..."
+		lines[limit-1] = terminal.Wrap(lines[limit-1], width-len(gap))[0] + gap // whole words
 	}
 	for i, l := range lines {
 		lines[i] = strings.Repeat(" ", margin+min(i, 1)*hang) + l

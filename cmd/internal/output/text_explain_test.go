@@ -11,6 +11,7 @@ import (
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/explain"
+	"faultlab/labs/trace"
 )
 
 func TestExplanationFitsTheScreen(t *testing.T) {
@@ -125,5 +126,22 @@ func TestTheNoteOnOtherFaultsNeedsVerbose(t *testing.T) {
 		if strings.Contains(text.String(), "note: ") != verbose {
 			t.Errorf("verbose %t:\n%s", verbose, &text)
 		}
+	}
+}
+
+func TestSummaryNamesNoUnnecessaryAdminAction(t *testing.T) {
+	action := func(kind string, need explain.Need) explain.Fault {
+		return explain.Fault{Window: history.Window{Kind: trace.AdminAction, Form: kind}, Kept: true, Need: need}
+	}
+	got := needsSummary([]explain.Fault{action("plant", explain.Unnecessary), action("compact", explain.Necessary)})
+	if got != "The failure needs the admin action compact." {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestLongLineIsCutBetweenWords(t *testing.T) {
+	got := wrapIndented("the tree has the root #c7828a55 and more", 24, 1)
+	if len(got) != 1 || got[0] != "the tree has the ..." {
+		t.Errorf("got %q", got)
 	}
 }
