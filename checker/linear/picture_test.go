@@ -32,6 +32,9 @@ func TestPictureOfHardFailureIsBoundedAndDeterministic(t *testing.T) {
 		if err := r.Picture(&page); r.Verdict != history.Fail || err != nil || !strings.Contains(page.String(), "<html") {
 			t.Fatalf("%s: %v, %d bytes", r.Verdict, err, page.Len())
 		}
+		if !strings.HasSuffix(page.String(), jumpToError) || !strings.Contains(page.String(), `id="jump-link"`) {
+			t.Error("the page does not open at the violation")
+		}
 		if page.Len() > 20<<20 {
 			t.Errorf("the page has %d bytes", page.Len())
 		}

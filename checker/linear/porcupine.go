@@ -232,11 +232,18 @@ func picture[S comparable](m *Model[S], part, small []Op, w io.Writer) error {
 		// The page inserts states as HTML. It inserts the descriptions of operations as text.
 		return html.EscapeString(text)
 	}
-	if err := porcupine.Visualize(model, info, w); err != nil {
+	err := porcupine.Visualize(model, info, w)
+	if err == nil {
+		_, err = io.WriteString(w, jumpToError)
+	}
+	if err != nil {
 		return fmt.Errorf("linear: picture: %w", err)
 	}
 	return nil
 }
+
+// jumpToError follows the page's link "jump to first error", because Porcupine has no option to open the page there.
+const jumpToError = `<script>document.querySelector('#jump-link')?.dispatchEvent(new Event('click'))</script>` + "\n"
 
 // fewer returns the longest partial linearizations that fit on a page. It sorts them first, because Porcupine returns
 // them in random order.
