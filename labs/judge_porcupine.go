@@ -43,6 +43,9 @@ func (o Options) porcupineMode() string {
 
 // porcupineSteps returns the budget of Porcupine for one guarantee.
 func (run *Run) porcupineSteps(h *history.History) int {
+	if run.Options.focus != nil { // counterexamples have their own budget
+		return 0
+	}
 	if run.Options.PorcupineAll {
 		return math.MaxInt
 	}
@@ -57,9 +60,9 @@ func (run *Run) porcupineSteps(h *history.History) int {
 }
 
 // confirming returns a copy of h that asks checkers to use Porcupine. The attempts of shrinking and explaining do
-// without Porcupine.
+// without Porcupine, unless they must keep a confirmed counterexample.
 func (run *Run) confirming(h *history.History) *history.History {
-	if run.Options.focus != nil {
+	if f := run.Options.focus; f != nil && !f.confirms {
 		return h
 	}
 	asking := *h
@@ -95,7 +98,8 @@ func (run *Run) confirmed(g Guarantee, h *history.History) history.Result {
 		return check(h)
 	})
 	r := g.judge(h, run.stalls())
-	if decided := r.Verdict == history.Pass || (Judged{g, r}).Failed(); hasModel && decided && run.canCrossCheck() {
+	decided := r.Verdict == history.Pass && run.Options.focus == nil || (Judged{g, r}).Failed()
+	if hasModel && decided && run.canCrossCheck() {
 		r = second.CrossCheck(h, r)
 	}
 	if why := h.Confirm.Disagreement; why != "" {
@@ -118,6 +122,11 @@ func (j Judged) Confirmed() *history.Confirmation {
 		return &history.Confirmation{Counterexamples: c.Counterexamples, ConfirmedCounterexamples: c.ConfirmedCounterexamples}
 	}
 	return nil
+}
+
+// hasCounterexample reports whether Porcupine confirmed a counterexample to the guarantee with that id.
+func (run *Run) hasCounterexample(id string) bool {
+	return slices.ContainsFunc(run.Judged, func(j Judged) bool { return j.ID == id && j.Failed() && j.Confirmed() != nil })
 }
 
 // Porcupine returns what Porcupine confirmed over all guarantees, or nil if no check of linearizability had a verdict.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/outage"
 	"faultlab/nodes"
 )
@@ -30,8 +31,8 @@ func (run *Run) Signatures() (all []string) {
 		}
 	}
 	for _, j := range run.Violations() {
-		for anomaly := range strings.SplitSeq(j.Anomaly, ",") {
-			add(j.ID, anomaly)
+		for name := range strings.SplitSeq(j.Anomaly, ",") {
+			add(j.ID, name)
 		}
 	}
 	for _, b := range run.Broken {
@@ -46,6 +47,17 @@ func (run *Run) Signatures() (all []string) {
 func signatureID(signature string) string {
 	id, _, _ := strings.Cut(signature, "/")
 	return id
+}
+
+// mainSignature returns the first signature of the violation with that id, or of the crashes if id is "". It returns
+// "" if the run has no such failure.
+func (run *Run) mainSignature(id string) string {
+	for _, signature := range run.Signatures() {
+		if signatureID(signature) == cmp.Or(id, crashID) {
+			return signature
+		}
+	}
+	return ""
 }
 
 // Known lists the failures that are expected, because their bugs are not fixed yet.
@@ -68,8 +80,9 @@ func (known Known) Covers(signatures []string) bool {
 }
 
 func (known Known) index(signature string) int {
+	id, name, _ := strings.Cut(signature, "/")
+	wasUnnamed := outage.Is(signature) || anomaly.Refines(id, name) // earlier versions stored only the id
 	return slices.IndexFunc(known, func(f KnownFailure) bool {
-		former := f.Signature == outage.ID && outage.Is(signature)
-		return former || f.Signature == signature || f.Signature == signatureID(signature)+"/*"
+		return f.Signature == signature || f.Signature == id+"/*" || f.Signature == id && wasUnnamed
 	})
 }

@@ -13,6 +13,7 @@ type focus struct {
 	counted     bool   // in place of id: all guarantees that count towards the verdict
 	verdictOnly bool   // the evidence of a failure is not needed
 	turns       bool   // the run records its turns
+	confirms    bool   // Porcupine checks counterexamples
 }
 
 func (f *focus) recordsTurns() bool { return f != nil && f.turns }

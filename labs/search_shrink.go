@@ -79,8 +79,8 @@ func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Clus
 // Failure-Inducing Input", 2002). It returns nil if no attempt has the violation, as on a build without the bug. If start
 // is nil, the run's subject starts the clusters. It makes one attempt at a time, up to [Traits.ShrinkAttempts].
 //
-// The violation keeps its signature; see [Run.Signatures]. Requests by hand and idle periods remain. A simulated
-// result never has more operations than the run.
+// The violation keeps its first signature (see [Run.Signatures]), and a counterexample that Porcupine confirmed.
+// Requests by hand and idle periods remain. A simulated result never has more operations than the run.
 //
 // tried, if not nil, is called with each attempt and whether it is the smallest so far. An attempt is judged only by the
 // guarantee with that id. If ctx ends, a limit is reached or an attempt returns an error, the result is the smallest
@@ -161,7 +161,8 @@ type shrinkAttempt struct {
 // current returns the options that replay the smallest run so far.
 func (s *shrinker) current() Options {
 	o := s.least.Again()
-	o.Start, o.Brief, o.focus = s.start, true, &focus{id: s.id, turns: s.Partial}
+	o.Start, o.Brief = s.start, true
+	o.focus = &focus{id: s.id, turns: s.Partial, confirms: s.least.hasCounterexample(s.id)}
 	if s.real {
 		o.Tick = s.least.Options.Tick
 	}
@@ -240,8 +241,9 @@ func (s *shrinker) untried(seeds int, candidates []Options) (all []shrinkAttempt
 	return all
 }
 
-// same reports whether an attempt has the violation, with the signature that it has in the smallest run. The first
-// replay of a deterministic run may have any signature, because an earlier version may have saved the run without one.
+// same reports whether an attempt has the violation, with the same first signature as the smallest run. If a later
+// signature counted too, the anomaly could change over several attempts. The first replay of a deterministic run may
+// have any signature, because an earlier version may have saved the run without one.
 func (s *shrinker) same(run *Run) bool {
 	if run.Doubted() && !s.least.Doubted() && s.runs > 1 { // a certain failure must not shrink to a doubted one
 		return false
@@ -253,13 +255,15 @@ func (s *shrinker) same(run *Run) bool {
 	if wantSent, wantCited := s.least.requestsByHand(); s.runs > 1 && (sent < wantSent || cited == 0 && wantCited > 0) {
 		return false // the background load may have met the same bug
 	}
-	all := s.least.Signatures()
-	i := slices.IndexFunc(all, func(signature string) bool { return signatureID(signature) == cmp.Or(s.id, crashID) })
-	unknown := i < 0 || all[i] == crashID+"/other" || s.runs == 1 && !s.real
-	if s.id == "" && !unknown && run.Has("") { // a later crash may have another cause
-		return run.Signatures()[0] == all[i]
+	if s.runs == 1 && !s.real {
+		return run.Has(s.id)
 	}
-	return run.Has(s.id) && (unknown || slices.Contains(run.Signatures(), all[i]))
+	if s.least.hasCounterexample(s.id) && !run.hasCounterexample(s.id) {
+		return false
+	}
+	want := s.least.mainSignature(s.id)
+	unknown := want == "" || want == crashID+"/other"
+	return run.Has(s.id) && (unknown || run.mainSignature(s.id) == want)
 }
 
 // try runs each candidate with that many seeds, until an attempt has the violation and becomes the smallest run. It

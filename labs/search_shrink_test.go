@@ -190,22 +190,44 @@ func TestShrinkingOnRealTimeStaysWithinItsAttempts(t *testing.T) {
 	}
 }
 
-func TestShrinkKeepsSignature(t *testing.T) {
+// shrunkWith shrinks a run with kills, whose only guarantee C1 has the given checker.
+func shrunkWith(t *testing.T, check checker.Func) *labs.Run {
+	t.Helper()
 	lab := register.Lab()
 	lab.Guarantees = func(nodes.Topology) []labs.Guarantee {
-		return []labs.Guarantee{{ID: "C1", Under: lab.Faults, Checker: checker.Func(func(h *history.History) history.Result {
-			result := history.Refuted(nil, "planted")
-			result.Anomaly = fmt.Sprint("faults-", min(len(h.Windows), 1))
-			return result
-		})}}
+		return []labs.Guarantee{{ID: "C1", Under: lab.Faults, Checker: check}}
 	}
 	run, err := labs.Do(t.Context(), lab, labs.Options{Seed: 1, Start: simulated, Nemesis: []string{"kill"}, Rate: 10})
 	if err != nil {
 		t.Fatal(err)
 	}
 	least, err := labs.Shrink(t.Context(), lab, run, simulated, nil)
-	if err != nil || len(least.Schedule) != 1 || least.Signatures()[0] != "C1/faults-1" {
-		t.Errorf("%v under %v: %v", least.Signatures(), least.Schedule, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return least
+}
+
+func TestShrinkKeepsSignature(t *testing.T) {
+	for _, withoutFaults := range []string{"mild", "mild,grave"} {
+		least := shrunkWith(t, func(h *history.History) history.Result {
+			return history.Refuted(nil, "planted").As([]string{withoutFaults, "grave"}[min(len(h.Windows), 1)])
+		})
+		if !slices.Equal(least.Signatures(), []string{"C1/grave"}) || len(least.Schedule) != 1 {
+			t.Errorf("%v under %v", least.Signatures(), least.Schedule)
+		}
+	}
+}
+
+func TestShrinkKeepsConfirmedCounterexample(t *testing.T) {
+	least := shrunkWith(t, func(h *history.History) history.Result {
+		if h.Confirm != nil && len(h.Windows) > 0 {
+			h.Confirm.Counterexamples, h.Confirm.ConfirmedCounterexamples = 1, 1
+		}
+		return history.Refuted(nil, "planted")
+	})
+	if least.Violations()[0].Confirmed() == nil || len(least.Schedule) != 1 {
+		t.Errorf("%v under %v", least.Porcupine(), least.Schedule)
 	}
 }
 

@@ -89,10 +89,21 @@ func (r *replayer) attempt(work time.Duration, runs ...labs.Options) ([]bool, er
 			return nil, err
 		}
 		r.passing.add(run, id)
-		failed = append(failed, run.Has(id))
+		failed = append(failed, r.x.recursIn(run))
 		r.advance(work)
 	}
 	return failed, r.ctx.Err()
+}
+
+// recursIn reports whether a run has the explained failure. A violation must have the same first anomaly, although
+// other anomalies may precede it.
+func (x *Explanation) recursIn(run *labs.Run) bool {
+	id := x.Violation.ID
+	if id == "" || !run.Has(id) {
+		return run.Has(id)
+	}
+	explained := labs.Run{Topology: run.Topology, Judged: []labs.Judged{x.Violation}}
+	return slices.Contains(run.Signatures(), explained.Signatures()[0])
 }
 
 // A fork is a way to continue the explained run with fresh randomness.
