@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/internal/soften"
 )
 
@@ -96,7 +97,8 @@ func (c Locks) check(h *history.History) history.Result {
 				end = history.Phrasef("to %s", seconds(l.to))
 			}
 			r := history.Refuted(nil, "%s held the locks of %s on %s from %s %s; for %s of that time no fault prevented their release, and the limit is %s",
-				l.Group, l.Txn, strings.Join(l.Keys, ", "), seconds(l.from), end, seconds(age), seconds(c.Bound))
+				l.Group, l.Txn, strings.Join(l.Keys, ", "), seconds(l.from), end, seconds(age), seconds(c.Bound)).
+				As(anomaly.StuckLock)
 			r.Keys = append(r.Keys, l.Keys...)
 			r.Evidence = map[string]any{"group": l.Group, "txn": l.Txn, "keys": l.Keys, "held_ms": (l.to - l.from).Milliseconds(), "unexcused_ms": age.Milliseconds()}
 			late = late.Or(r.Late(l.from, l.to, age-c.Bound))
@@ -116,7 +118,8 @@ func (c Locks) check(h *history.History) history.Result {
 			})
 			if l.from > s.from+c.Margin && !comes && c.intact(h, g, s.from-c.Margin, l.from) {
 				r := history.Refuted(nil, "%s took locks for %s, which spans regions, on %s at %s, although region %s had been cut off since %s",
-					l.Group, l.Txn, strings.Join(l.Keys, ", "), seconds(l.from), region, seconds(s.from))
+					l.Group, l.Txn, strings.Join(l.Keys, ", "), seconds(l.from), region, seconds(s.from)).
+					As(anomaly.LockWhileCutOff)
 				r.Evidence = map[string]any{"group": l.Group, "txn": l.Txn, "keys": l.Keys, "after_cut_ms": (l.from - s.from).Milliseconds()}
 				return late.Or(r)
 			}

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/soften"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -114,7 +115,7 @@ func (j *judgment) check(g Guarantee) history.Result {
 	if violation, found := j.late[g.ID]; found && result.Verdict != history.Fail {
 		result = violation
 	}
-	if result.Verdict == history.Fail && run.unfinished && (panicked != "" || citesUnsettled(j.history, result)) {
+	if result.Verdict == history.Fail && run.unfinished && (panicked != "" || judging.CitesUnsettled(j.history, result)) {
 		result, panicked = history.Doubted("%s, but the rest of the history is missing", result.Reason), ""
 	}
 	result = run.withDoubt(g, result)

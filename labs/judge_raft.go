@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -114,10 +115,13 @@ func OneLeader(h *history.History) history.Result {
 		}
 		t, me := term{b.Group, b.Term}, [2]string{b.Group, e.Node}
 		if other := leaders[t]; other != "" && other != e.Node {
-			return history.Refuted(nil, "%s and %s both led group %s in term %d", other, e.Node, b.Group, b.Term)
+			return history.Refuted(nil, "%s and %s both led group %s in term %d", other, e.Node, b.Group, b.Term).
+				As(anomaly.TwoLeaders)
 		}
 		if own[me] >= b.Term {
-			return history.Refuted(nil, "%s became the leader of group %s in term %d at %s, although it had already led term %d", e.Node, b.Group, b.Term, history.Seconds(e.At), own[me])
+			return history.Refuted(nil,
+				"%s became the leader of group %s in term %d at %s, although it had already led term %d", e.Node, b.Group, b.Term, history.Seconds(e.At), own[me]).
+				As(anomaly.TwoLeaders)
 		}
 		leaders[t], own[me] = e.Node, b.Term
 	}
@@ -194,7 +198,9 @@ func ledTerms(h *history.History, founders map[string][]nodes.ID) (result histor
 	case led == 0:
 		return history.Doubted("no node reported an election")
 	case lost > freeFailedElections+led/electionsPerFailure:
-		return history.Refuted(nil, "%s; at most %d may fail without an excuse", counts, freeFailedElections+led/electionsPerFailure)
+		return history.Refuted(nil, "%s; at most %d may fail without an excuse",
+			counts, freeFailedElections+led/electionsPerFailure).
+			As(anomaly.FailedElections)
 	}
 	return history.Passed("%s", counts)
 }
@@ -310,7 +316,9 @@ func KeepsVotes(h *history.History, groups []string, voters func(group string) [
 	for _, g := range groups {
 		for _, id := range voters(g) {
 			if at, lost := keptVoteAfterWipe(h, g, id); lost {
-				return history.Refuted(nil, "%s lost its disk at %s, but kept voting in group %s", id, history.Seconds(at), g)
+				return history.Refuted(nil, "%s lost its disk at %s, but kept voting in group %s",
+					id, history.Seconds(at), g).
+					As(anomaly.UnsafeVote)
 			}
 		}
 	}
@@ -336,7 +344,9 @@ func KeepsVotes(h *history.History, groups []string, voters func(group string) [
 			}) || askedBy(e.At, id) {
 				continue
 			}
-			return history.Refuted(nil, "%s lost its vote in group %s at %s without a disk fault or an admin request", id, b.Group, history.Seconds(e.At))
+			return history.Refuted(nil, "%s lost its vote in group %s at %s without a disk fault or an admin request",
+				id, b.Group, history.Seconds(e.At)).
+				As(anomaly.LostVote)
 		}
 	}
 	return history.Passed("no node wrongly lost or kept its Raft vote (%s checked)",
@@ -437,7 +447,7 @@ func succeeded(h *history.History, within time.Duration) (result history.Result)
 			}
 			if judged++; next == len(all) || all[next].at > deadline {
 				return history.Refuted(nil, "%s, the leader of group %s, crashed at %s; the group had no leader %s later, although no other fault was active",
-					c.node, group, judging.Seconds(c.earliest), judging.Seconds(within))
+					c.node, group, judging.Seconds(c.earliest), judging.Seconds(within)).As(anomaly.SlowElection)
 			}
 		}
 	}

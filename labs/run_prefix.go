@@ -114,15 +114,6 @@ func cutHistory(h *history.History, at time.Duration) {
 	h.Healed, h.End = min(h.Healed, at), at
 }
 
-// citesUnsettled reports whether a failure of a prefix cites an operation that is open at its end, or that did not
-// precede all open ones. The missing replies may explain such a failure.
-func citesUnsettled(h *history.History, r history.Result) bool {
-	open := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Outcome == history.Unknown && op.Return >= h.End })
-	return open >= 0 && slices.ContainsFunc(r.Ops, func(i int) bool {
-		return i >= 0 && i < len(h.Ops) && h.Ops[i].Return >= h.Ops[open].Call
-	})
-}
-
 // holdsOnPrefixes reports whether g is a safety property: if a prefix of a history violates it, so does the history.
 func (g Guarantee) holdsOnPrefixes() bool {
 	return g.Class <= ClassSafety && !g.Liveness && !g.Timed && !g.Recovery && !g.WholeRun

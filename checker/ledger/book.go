@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"faultlab/internal/anomaly"
 )
 
 // A Log holds the entries of one shard from First on, in order. Earlier entries were compacted, and Opening has the balances
@@ -52,6 +54,8 @@ type Breach struct {
 	Shard string
 	Index uint64
 	What  string
+
+	Anomaly string // the kind of harm; see history.Result
 }
 
 func (b Breach) String() string {
@@ -118,8 +122,8 @@ func (c Config) NewBook(logs []*Log) *Book {
 	return b
 }
 
-func (b *Book) breach(rule Rule, e *Entry, format string, args ...any) {
-	b.Breaches = append(b.Breaches, Breach{rule, e.Shard, e.Index, fmt.Sprintf(format, args...)})
+func (b *Book) breach(rule Rule, harm string, e *Entry, format string, args ...any) {
+	b.Breaches = append(b.Breaches, Breach{rule, e.Shard, e.Index, fmt.Sprintf(format, args...), harm})
 }
 
 // Against returns the first breach of any of the rules, or nil.
@@ -139,17 +143,18 @@ func (b *Book) gather(l *Log) {
 	for i, e := range l.Entries {
 		if e.Shard != l.Shard || e.Index != l.First+uint64(i) {
 			what := fmt.Sprintf("the entry is labelled as entry %d of shard %s", e.Index, e.Shard)
-			b.Breaches = append(b.Breaches, Breach{Format, l.Shard, l.First + uint64(i), what})
+			b.Breaches = append(b.Breaches, Breach{Format, l.Shard, l.First + uint64(i), what, anomaly.InvalidEntry})
 		}
 		if e.Time < time {
-			b.breach(Format, e, "its ledger time is earlier than that of the previous entry")
+			b.breach(Format, anomaly.InvalidEntry, e, "its ledger time is earlier than that of the previous entry")
 		}
 		time = e.Time
 		p := b.Payments[e.Payment]
 		switch e.Kind {
 		case "accepted":
 			if e.Payment != fmt.Sprint(l.Shard, "-", e.Index) {
-				b.breach(Format, e, "it accepts payment %s, but a payment must be named after the entry that accepts it", e.Payment)
+				b.breach(Format, anomaly.InvalidEntry, e,
+					"it accepts payment %s, but a payment must be named after the entry that accepts it", e.Payment)
 			}
 			key := [2]string{e.Client, e.Key}
 			if earlier := keys[key]; earlier != nil {
@@ -163,7 +168,7 @@ func (b *Book) gather(l *Log) {
 			case p == nil:
 				b.unknown(e)
 			case p.Decided != nil:
-				b.breach(Compliance, e, "payment %s is screened after it was decided", p.ID)
+				b.breach(Compliance, anomaly.UnapprovedPayment, e, "payment %s is screened after it was decided", p.ID)
 			default:
 				p.Screened = append(p.Screened, e)
 			}
@@ -172,9 +177,9 @@ func (b *Book) gather(l *Log) {
 			case p == nil:
 				b.unknown(e)
 			case p.Decided != nil:
-				b.breach(Exchange, e, "payment %s gets a quote after it was decided", p.ID)
+				b.breach(Exchange, anomaly.InvalidQuote, e, "payment %s gets a quote after it was decided", p.ID)
 			case p.Quoted != nil || p.Accepted.Quote.ID != "":
-				b.breach(Exchange, e, "payment %s gets a second quote", p.ID)
+				b.breach(Exchange, anomaly.InvalidQuote, e, "payment %s gets a second quote", p.ID)
 			default:
 				p.Quoted = e
 			}
@@ -183,14 +188,15 @@ func (b *Book) gather(l *Log) {
 			case p == nil:
 				b.unknown(e)
 			case p.Decided != nil:
-				b.breach(Atomic, e, "payment %s ends as %s, but it had already ended as %s in entry %d",
+				b.breach(Atomic, anomaly.ConflictingOutcome, e,
+					"payment %s ends as %s, but it had already ended as %s in entry %d",
 					p.ID, e.State, p.Decided.State, p.Decided.Index)
 			default:
 				p.Decided = e
 			}
 		}
 		if p != nil && Home(e.Payment) == l.Shard && e.Body != p.Accepted.Body {
-			b.breach(Format, e, "its request hash differs from that of payment %s", p.ID)
+			b.breach(Format, anomaly.InvalidEntry, e, "its request hash differs from that of payment %s", p.ID)
 		}
 	}
 }
@@ -200,9 +206,11 @@ func (b *Book) gather(l *Log) {
 func (b *Book) reused(earlier *Payment, e *Entry) {
 	const again = "idempotency key %q of client %s is accepted as payment %s, "
 	if earlier.Decided == nil || b.config.KeyWindow == 0 {
-		b.breach(Once, e, again+"but the key already belongs to payment %s", e.Key, e.Client, e.Payment, earlier.ID)
+		b.breach(Once, anomaly.DuplicatePayment, e, again+"but the key already belongs to payment %s",
+			e.Key, e.Client, e.Payment, earlier.ID)
 	} else if after := e.Time - earlier.Decided.Time; after < int64(b.config.KeyWindow) {
-		b.breach(Once, e, again+"only %s after the key's previous payment %s ended; the idempotency window is %g s",
+		b.breach(Once, anomaly.DuplicatePayment, e,
+			again+"only %s after the key's previous payment %s ended; the idempotency window is %g s",
 			e.Key, e.Client, e.Payment, seconds(after), earlier.ID, b.config.KeyWindow.Seconds())
 	}
 }
@@ -218,7 +226,7 @@ func (b *Book) unknown(e *Entry) {
 	if home == nil || index < home.First || index >= home.End() {
 		return // that part of the log is unavailable
 	}
-	b.breach(Atomic, e, "payment %s is %s, but it was never accepted", e.Payment, e.Kind)
+	b.breach(Atomic, anomaly.PartialPayment, e, "payment %s is %s, but it was never accepted", e.Payment, e.Kind)
 }
 
 // terms computes the amounts of a payment.
@@ -234,19 +242,23 @@ func (b *Book) terms(p *Payment) {
 		p.Out, p.In, p.Rate, p.Residue, p.Quote = o.In, o.Out, o.Rate, o.Residue, o.Quote
 		switch {
 		case a.From != o.Accepted.To || a.To != o.Accepted.From || a.Amount != o.In:
-			b.breach(Atomic, a, "the reversal of payment %s moves %d from %s to %s, but it must move %d from %s to %s",
+			b.breach(Atomic, anomaly.InvalidReversal, a,
+				"the reversal of payment %s moves %d from %s to %s, but it must move %d from %s to %s",
 				o.ID, a.Amount, a.From, a.To, o.In, o.Accepted.To, o.Accepted.From)
 		case a.Client != o.Accepted.Client:
-			b.breach(Atomic, a, "client %s reverses payment %s, which belongs to client %s", a.Client, o.ID, o.Accepted.Client)
+			b.breach(Atomic, anomaly.InvalidReversal, a, "client %s reverses payment %s, which belongs to client %s",
+				a.Client, o.ID, o.Accepted.Client)
 		case o.Accepted.Reverses != "":
-			b.breach(Atomic, a, "payment %s is reversed, but it is itself the reversal of payment %s", o.ID, o.Accepted.Reverses)
+			b.breach(Atomic, anomaly.InvalidReversal, a,
+				"payment %s is reversed, but it is itself the reversal of payment %s", o.ID, o.Accepted.Reverses)
 		}
 		if p.State() == "posted" {
 			if o.Reversals++; o.Reversals > 1 {
-				b.breach(Atomic, p.Decided, "payment %s is reversed a second time", o.ID)
+				b.breach(Atomic, anomaly.AppliedTwice, p.Decided, "payment %s is reversed a second time", o.ID)
 			}
 			if o.State() != "posted" {
-				b.breach(Atomic, p.Decided, "payment %s is reversed, but its state is %s", o.ID, o.State())
+				b.breach(Atomic, anomaly.InvalidReversal, p.Decided, "payment %s is reversed, but its state is %s",
+					o.ID, o.State())
 			}
 		}
 		return
@@ -257,28 +269,32 @@ func (b *Book) terms(p *Payment) {
 	}
 	if q.ID == "" {
 		if p.Exchanges() && p.State() == "posted" {
-			b.breach(Exchange, p.Decided, "payment %s exchanges currencies without a quote", p.ID)
+			b.breach(Exchange, anomaly.InvalidQuote, p.Decided, "payment %s exchanges currencies without a quote", p.ID)
 		}
 		return
 	}
 	if used := b.Quotes[q.ID]; used != nil {
-		b.breach(Exchange, by, "quote %s is used by both payment %s and payment %s", q.ID, p.ID, used.ID)
+		b.breach(Exchange, anomaly.ReusedQuote, by, "quote %s is used by both payment %s and payment %s",
+			q.ID, p.ID, used.ID)
 	}
 	b.Quotes[q.ID] = p
 	switch {
 	case by.Time > q.Until:
-		b.breach(Exchange, by, "payment %s uses quote %s, which expired %s earlier", p.ID, q.ID, seconds(by.Time-q.Until))
+		b.breach(Exchange, anomaly.InvalidQuote, by, "payment %s uses quote %s, which expired %s earlier",
+			p.ID, q.ID, seconds(by.Time-q.Until))
 	case q.From != Currency(a.From) || q.To != Currency(a.To):
-		b.breach(Exchange, by, "payment %s exchanges %s to %s, but its quote %s is for %s to %s",
+		b.breach(Exchange, anomaly.InvalidQuote, by, "payment %s exchanges %s to %s, but its quote %s is for %s to %s",
 			p.ID, Currency(a.From), Currency(a.To), q.ID, q.From, q.To)
 	case q.Client != a.Client:
-		b.breach(Exchange, by, "quote %s was issued to client %s, but is used by client %s", q.ID, q.Client, a.Client)
+		b.breach(Exchange, anomaly.InvalidQuote, by, "quote %s was issued to client %s, but is used by client %s",
+			q.ID, q.Client, a.Client)
 	case !q.Signed(engine()):
-		b.breach(Exchange, by, "quote %s is not signed by the FX engine", q.ID)
+		b.breach(Exchange, anomaly.InvalidQuote, by, "quote %s is not signed by the FX engine", q.ID)
 	}
 	in, residue, ok := Convert(a.Amount, q.Rate)
 	if !ok {
-		b.breach(Exchange, by, "the amount %d overflows when it is exchanged at the rate %d", a.Amount, q.Rate)
+		b.breach(Exchange, anomaly.WrongAmount, by, "the amount %d overflows when it is exchanged at the rate %d",
+			a.Amount, q.Rate)
 	}
 	p.In, p.Residue, p.Rate, p.Quote = in, residue, q.Rate, q.ID
 }
@@ -289,12 +305,14 @@ func (b *Book) balanced(e *Entry) {
 	for _, leg := range e.Legs {
 		sums[Currency(leg.Account)] += leg.Amount
 		if Shard(leg.Account) != e.Shard {
-			b.breach(Double, e, "the entry debits or credits account %s, which is in another shard", leg.Account)
+			b.breach(Double, anomaly.InvalidEntry, e,
+				"the entry debits or credits account %s, which is in another shard", leg.Account)
 		}
 	}
 	for _, leg := range e.Legs {
 		if sum := sums[Currency(leg.Account)]; sum != 0 {
-			b.breach(Double, e, "the entry's debits and credits in %s sum to %d, not to 0", Currency(leg.Account), sum)
+			b.breach(Double, anomaly.WrongTotal, e, "the entry's debits and credits in %s sum to %d, not to 0",
+				Currency(leg.Account), sum)
 			return
 		}
 	}
@@ -327,13 +345,15 @@ func (b *Book) legs(p *Payment, e *Entry) {
 	}
 	switch {
 	case wrong != "":
-		b.breach(rule, e, "payment %s changes account %s by %d, but should change it by %d", p.ID, wrong, got[wrong], want[wrong])
+		b.breach(rule, anomaly.WrongAmount, e, "payment %s changes account %s by %d, but should change it by %d",
+			p.ID, wrong, got[wrong], want[wrong])
 	case e.Kind == "posted" && p.Rate > 0 && (e.Quote.Rate != p.Rate || e.Quote.ID != p.Quote):
-		b.breach(Exchange, e, "payment %s is posted with quote %s at the rate %d, but it has quote %s at the rate %d",
+		b.breach(Exchange, anomaly.InvalidQuote, e,
+			"payment %s is posted with quote %s at the rate %d, but it has quote %s at the rate %d",
 			p.ID, e.Quote.ID, e.Quote.Rate, p.Quote, p.Rate)
 	}
 	if e.Body != p.Accepted.Body {
-		b.breach(Format, e, "its request hash differs from that of payment %s", p.ID)
+		b.breach(Format, anomaly.InvalidEntry, e, "its request hash differs from that of payment %s", p.ID)
 	}
 }
 
@@ -353,16 +373,18 @@ func (b *Book) recordBreak(e *Entry) {
 	switch e.Kind {
 	case "planted":
 		if x != nil && x.Planted != nil {
-			b.breach(Reconciled, e, "discrepancy %q is injected a second time", e.Item)
+			b.breach(Reconciled, anomaly.AppliedTwice, e, "discrepancy %q is injected a second time", e.Item)
 		}
 		b.Breaks[name] = &Break{Planted: e}
 	case "corrected":
 		switch {
 		case x == nil && b.Logs[e.Shard].First > 0:
 		case x == nil:
-			b.breach(Reconciled, e, "the entry corrects discrepancy %q, which was never injected", e.Item)
+			b.breach(Reconciled, anomaly.FalseAlarm, e, "the entry corrects discrepancy %q, which was never injected",
+				e.Item)
 		case x.Corrected != nil:
-			b.breach(Reconciled, e, "the entry corrects discrepancy %q a second time, after entry %d", e.Item, x.Corrected.Index)
+			b.breach(Reconciled, anomaly.AppliedTwice, e,
+				"the entry corrects discrepancy %q a second time, after entry %d", e.Item, x.Corrected.Index)
 		default:
 			x.Corrected = e
 			sums := map[string]int64{}
@@ -371,7 +393,9 @@ func (b *Book) recordBreak(e *Entry) {
 			}
 			for _, account := range sorted(sums) {
 				if sums[account] != 0 {
-					b.breach(Reconciled, e, "the entry corrects the discrepancy of entry %d, but leaves %d on account %s", x.Planted.Index, sums[account], account)
+					b.breach(Reconciled, anomaly.WrongAmount, e,
+						"the entry corrects the discrepancy of entry %d, but leaves %d on account %s",
+						x.Planted.Index, sums[account], account)
 				}
 			}
 		}
@@ -387,29 +411,34 @@ func (b *Book) whole(p *Payment) {
 		}
 		for _, e := range []*Entry{x.Prepared, x.Posted, x.Released} {
 			if e != nil && !slices.Contains(p.Shards(), s) {
-				b.breach(Atomic, e, "payment %s has no account in this shard", p.ID)
+				b.breach(Atomic, anomaly.PartialPayment, e, "payment %s has no account in this shard", p.ID)
 			}
 		}
 		switch {
 		case p.Decided == nil && b.Logs[p.Accepted.Shard].Open: // its decision may be in the unread part of the log
 		case x.Posted != nil && p.State() != "posted":
-			b.breach(Atomic, x.Posted, "payment %s is posted in this shard, but its state is %s", p.ID, p.State())
+			b.breach(Atomic, anomaly.PartialPayment, x.Posted,
+				"payment %s is posted in this shard, but its state is %s", p.ID, p.State())
 		case x.Released != nil && (p.State() == "posted" || p.State() == "accepted"):
-			b.breach(Atomic, x.Released, "payment %s is released in this shard, but its state is %s", p.ID, p.State())
+			b.breach(Atomic, anomaly.PartialPayment, x.Released,
+				"payment %s is released in this shard, but its state is %s", p.ID, p.State())
 		}
 		if x.Posted != nil && s == p.Accepted.Shard && len(p.Shards()) == 1 && p.Decided != nil && x.Posted.Index > p.Decided.Index+1 {
-			b.breach(Atomic, x.Posted, "payment %s involves only this shard, but is not posted together with its decision", p.ID)
+			b.breach(Atomic, anomaly.PartialPayment, x.Posted,
+				"payment %s involves only this shard, but is not posted together with its decision", p.ID)
 		}
 	}
 	if p.State() != "posted" {
 		return
 	}
 	if p.Decided.Time > p.Accepted.Expires {
-		b.breach(Atomic, p.Decided, "payment %s is posted %s after it expired", p.ID, seconds(p.Decided.Time-p.Accepted.Expires))
+		b.breach(Atomic, anomaly.WrongExpiry, p.Decided, "payment %s is posted %s after it expired",
+			p.ID, seconds(p.Decided.Time-p.Accepted.Expires))
 	}
 	for _, e := range p.Screened {
 		if e.Verdict != "allow" {
-			b.breach(Compliance, p.Decided, "payment %s is posted, although the compliance verdict of region %s in entry %d is %s",
+			b.breach(Compliance, anomaly.UnapprovedPayment, p.Decided,
+				"payment %s is posted, although the compliance verdict of region %s in entry %d is %s",
 				p.ID, e.Region, e.Index, e.Verdict)
 		}
 	}
@@ -419,7 +448,8 @@ func (b *Book) whole(p *Payment) {
 			allowed = allowed || e.Region == region && e.Verdict == "allow"
 		}
 		if !allowed {
-			b.breach(Compliance, p.Decided, "payment %s is posted, but the compliance service of region %s has not allowed it", p.ID, region)
+			b.breach(Compliance, anomaly.UnapprovedPayment, p.Decided,
+				"payment %s is posted, but the compliance service of region %s has not allowed it", p.ID, region)
 		}
 	}
 }
@@ -427,12 +457,12 @@ func (b *Book) whole(p *Payment) {
 // Open returns the unfinished work: undecided payments, parts that are held or not yet posted, and reserved money. These are
 // not violations while the logs are still being written.
 func (b *Book) Open() (open []Breach) {
-	say := func(e *Entry, format string, args ...any) {
-		open = append(open, Breach{Finished, e.Shard, e.Index, fmt.Sprintf(format, args...)})
+	say := func(harm string, e *Entry, format string, args ...any) {
+		open = append(open, Breach{Finished, e.Shard, e.Index, fmt.Sprintf(format, args...), harm})
 	}
 	for _, p := range b.Order {
 		if p.Decided == nil {
-			say(p.Accepted, "payment %s was accepted and never reached a final state", p.ID)
+			say(anomaly.Unfinished, p.Accepted, "payment %s was accepted and never reached a final state", p.ID)
 			continue
 		}
 		for _, s := range p.Shards() {
@@ -444,9 +474,10 @@ func (b *Book) Open() (open []Breach) {
 			case x.Prepared == nil && b.Logs[s].First > 0 && s != p.Accepted.Shard: // its part may have been compacted
 			case p.State() == "posted" && x.Posted == nil:
 				what := fmt.Sprintf("payment %s is decided as posted, but its legs in %s were never posted", p.ID, s)
-				open = append(open, Breach{Atomic, p.Decided.Shard, p.Decided.Index, what})
+				open = append(open, Breach{Atomic, p.Decided.Shard, p.Decided.Index, what, anomaly.PartialPayment})
 			case x.Prepared != nil && !x.ended():
-				say(x.Prepared, "payment %s is %s, but shard %s never released its reservation", p.ID, p.State(), s)
+				say(anomaly.LeakedReservation, x.Prepared, "payment %s is %s, but shard %s never released its reservation",
+					p.ID, p.State(), s)
 			}
 		}
 	}
@@ -459,7 +490,7 @@ func (b *Book) Open() (open []Breach) {
 		list := b.Accounts[name]
 		if last := list[len(list)-1]; last.Pending != 0 && len(open) == 0 {
 			what := fmt.Sprintf("an amount of %d is still reserved on account %s, although no payment is in progress", last.Pending, name)
-			open = append(open, Breach{Finished, Shard(name), last.Index, what})
+			open = append(open, Breach{Finished, Shard(name), last.Index, what, anomaly.LeakedReservation})
 		}
 	}
 	return open

@@ -1,6 +1,10 @@
 package ledger
 
-import "slices"
+import (
+	"slices"
+
+	"faultlab/internal/anomaly"
+)
 
 // A logReplay replays one shard's log. It tracks balances, reservations and the totals of settlement windows.
 type logReplay struct {
@@ -56,7 +60,8 @@ func (f *logReplay) record(e *Entry) {
 	for _, name := range f.touched {
 		v := f.now[name]
 		if v.Posted-v.Pending < 0 && !Own(name) {
-			f.breach(Overdraft, e, "account %s is overdrawn: it holds %d, and %d are reserved", name, v.Posted, v.Pending)
+			f.breach(Overdraft, anomaly.Overdraft, e, "account %s is overdrawn: it holds %d, and %d are reserved",
+				name, v.Posted, v.Pending)
 		}
 		f.Accounts[name] = append(f.Accounts[name], Version{e.Index, v.Posted, v.Pending})
 	}
@@ -106,7 +111,7 @@ func (f *logReplay) prepared(e *Entry, p *Payment) {
 	}
 	x := p.part(f.log.Shard)
 	if x.Prepared != nil || x.ended() {
-		f.breach(Atomic, e, "payment %s is prepared a second time in this shard", p.ID)
+		f.breach(Atomic, anomaly.AppliedTwice, e, "payment %s is prepared a second time in this shard", p.ID)
 	}
 	x.Prepared = e
 	f.legs(p, e)
@@ -119,7 +124,8 @@ func (f *logReplay) released(e *Entry, p *Payment) {
 	}
 	x := p.part(f.log.Shard)
 	if x.Prepared == nil && f.log.First == 0 || x.ended() {
-		f.breach(Atomic, e, "payment %s is released, but this shard held no reservation for it", p.ID)
+		f.breach(Atomic, anomaly.PartialPayment, e, "payment %s is released, but this shard held no reservation for it",
+			p.ID)
 	}
 	x.Released = e
 }
@@ -135,7 +141,8 @@ func (f *logReplay) posted(e *Entry, p *Payment) {
 	}
 	x := p.part(f.log.Shard)
 	if x.ended() {
-		f.breach(Atomic, e, "payment %s is posted after it was posted or released in this shard", p.ID)
+		f.breach(Atomic, anomaly.AppliedTwice, e, "payment %s is posted after it was posted or released in this shard",
+			p.ID)
 	}
 	x.Posted = e
 	f.legs(p, e)
@@ -149,7 +156,8 @@ func (f *logReplay) decided(e *Entry, p *Payment) {
 		return
 	}
 	if v, needed := f.account(name), -p.Legs(f.log.Shard)[name]; v.Posted-v.Pending >= needed {
-		f.breach(Overdraft, e, "payment %s of %d is %s for insufficient funds, but account %s holds %d, and only %d are reserved",
+		f.breach(Overdraft, anomaly.FalseRejection, e,
+			"payment %s of %d is %s for insufficient funds, but account %s holds %d, and only %d are reserved",
 			p.ID, needed, e.State, name, v.Posted, v.Pending)
 	}
 }
@@ -157,7 +165,8 @@ func (f *logReplay) decided(e *Entry, p *Payment) {
 func (f *logReplay) windowClosed(e *Entry) {
 	last := f.closed[f.log.Shard]
 	if e.Region != Region(f.log.Shard) || last > 0 && e.Size != last+1 {
-		f.breach(Window, e, "window %d of region %s is closed out of order, after window %d of region %s",
+		f.breach(Window, anomaly.WrongWindow, e,
+			"window %d of region %s is closed out of order, after window %d of region %s",
 			e.Size, e.Region, last, Region(f.log.Shard))
 	}
 	if whole := f.log.First == 0 || last > 0; whole && !f.amountsUnknown[e.Size] {
@@ -171,7 +180,8 @@ func (f *logReplay) windowClosed(e *Entry) {
 func (f *logReplay) windowSettled(e *Entry) {
 	at := Place{e.Region, e.Size}
 	if first := f.Settled[at]; first != nil {
-		f.breach(Window, e, "window %d of region %s is settled a second time, after entry %d", e.Size, e.Region, first.Index)
+		f.breach(Window, anomaly.AppliedTwice, e, "window %d of region %s is settled a second time, after entry %d",
+			e.Size, e.Region, first.Index)
 	}
 	f.Settled[at] = e
 }

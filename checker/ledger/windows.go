@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"faultlab/internal/anomaly"
 )
 
 type net map[string]*Net // by currency
@@ -18,18 +20,20 @@ func (b *Book) addToWindow(p *Payment, e *Entry, nets map[uint64]net) {
 	counts := e.Shard == from || len(regions) == 2 && e.Shard == to
 	switch {
 	case !counts && len(e.Windows) > 0:
-		b.breach(Window, e, "payment %s is counted a second time, in window %d of region %s",
+		b.breach(Window, anomaly.AppliedTwice, e, "payment %s is counted a second time, in window %d of region %s",
 			p.ID, e.Windows[0].Window, e.Windows[0].Region)
 		return
 	case !counts:
 		return
 	case len(e.Windows) != 1 || e.Windows[0].Region != here:
-		b.breach(Window, e, "payment %s is not assigned to exactly one settlement window of region %s", p.ID, here)
+		b.breach(Window, anomaly.WrongWindow, e,
+			"payment %s is not assigned to exactly one settlement window of region %s", p.ID, here)
 		return
 	}
 	w := e.Windows[0].Window
 	if w <= b.closed[e.Shard] {
-		b.breach(Window, e, "payment %s is posted into window %d of region %s, which is closed", p.ID, w, here)
+		b.breach(Window, anomaly.WrongWindow, e, "payment %s is posted into window %d of region %s, which is closed",
+			p.ID, w, here)
 	}
 	n := nets[w]
 	if n == nil {
@@ -80,7 +84,8 @@ func (b *Book) checkWindowTotals(e *Entry, n net) {
 			want = *n[c]
 		}
 		if told[c] != want && (told[c] != Net{} || want != (Net{Currency: c})) {
-			b.breach(Window, e, "window %d of region %s is reported with %s in %s, but payments totalling %s were posted",
+			b.breach(Window, anomaly.WrongTotal, e,
+				"window %d of region %s is reported with %s in %s, but payments totalling %s were posted",
 				e.Size, e.Region, told[c].totals(), c, want.totals())
 			return
 		}
@@ -104,7 +109,8 @@ func (b *Book) windows() {
 	for _, at := range places {
 		e := b.Settled[at]
 		if e.Shard != at.Region+"1" || e.Region != at.Region {
-			b.breach(Window, e, "window %d of region %s is settled outside the first shard of that region", at.Window, at.Region)
+			b.breach(Window, anomaly.WrongWindow, e,
+				"window %d of region %s is settled outside the first shard of that region", at.Window, at.Region)
 		}
 		sum := net{}
 		for _, c := range b.parted[at] {
@@ -118,7 +124,8 @@ func (b *Book) windows() {
 		}
 		if len(b.parted[at]) < perRegion[at.Region] {
 			if !b.partial(at.Region) {
-				b.breach(Window, e, "window %d of region %s is settled, but only %d of its %d shards closed it",
+				b.breach(Window, anomaly.WrongWindow, e,
+					"window %d of region %s is settled, but only %d of its %d shards closed it",
 					at.Window, at.Region, len(b.parted[at]), perRegion[at.Region])
 			}
 			continue
@@ -140,7 +147,8 @@ func (b *Book) moved(e *Entry) {
 	}
 	for _, account := range sorted(left) {
 		if left[account] != 0 {
-			b.breach(Window, e, "the settlement of window %d of region %s differs from its net sum by %d on account %s",
+			b.breach(Window, anomaly.WrongTotal, e,
+				"the settlement of window %d of region %s differs from its net sum by %d on account %s",
 				e.Size, e.Region, left[account], account)
 			return
 		}

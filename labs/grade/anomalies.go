@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker"
+	"faultlab/internal/anomaly"
 )
 
 // This file describes the anomalies that checkers name (see history.Result.Anomaly) to students. The descriptions have no
@@ -78,7 +79,7 @@ var orderWords = map[string]string{
 func inWords(anomalies string) string {
 	var all []string
 	for name := range strings.SplitSeq(anomalies, ",") {
-		words := anomalyWords[name]
+		words := cmp.Or(anomalyWords[name], anomaly.Words(name))
 		for suffix, order := range orderWords {
 			if cycle, cut := strings.CutSuffix(name, suffix); cut && anomalyWords[cycle] != "" {
 				words = anomalyWords[cycle] + order

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -36,18 +37,22 @@ func (j *judge) ordered(h *history.History) history.Result {
 		switch {
 		case fence && overdue:
 			found = found.Or(history.Refuted([]int{i}, "%s was not granted, although no fault was active", describe(op)).
+				As(anomaly.Unfinished).
 				Late(op.Call, op.Return, (op.Return-op.Call)/2))
 			continue
 		case ok && fence != fenced:
-			return history.Refuted([]int{i}, "node %s answered %s with a reply of the wrong type", op.Node, describe(op))
+			return history.Refuted([]int{i}, "node %s answered %s with a reply of the wrong type", op.Node, describe(op)).
+				As(anomaly.WrongReply)
 		case !byOperator(op), impossible(op.In) && !ok:
 			continue
 		case impossible(op.In):
 			return history.Refuted([]int{i}, "%s should have been rejected for an unknown group, an impossible step or an "+
-				"outdated or reused sequence number, but node %s acknowledged it", describe(op), op.Node)
+				"outdated or reused sequence number, but node %s acknowledged it", describe(op), op.Node).
+				As(anomaly.InvalidAccepted)
 		}
 		if no, refused := op.Out.(replicated.Refused); refused && !j.mayRefuse(h, op) {
-			return history.Refuted([]int{i}, "%s is valid, but node %s refused it: %s", describe(op), op.Node, no.Why)
+			return history.Refuted([]int{i}, "%s is valid, but node %s refused it: %s", describe(op), op.Node, no.Why).
+				As(anomaly.FalseRejection)
 		}
 		name := fmt.Sprintf("%T %+v", op.In, op.In)
 		if pending[name] == nil {
@@ -59,13 +64,15 @@ func (j *judge) ordered(h *history.History) history.Result {
 			delete(pending, name)
 			done.Add(h, op.Call)
 			if why := j.contradiction(h, op); why != "" {
-				return history.Refuted([]int{i}, "%s was acknowledged, but %s", describe(op), why)
+				return history.Refuted([]int{i}, "%s was acknowledged, but %s", describe(op), why).As(anomaly.NoEffect)
 			}
 		case strings.HasPrefix(no.Why, raftlog.ErrorPrefix):
-			return history.Refuted([]int{i}, "%s failed with the error %q, although no fault was active", describe(op), no.Why)
+			return history.Refuted([]int{i}, "%s failed with the error %q, although no fault was active",
+				describe(op), no.Why).
+				As(anomaly.FalseRejection)
 		case op.Return-max(first.Call, recovered) >= j.admin:
 			found = found.Or(history.Refuted([]int{first.Index, i}, "%s was retried for %s and did not complete, although no fault was active",
-				describe(first), judging.Seconds(op.Return-first.Call)).
+				describe(first), judging.Seconds(op.Return-first.Call)).As(anomaly.Unfinished).
 				Late(first.Call, op.Return, op.Return-max(first.Call, recovered)-j.admin))
 		}
 	}
@@ -106,6 +113,7 @@ func (j *judge) slowMoves(h *history.History) (found history.Result) {
 		if adopted := min(o.adopted(t), h.End); adopted > t.at+within {
 			found = found.Or(history.Refuted(nil, "range %s stopped serving for a move at %s and still had no owner %s later, "+
 				"although no fault was active", t.rng, judging.Seconds(t.at), judging.Seconds(within)).
+				As(anomaly.Unfinished).
 				Late(t.at, adopted, adopted-t.at-within))
 		}
 	}
@@ -208,13 +216,13 @@ func resubmitted(h *history.History) history.Result {
 		}
 		if isReuse(op.In) && op.Outcome == history.OK {
 			return history.Refuted([]int{i}, "%s reuses the sequence number of a committed transaction with other steps, "+
-				"but was acknowledged", describe(op))
+				"but was acknowledged", describe(op)).As(anomaly.InvalidAccepted)
 		}
 		for k, seen := range results(op) {
 			if s := steps(op)[k]; s.F == mm.Read && kindOf(s.Key) == memoryKind && seen.Int == staleValue {
 				return history.Refuted(append(stale, i), "%s read the value %d, which was written by a transaction that should "+
 					"have been rejected for its outdated sequence number",
-					describe(op), staleValue)
+					describe(op), staleValue).As(anomaly.InvalidAccepted)
 			}
 		}
 		t, is := op.In.(mm.Txn)
@@ -226,7 +234,8 @@ func resubmitted(h *history.History) history.Result {
 		switch no, _ := op.Out.(mm.TxnAborted); {
 		case op.Outcome == history.Failed:
 			return history.Refuted(attempts[t.Number], "%s was aborted with the reason %q. Only an earlier attempt of the same transaction "+
-				"can have changed that key, so the retry was executed again", describe(op), no.Reason)
+				"can have changed that key, so the retry was executed again", describe(op), no.Reason).
+				As(anomaly.AppliedTwice)
 		case op.Outcome == history.OK && committed[t.Number]:
 			retries++
 		case op.Outcome == history.OK:

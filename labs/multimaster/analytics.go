@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -105,17 +106,18 @@ func pages(op *history.Op, f func(from, to string, rows []mm.Row)) {
 func (j *judge) analytics(h *history.History) history.Result {
 	scans := newScans(h)
 	serial, looks := scans.serializable(margins{past: 10 * time.Second}) // longer than a usual partition, so one attempt suffices
-	r := checker.All{
-		checker.Func(func(*history.History) history.Result { return serial }),
-		checker.Monotonic{AtLeast: 20, View: func(op *history.Op) (checker.Reading, bool) {
-			if !isQuery(op) || judging.Unreceived(op) {
-				return checker.Reading{}, false
-			}
-			client, _, _ := strings.Cut(op.Client, ".")
-			return checker.Reading{Of: "the watermark seen by client " + client, Number: int64(watermark(op.Out))}, true
-		}},
-		checker.Func(bankTotals),
+	sessions := checker.Monotonic{AtLeast: 20, View: func(op *history.Op) (checker.Reading, bool) {
+		if !isQuery(op) || judging.Unreceived(op) {
+			return checker.Reading{}, false
+		}
+		client, _, _ := strings.Cut(op.Client, ".")
+		return checker.Reading{Of: "the watermark seen by client " + client, Number: int64(watermark(op.Out))}, true
+	}}
+	r := judging.First{
 		checker.Func(func(*history.History) history.Result { return scans.sameAtWatermark() }),
+		checker.Func(func(*history.History) history.Result { return serial }),
+		judging.Naming(anomaly.NonmonotonicRead, sessions.Check),
+		checker.Func(bankTotals),
 		checker.Func(func(h *history.History) history.Result { return j.fresh(h, looks) }),
 		checker.Func(framed),
 	}.Check(h)
@@ -147,8 +149,10 @@ func bankTotals(h *history.History) history.Result {
 		}
 		totals++
 		if want := deposit * int64(len(q.Spans)); a.Sum != want || a.Count < 1 || a.Count > len(q.Spans) {
-			return history.Refuted([]int{i}, "node %s answered %s with a total of %d in %s, but the bank with account %s should hold %d in %s",
+			r := history.Refuted([]int{i},
+				"node %s answered %s with a total of %d in %s, but the bank with account %s should hold %d in %s",
 				op.Node, describe(op), a.Sum, judging.Count(a.Count, "account"), q.Spans[0].From, want, judging.Count(len(q.Spans), "account"))
+			return judging.Against(h, r, transferOf(h, op, a.Sum-want, q.Spans)).As(anomaly.WrongTotal)
 		}
 	}
 	r := history.Passed("analytics queries returned %s, all correct", judging.Count(totals, "bank total"))
@@ -192,6 +196,7 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) (result history.Res
 						"node %s answered %s without the value %d of key %s, which was acknowledged at %s. "+
 							"No fault was active, so the replica may lag by at most %s",
 						op.Node, describe(op), w.value, l.Key, judging.Seconds(w.op.Return), judging.Seconds(j.stale)).
+						As(anomaly.StaleRead).
 						Late(w.op.Return, op.Call, op.Call-w.op.Return-j.stale))
 					break
 				}
@@ -254,7 +259,9 @@ func framed(h *history.History) history.Result {
 			continue
 		}
 		wrong := func(format string, args ...any) history.Result {
-			return history.Refuted([]int{i}, "node %s answered %s with %s", op.Node, describe(op), fmt.Sprintf(format, args...))
+			return history.Refuted([]int{i}, "node %s answered %s with %s",
+				op.Node, describe(op), fmt.Sprintf(format, args...)).
+				As(anomaly.WrongReply)
 		}
 		if len(out.Pages) != len(scan.Spans) {
 			return wrong("%s for %s", judging.Count(len(out.Pages), "page"), judging.Count(len(scan.Spans), "span"))

@@ -1,10 +1,12 @@
 package multimaster
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	mm "faultlab/nodes/multimaster"
 )
 
@@ -64,5 +66,21 @@ func TestAggregateMustShowFullBankTotal(t *testing.T) {
 		if r := judged(t, "O11", h); r.Verdict == history.Fail != c.fails {
 			t.Errorf("%+v: %v: %s", c, r.Verdict, r.Reason)
 		}
+	}
+}
+
+func TestWrongTotalCitesTheTransferOfTheMissingAmount(t *testing.T) {
+	bank := []string{"A1/a1", "A2/a1"}
+	transfer := func(at time.Duration, amount int64) history.Op {
+		return did(at, 1, program("c1",
+			1, mm.Op{F: mm.Transfer, Key: bank[0], To: bank[1], Value: amount}), seen(mm.Result{}))
+	}
+	query := did(2*second, 1, mm.Aggregate{Spans: spansOf(bank)}, mm.Aggregated{Count: 2, Sum: 2*deposit - 7})
+	h := &history.History{Ops: []history.Op{transfer(0, 7), transfer(second, 9), query}}
+	for i := range h.Ops {
+		h.Ops[i].Index = i
+	}
+	if r := bankTotals(h); r.Anomaly != anomaly.WrongTotal || !slices.Equal(r.Ops, []int{0, 2}) {
+		t.Errorf("%q, operations %v: %s", r.Anomaly, r.Ops, r.Reason)
 	}
 }

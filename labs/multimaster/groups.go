@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -61,7 +62,7 @@ func (j *judge) keepUp(h *history.History) (result history.Result) {
 	defer tally.AddTo(&result)
 	partBytes := replicated.TransferBytes.Int(j.topology)
 	if r := judging.UncompactedLog(h, j.snapshotEntries, partBytes, &tally); r.Verdict == history.Fail {
-		return r
+		return judging.Named(anomaly.UncompactedLog, r)
 	}
 	type place struct {
 		group string
@@ -83,14 +84,16 @@ func (j *judge) keepUp(h *history.History) (result history.Result) {
 		case raftlog.Leads:
 			if e.At > h.Healed+judging.Recovery && !deposed(h, b.Group, e.At) {
 				return history.Refuted(nil, "node %s became the leader of group %s at %s without a fault or an admin request",
-					e.Node, b.Group, judging.Seconds(e.At))
+					e.Node, b.Group, judging.Seconds(e.At)).As(anomaly.NeedlessElection)
 			}
 		case raftlog.Seats:
 			steady[b.Group] = e.At + time.Second
 		case mm.Digest:
 			if since, long := over.Exceeds(e, b.Group, b.Kept, judging.LogLimit(j.snapshotEntries, b.Index)); long {
 				return history.Refuted(nil, "node %s did not compact the log of group %s from %s to %s. It kept %d of %d entries; the limit is %d",
-					e.Node, b.Group, judging.Seconds(since), judging.Seconds(e.At), b.Kept, b.Index, judging.LogLimit(j.snapshotEntries, b.Index))
+					e.Node, b.Group, judging.Seconds(since), judging.Seconds(e.At), b.Kept, b.Index,
+					judging.LogLimit(j.snapshotEntries, b.Index)).
+					As(anomaly.UncompactedLog)
 			}
 			p := place{b.Group, b.Index}
 			r := reports[p]
@@ -126,7 +129,8 @@ func (j *judge) keepUp(h *history.History) (result history.Result) {
 		for _, id := range j.voters(p.group) {
 			if !slices.Contains(r.nodes, string(id)) {
 				return history.Refuted(nil, "node %s applied entry %d of group %s at %s, but node %s had not applied it %s later",
-					r.nodes[0], p.index, p.group, judging.Seconds(r.at), id, judging.Seconds(within))
+					r.nodes[0], p.index, p.group, judging.Seconds(r.at), id, judging.Seconds(within)).
+					As(anomaly.ReplicaLag)
 			}
 		}
 	}

@@ -58,7 +58,7 @@ func (j *judge) safety() []labs.Guarantee {
 	totals := checker.Bank{View: bankView(j.banks), Totals: j.totals(), Partial: true, Moves: transfers}
 	banks := totals
 	banks.Limit = func(string) int64 { return 0 }
-	invariants := checker.All{banks, checker.Invariant[ward]{View: wardView, Holds: ward.covered}}
+	invariants := judging.First{explainedBank(banks), checker.Func(onCall)}
 	return []labs.Guarantee{
 		{
 			ID: "O1", Name: "linearizable-partition", Class: labs.ClassSafety, Basic: true,
@@ -69,11 +69,11 @@ func (j *judge) safety() []labs.Guarantee {
 		}, {
 			ID: "O2", Name: "strict-serializable", Class: labs.ClassSafety, Basic: true,
 			Statement: "Committed transactions have a serial order that respects real time.",
-			Checker:   alsoRefutedBy(checker.All{checker.Isolation{Of: j.lists}, checker.Func(balances)}, invariants),
+			Checker:   alsoRefutedBy(judging.First{checker.Isolation{Of: j.lists}, checker.Func(balances)}, invariants),
 		}, {
 			ID: "O3", Name: "atomic-across-shards", Class: labs.ClassSafety,
 			Statement: "Every reader sees either all writes of a transaction or none of them.",
-			Checker:   alsoRefutedBy(checker.Atomic{Of: j.lists}, totals),
+			Checker:   alsoRefutedBy(checker.Atomic{Of: j.lists}, explainedBank(totals)),
 		}, {
 			ID: "O5", Name: "durable-ack", Class: labs.ClassSafety,
 			Statement: "An acknowledged write survives crashes and power loss on all nodes, and disk loss or " +
@@ -88,7 +88,7 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "O7", Name: "exactly-once-submit", Class: labs.ClassSafety,
 			Statement: "A transaction is applied at most once, however often it is retried and whichever nodes receive it. " +
 				"A transaction that reuses its number for other steps is not acknowledged.",
-			Checker: checker.All{checker.Duplicates{Of: j.lists}, checker.Func(resubmitted)},
+			Checker: judging.First{checker.Duplicates{Of: j.lists}, checker.Func(resubmitted)},
 		}, {
 			// Clients cannot tell which keys a fence covers, because a range may split by itself. The protocol also lets a
 			// node omit the epoch from its results.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -104,7 +105,7 @@ func (j *judge) hotRangeSplit(h *history.History) (result history.Result) {
 	if first < 0 {
 		if long := hottest(calls, j.hotRate); long > j.splitWithin {
 			return history.Refuted(nil, "range %s got over %d requests per second for %s, but it was not split",
-				before.rng, j.hotRate, judging.Seconds(long)).
+				before.rng, j.hotRate, judging.Seconds(long)).As(anomaly.Unfinished).
 				Late(calls[0], calls[len(calls)-1], long/j.splitWithin*coolingStall)
 		}
 		return history.Skipped("range %s got too few requests to trigger an automatic split", before.rng)
@@ -113,12 +114,14 @@ func (j *judge) hotRangeSplit(h *history.History) (result history.Result) {
 	switch moved := o.at(upper.from, upper.at+j.spreadWithin); {
 	case upper.at < began+j.splitAfter:
 		return history.Refuted(nil, "range %s was split automatically after at most %s of high load; the minimum is %s",
-			before.rng, judging.Seconds(upper.at-began), judging.Seconds(j.splitAfter))
+			before.rng, judging.Seconds(upper.at-began), judging.Seconds(j.splitAfter)).As(anomaly.NeedlessResharding)
 	case upper.from != middle:
-		return history.Refuted(nil, "hot range %s was split at key %s, but the median of its load is at key %s", before.rng, upper.from, middle)
+		return history.Refuted(nil, "hot range %s was split at key %s, but the median of its load is at key %s",
+			before.rng, upper.from, middle).
+			As(anomaly.Imbalance)
 	case upper.at+j.spreadWithin <= h.End && (moved == nil || moved.Name == before.group || moved.Region != j.layout.Group(before.group).Region):
 		return history.Refuted(nil, "range %s was split off a hot range at %s, but no other group of its region owned it %s later",
-			upper.rng, judging.Seconds(upper.at), judging.Seconds(j.spreadWithin)).
+			upper.rng, judging.Seconds(upper.at), judging.Seconds(j.spreadWithin)).As(anomaly.Unfinished).
 			Late(upper.at, upper.at+j.spreadWithin, j.spreadWithin/2)
 	}
 	return history.Passed("overloaded range %s was split after %s, and its upper half moved to another Raft group",

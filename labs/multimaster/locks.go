@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -31,7 +32,7 @@ func (j *judge) locks(h *history.History) (result history.Result) {
 	defer tally.AddTo(&result)
 	homes := j.homes(h)
 	if homes.odd != "" {
-		return history.Refuted(nil, "%s", homes.odd)
+		return history.Refuted(nil, "%s", homes.odd).As(anomaly.WrongEvent)
 	}
 	groups := map[string]checker.Group{}
 	var statuses []string

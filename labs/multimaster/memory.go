@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/multimaster"
 	"faultlab/nodes/replicated"
@@ -14,6 +15,7 @@ import (
 type flipping struct {
 	node, group string
 	key         string
+	request     *history.Op
 	at          time.Duration // when it was requested
 	found       time.Duration // when it was detected; 0 if never
 	repaired    bool
@@ -25,7 +27,9 @@ func (j *judge) flippings(h *history.History) (list []flipping) { return flippin
 func flippings(h *history.History, find func(string) *mm.Range) (list []flipping) {
 	for i := range h.Ops {
 		if in, is := h.Ops[i].In.(mm.Flip); is && h.Ops[i].Node != "" && h.Ops[i].Outcome != history.Failed {
-			list = append(list, flipping{node: h.Ops[i].Node, group: find(in.Key).Group, key: in.Key, at: h.Ops[i].Call})
+			list = append(list, flipping{
+				node: h.Ops[i].Node, group: find(in.Key).Group, key: in.Key, request: &h.Ops[i], at: h.Ops[i].Call,
+			})
 		}
 	}
 	if list == nil {
@@ -87,8 +91,10 @@ func (j *judge) memory(h *history.History) history.Result {
 				case s.F == mm.Append && written == 0:
 					written = op.Return
 				case s.F == mm.Read && f.found > 0 && op.Call > f.found && seen.Int != kept:
-					return history.Refuted([]int{i}, "%s read the value %d instead of %d, although the bit flip on node %s was detected at %s",
+					r := history.Refuted([]int{i},
+						"%s read the value %d instead of %d, although the bit flip on node %s was detected at %s",
 						describe(op), seen.Int, kept, f.node, judging.Seconds(f.found))
+					return judging.Against(h, r, f.request).As(anomaly.WrongRecord)
 				}
 			}
 		}
@@ -106,15 +112,18 @@ func (j *judge) memory(h *history.History) history.Result {
 		}
 		switch {
 		case f.found == 0 && to-from >= foundWithin:
-			return history.Refuted(nil, "the bit flip on node %s at %s was still undetected after %d log entries of group %s",
+			r := history.Refuted(nil, "the bit flip on node %s at %s was still undetected after %d log entries of group %s",
 				f.node, judging.Seconds(f.at), to-from, f.group)
+			return judging.Against(h, r, f.request).As(anomaly.UndetectedDamage)
 		case f.found == 0:
 			return history.Skipped("only %d log entries of group %s followed the bit flip on node %s; detecting it may "+
 				"take %d",
 				to-from, f.group, f.node, foundWithin)
 		case !f.repaired && to-from >= foundWithin:
-			return history.Refuted(nil, "the bit flip on node %s was detected at %s, but the replica of group %s was not repaired within %d log entries",
+			r := history.Refuted(nil,
+				"the bit flip on node %s was detected at %s, but the replica of group %s was not repaired within %d log entries",
 				f.node, judging.Seconds(f.found), f.group, to-from)
+			return judging.Against(h, r, f.request).As(anomaly.UnrepairedDamage)
 		}
 	}
 	return history.Passed("the bit flip injected into the memory of %s was detected after %s",

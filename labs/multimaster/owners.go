@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/multimaster"
 )
@@ -236,7 +237,7 @@ func served(op *history.Op) iter.Seq2[string, uint64] {
 func (j *judge) fences(h *history.History) history.Result {
 	o := j.homes(h)
 	if o.odd != "" {
-		return history.Refuted(nil, "%s", o.odd)
+		return history.Refuted(nil, "%s", o.odd).As(anomaly.WrongEvent)
 	}
 	granted := 0
 	var epochs []checker.Epoch
@@ -258,7 +259,7 @@ func (j *judge) fences(h *history.History) history.Result {
 	}}.Check(h)
 	if earlier, fence := idleFence(h); fence != nil && r.Verdict != history.Fail {
 		return history.Refuted([]int{earlier.Index, fence.Index}, "%s did not raise the epoch: %s had already returned epoch %d",
-			describe(fence), describe(earlier), fence.Out.(mm.Fenced).Epoch)
+			describe(fence), describe(earlier), fence.Out.(mm.Fenced).Epoch).As(anomaly.NoEffect)
 	}
 	return judging.Enough(r, granted, 3, "fences were granted")
 }
@@ -284,7 +285,9 @@ func (j *judge) moves(h *history.History) history.Result {
 	handed := 0
 	for _, t := range j.homes(h).list {
 		if t.different != "" {
-			return history.Refuted(nil, "groups %s and %s both owned range %s in epoch %d", t.group, t.different, t.rng, t.epoch)
+			return history.Refuted(nil, "groups %s and %s both owned range %s in epoch %d",
+				t.group, t.different, t.rng, t.epoch).
+				As(anomaly.ConflictingOwners)
 		}
 		if t.group != "" && (j.layout.Range(t.rng) == nil || j.layout.Range(t.rng).Group != t.group) {
 			handed++

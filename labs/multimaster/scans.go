@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/multimaster"
 )
@@ -257,8 +258,10 @@ func (s *scans) sameAtWatermark() history.Result {
 			case !known:
 				sights[at] = sight{list, i}
 			case !slices.Equal(before.list, list):
-				return history.Refuted([]int{before.op, op.Index}, "%s read key %s as %v, but %s read it as %v at the same watermark, %d",
-					describe(&s.h.Ops[before.op]), s.keys[at], before.list, describe(op), list, mark)
+				r := history.Refuted([]int{before.op, op.Index},
+					"%s and %s read key %s at the same watermark, %d, but differ: %s",
+					describe(&s.h.Ops[before.op]), describe(op), s.keys[at], mark, judging.Difference(before.list, list))
+				return judging.Against(s.h, r, s.unsharedAppend(s.keys[at], before.list, list)).As(anomaly.InconsistentSnapshot)
 			default:
 				twice++
 			}
@@ -271,4 +274,17 @@ func (s *scans) sameAtWatermark() history.Result {
 	}
 	return history.Passed("%s of a list at the same snapshot returned the same values",
 		judging.Count(twice, "repeated read"))
+}
+
+// unsharedAppend returns the first transaction that appended a value to a key which only one of two reads has, or nil.
+func (s *scans) unsharedAppend(key string, first, second []int64) *history.Op {
+	unshared := func(o txn.Op) bool {
+		return o.Kind == txn.Append && o.Key == key && slices.Contains(first, o.Value) != slices.Contains(second, o.Value)
+	}
+	for _, t := range s.writers {
+		if slices.ContainsFunc(t.Ops, unshared) {
+			return &s.h.Ops[t.Index]
+		}
+	}
+	return nil
 }

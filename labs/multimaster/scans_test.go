@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
+	"faultlab/internal/anomaly"
 	mm "faultlab/nodes/multimaster"
 )
 
@@ -45,6 +46,14 @@ func TestLongForkAcrossTheWholeRunIsFound(t *testing.T) {
 	s := scansOf(early, scanOf(second, 1, early), late, scanOf(time.Hour+second, 2, late))
 	if r, _ := s.serializable(margins{}); r.Verdict != history.Fail || len(r.Ops) != 4 {
 		t.Errorf("%v, operations %v: %s", r.Verdict, r.Ops, r.Reason)
+	}
+}
+
+func TestDifferingSnapshotsCiteTheAppendThatOneLacks(t *testing.T) {
+	a, b := appendTo(0, 1, 7), appendTo(second, 1, 9)
+	r := scansOf(a, b, scanOf(2*second, 1, a, b), scanOf(3*second, 1, a)).sameAtWatermark()
+	if r.Anomaly != anomaly.InconsistentSnapshot || !slices.Equal(r.Ops, []int{1, 2, 3}) {
+		t.Errorf("%q, operations %v: %s", r.Anomaly, r.Ops, r.Reason)
 	}
 }
 

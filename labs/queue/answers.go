@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/wire"
@@ -20,7 +21,11 @@ func (j *judge) fits(h *history.History) history.Result {
 			continue
 		}
 		if why := misfit(op); why != "" {
-			return refute(h, []int{i}, "%s", why)
+			r := refute(h, []int{i}, "%s", why)
+			if op.Outcome == history.OK && isInvalid(op.In) {
+				r = r.As(anomaly.InvalidAccepted)
+			}
+			return r
 		}
 		answers++
 		in, _ := op.In.(q.Effects)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -183,7 +184,7 @@ func (j *judge) wasHot(h *history.History, s q.Shard, at time.Duration) history.
 	}
 	if _, n := j.hashed(h, s, at-span, at); n < atRate(j.SplitRate, j.SplitAfter/2) {
 		return refute(h, nil, "shard %s was split automatically at %s, but its keys got only %s in the %s before",
-			s, at, judging.Count(n, "record"), span).Late(at-span, at, j.LoadWindow/2)
+			s, at, judging.Count(n, "record"), span).As(anomaly.NeedlessResharding).Late(at-span, at, j.LoadWindow/2)
 	}
 	return history.Passed("the shard's load was high enough for a split")
 }
@@ -198,7 +199,7 @@ func (j *judge) wasCold(h *history.History, s q.Shard, at time.Duration) history
 	}
 	if n, _ := j.hashed(h, s, from, to); n > atRate(j.MergeRate, j.MergeAfter) {
 		return refute(h, nil, "shard %s was merged automatically at %s, but its keys got %d records from %s to %s",
-			s, at, n, from, to).Late(from, at, j.ShardRetry)
+			s, at, n, from, to).As(anomaly.NeedlessResharding).Late(from, at, j.ShardRetry)
 	}
 	return history.Passed("the shard's load was low enough for a merge")
 }
@@ -251,7 +252,7 @@ func (j *judge) apart(h *history.History, tally *exempt.Tally) (late history.Res
 			if j.cold(h, a, from, op.Call) && j.cold(h, b, rightFrom, op.Call) {
 				late = late.Or(refute(h, nil, "shards %s and %s were split from one shard and both had low load from %s to %s, but were "+
 					"not merged",
-					a, b, from, op.Call).Late(rightFrom, op.Call, time.Second))
+					a, b, from, op.Call).As(anomaly.Unfinished).Late(rightFrom, op.Call, time.Second))
 			}
 		}
 	}

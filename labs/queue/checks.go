@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -43,7 +44,7 @@ func (j *judge) replyChecks() []labs.Guarantee {
 			Statement: "The offsets of a shard are 1, 2, 3 and so on. A poll or read returns the records that follow the " +
 				"requested offset, in order and without a gap.",
 			Checker: checker.All{
-				checker.Func(j.dense),
+				judging.Naming(anomaly.WrongReply, j.dense),
 				j.without("", "polls returned %s without skipping or repeating any", "polled in sequence",
 					checker.PollBackIn, checker.PollSkipIn),
 			},
@@ -58,7 +59,7 @@ func (j *judge) replyChecks() []labs.Guarantee {
 			Statement: "Every reply has the type that its request expects, and covers the requested keyspace, shard and " +
 				"offsets. An invalid request never succeeds, and neither does a send that reuses a sequence number " +
 				"for another value.",
-			Checker: checker.Func(j.fits),
+			Checker: judging.Naming(anomaly.WrongReply, j.fits),
 		}, {
 			ID: "Q23", Name: "shared-evenly", Since: 2, Inside: true,
 			Statement: statement("In each generation of a consumer group, each shard is assigned to one consumer. The "+
@@ -113,8 +114,8 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 				"gets done, the region serves the keyspace, and no acknowledged record was left out unless lossy " +
 				"is set. The failovers, serving regions, mirrors and left-out offsets that replies name are real.",
 			Checker: checker.All{
-				checker.Func(j.planned), checker.Func(j.promotionsDone), checker.Func(j.generationsAreTrue),
-				checker.Func(j.tailsAreTrue),
+				judging.Naming(anomaly.LossyFailover, j.planned), judging.Naming(anomaly.LossyFailover, j.promotionsDone),
+				judging.Naming(anomaly.WrongReply, j.generationsAreTrue), judging.Naming(anomaly.WrongReply, j.tailsAreTrue),
 			},
 		}, {
 			ID: "Q35", Name: "sends-stay-whole", Since: 4,
@@ -148,13 +149,18 @@ func (j *judge) shardChecks() []labs.Guarantee {
 				"both limits, and their jumps do not. Time under other faults does not count towards the second.",
 				j.keptLeast(), j.droppedAfter(), j.Retention+j.clockLag(), j.clockLag()),
 			Assumptions: exempt.Assuming(settledShard, agedWithoutFaults, commitsKept),
-			Checker:     checker.All{checker.Func(j.kept), checker.Func(j.droppedEarly)},
+			Checker: checker.All{
+				judging.Naming(anomaly.KeptTooLong, j.kept), judging.Naming(anomaly.DroppedEarly, j.droppedEarly),
+			},
 		}, {
 			ID: "Q20", Name: "done-in-calm", Class: labs.ClassLiveness, Since: 1, Inside: true,
 			Statement: statement("After the last fault, an admin operation completes within %s. So does each step "+
 				"of the removal of a lost region. An acknowledged request to merge shards, or to resend records after "+
 				"a failover, has taken effect.", j.doneWithin()),
-			Checker: checker.All{checker.Func(j.done), checker.Func(j.united), checker.Func(j.resent)},
+			Checker: checker.All{
+				judging.Naming(anomaly.Unfinished, j.done),
+				judging.Naming(anomaly.NoEffect, j.united), judging.Naming(anomaly.NoEffect, j.resent),
+			},
 		}, {
 			ID: "Q21", Name: "split-with-cause", Class: labs.ClassBudget, Since: 1, Inside: true,
 			Statement: statement("Shards are split automatically only under high load, and merged automatically only "+
@@ -183,8 +189,8 @@ func (j *judge) shardChecks() []labs.Guarantee {
 				"shards. No new shard is served before the old shards have ended. Replies give the true end, seal, " +
 				"parents and Raft group of a shard. They overstate neither a committed offset nor a record's age.",
 			Checker: checker.All{
-				checker.Func(j.sealsAgree), checker.Func(j.endsAreTrue), checker.Func(j.lineageIsTrue),
-				checker.Func(listsAreComplete),
+				judging.Naming(anomaly.DivergentReplicas, j.sealsAgree), judging.Naming(anomaly.WrongReply, j.endsAreTrue),
+				judging.Naming(anomaly.WrongReply, j.lineageIsTrue), judging.Naming(anomaly.WrongReply, listsAreComplete),
 			},
 		},
 	}
@@ -216,7 +222,7 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 				j.prompt("polls, commits and deliveries", 990, 50, j.polling),
 				j.prompt("joins", 960, 20, joining),
 				judging.Supplementary(checker.Func(j.traffic)),
-				judging.Supplementary(checker.Func(j.seldomRefused)),
+				judging.Supplementary(judging.Naming(anomaly.FalseRejection, j.seldomRefused)),
 				judging.Supplementary(checker.Func(j.young)),
 			},
 		}, {
@@ -232,7 +238,9 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 				"each request type is at most three round trips plus %s.",
 				j.aloneAfter, judging.Recovery, usually),
 			Assumptions: exempt.Assuming(noPromotion, knownOutcome, oneHandOver),
-			Checker:     checker.All{checker.Func(j.eachKind), checker.Func(j.heard)},
+			Checker: checker.All{
+				judging.Naming(anomaly.HighLatency, j.eachKind), judging.Naming(anomaly.NoReply, j.heard),
+			},
 		}, {
 			ID: "Q28", Name: "changes-hands-at-once", Since: 2, Timed: true, Inside: true,
 			Statement: statement("After recovery, a shard created by a split or merge is served within %s after the "+
@@ -272,7 +280,10 @@ func (j *judge) raftChecks() []labs.Guarantee {
 		ID: "Q22", Name: "same-state", Class: labs.ClassSafety, Since: 2, Inside: true,
 		Statement: statement("Replicas that have applied the same entries have the same state, whether or not they started from a "+
 			"snapshot. After the last fault, every replica takes a requested snapshot within %s.", snapshotWithin),
-		Checker: checker.All{checker.Digests{View: states, AtLeast: 10}, checker.Func(j.snapshots)},
+		Checker: checker.All{
+			judging.Naming(anomaly.DivergentReplicas, checker.Digests{View: states, AtLeast: 10}.Check),
+			judging.Naming(anomaly.NoEffect, j.snapshots),
+		},
 	}, labs.Guarantee{
 		ID: "Q30", Name: "one-leader-a-term", Class: labs.ClassSafety, Since: 3, Inside: true,
 		Statement: "Each Raft term has at most one leader, and the terms in which a node leads a group only increase.",

@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
@@ -72,9 +73,11 @@ func (j *judge) cursors(h *history.History) history.Result {
 		case c.asked:
 			asked[p] = max(asked[p], c.Seq)
 		case c.Seq > asked[p]:
-			return refute(h, []int{c.op},
+			group := strings.TrimPrefix(c.group, homeOf(c.Shard)+" ")
+			r := refute(h, []int{c.op},
 				"shows committed offset %d for group %s in shard %s, but no consumer had committed beyond offset %d",
-				c.Seq, strings.TrimPrefix(c.group, homeOf(c.Shard)+" "), c.Shard, asked[p])
+				c.Seq, group, c.Shard, asked[p])
+			return judging.Against(h, r, lastCommit(h, group, c.Shard, c.at))
 		case c.Seq > 0:
 			shown++
 		}
@@ -165,7 +168,7 @@ func (j *judge) sealsAgree(h *history.History) history.Result {
 			for _, p := range of {
 				if end := f.seals[p]; e.At < end.at {
 					return refute(h, nil, "node %s served shard %s from %s, but its parent shard %s was sealed only at %s",
-						e.Node, b.Shard, e.At, p, end.at)
+						e.Node, b.Shard, e.At, p, end.at).As(anomaly.OutOfOrder)
 				}
 			}
 		}
@@ -247,9 +250,10 @@ func (j *judge) opened(h *history.History) history.Result {
 		commits = noteCommits(asked, commits, op.Return)
 		for _, p := range parents[in.Shard] {
 			if done := asked[progress{in.Home + " " + in.Group, p.Shard}]; done < p.Seq {
-				return citing(refute(h, []int{i},
+				r := citing(refute(h, []int{i},
 					"gave group %s records of shard %s, but the group had committed only %d of the %d records of its parent shard %s",
 					in.Group, in.Shard, done, p.Seq, p.Shard), f.ackOf(place{p.Shard, done + 1}))
+				return judging.Against(h, r, lastCommit(h, in.Group, p.Shard, op.Return))
 			}
 		}
 		shown++

@@ -6,8 +6,10 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
 
@@ -45,10 +47,10 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "Q1", Name: "durable-ack",
 			Statement: "Every acknowledged record is eventually polled at the offset that its producer was given, " +
 				"unless a failover to another region left the record out of the log.",
-			Checker: checker.All{
+			Checker: judging.First{
 				j.without("", "all %s were polled at their offsets", "polled at their offsets",
 					checker.LostWrite, checker.Unseen),
-				checker.Func(j.complete),
+				judging.Naming(anomaly.TruncatedLog, j.complete),
 			},
 		}, {
 			ID: "Q2", Name: "position-agreement", Basic: true,
@@ -62,8 +64,8 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "Q5", Name: "producer-order-and-dedup",
 			Statement: "A producer's sends are appended once, atomically, and in sequence-number order, however often " +
 				"they are retried before the producer's deduplication state expires.",
-			Checker: checker.All{
-				checker.Func(j.producerOrder),
+			Checker: judging.First{
+				judging.Naming(anomaly.OutOfOrder, j.producerOrder),
 				j.without(unexpired, "none of %s was appended twice", "appended once",
 					checker.DuplicateValue, checker.InconsistentOffsets),
 			},
@@ -72,11 +74,11 @@ func (j *judge) safety() []labs.Guarantee {
 			Statement: "Every record in the log was sent by a client, with that key, before it was polled. A rejected " +
 				"send never appears in the log.",
 			Checker: checker.NonVacuous{
-				Checker: checker.All{
+				Checker: judging.First{
 					j.without(unexpired, "all %s were sent before they were polled", "polled, all sent first",
 						checker.AbortedRead, checker.PhantomRead, checker.FutureRead),
 					checker.Func(j.refusedAreAbsent),
-					checker.Func(j.keysAsSent),
+					judging.Naming(anomaly.WrongRecord, j.keysAsSent),
 				},
 				Needs: []checker.Need{checker.Ops("refused sends", func(op *history.Op) bool {
 					return isSend(op) && op.Outcome == history.Failed
@@ -86,29 +88,40 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "Q7", Name: "at-least-once", IgnoresLateReplies: true,
 			Statement: "Every consumer group receives every acknowledged record before the group's committed offset " +
 				"moves past that record.",
-			Checker: checker.All{received(plainGroup), received(sinkGroup), checker.Func(j.cursors)},
+			Checker: judging.First{
+				received(plainGroup), received(sinkGroup), judging.Naming(anomaly.CursorAhead, j.cursors),
+			},
 		}, {
 			ID: "Q8", Name: "cursor-fencing",
 			Statement: "Between region failovers, a consumer group's committed offset never decreases. A shard " +
 				"rejects polls and commits of generations it knows are outdated. It does not check the consumer's name. " +
 				"If consumers use only their assigned shards, a shard serves one consumer per generation.",
-			Checker: withCursors(checker.All{checker.Func(j.fencing), checker.Monotonic{View: j.forward, AtLeast: 50}}),
+			Checker: withCursors(judging.First{
+				checker.Func(j.fencing),
+				judging.Naming(anomaly.NonmonotonicRead, checker.Monotonic{View: j.forward, AtLeast: 50}.Check),
+			}),
 		}, {
 			ID: "Q9", Name: "split-safety",
 			Statement: "Splitting or merging shards preserves order. The old shards accept no more records. A " +
 				"consumer group reads the new shards only after committing all records of the old ones.",
-			Checker: checker.All{checker.Func(j.opened), checker.Func(j.sealed)},
+			Checker: judging.First{
+				judging.Naming(anomaly.OutOfOrder, j.opened), judging.Naming(anomaly.UnfencedWrite, j.sealed),
+			},
 		}, {
 			ID: "Q11", Name: "mirror-is-a-prefix",
 			Statement: "At all times, each region's mirror of a shard is a prefix of that shard.",
 			// The checksums are further evidence, where nodes emit them.
-			Checker:     checker.All{checker.Func(j.mirrored), checker.Func(j.equalChecksums)},
+			Checker: judging.First{
+				checker.Func(j.mirrored), judging.Naming(anomaly.DivergentReplicas, j.equalChecksums),
+			},
 			Assumptions: exempt.Assuming(intactRecords),
 		}, {
 			ID: "Q14", Name: "reconciliation-conserves",
 			Statement: "After recovery, all regions have the same log. Each acknowledged record is either in that log " +
 				"or reported as left out by a region failover.",
-			Checker: checker.All{checker.Func(j.conserved), checker.Func(j.everywhere), checker.Func(j.alike)},
+			Checker: judging.First{
+				checker.Func(j.conserved), judging.Naming(anomaly.ReplicaLag, j.everywhere), checker.Func(j.alike),
+			},
 		}, {
 			ID: "Q15", Name: "effective-once",
 			Statement: "Each acknowledged record takes effect exactly once at the idempotent sink, however often it is delivered.",

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -41,13 +42,13 @@ func (j *judge) changes(h *history.History) (result history.Result) {
 		case raftlog.Leads:
 			if e.At > h.Healed+judging.Recovery && !asked[b.Group] {
 				return refute(h, nil, "node %s became the leader of group %s at %s without an admin request, %s after the last fault",
-					e.Node, b.Group, e.At, e.At-h.Healed)
+					e.Node, b.Group, e.At, e.At-h.Healed).As(anomaly.NeedlessElection)
 			}
 		}
 	}
 	handed, why := j.handed(h, begun, &tally)
 	if why.Text != "" {
-		return history.Refuted(nil, "%s", why)
+		return history.Refuted(nil, "%s", why).As(anomaly.Unfinished)
 	}
 	if handed == 0 {
 		return judging.Missing(h, "no shard split, shard merge or region failover happened after recovery")
@@ -106,7 +107,7 @@ func (j *judge) tooLaggy(h *history.History, op int, s q.Shard, lag time.Duratio
 		reported = "an unknown lag"
 	}
 	return refute(h, []int{op}, "shows %s for region %s's mirror of shard %s after recovery; the limit is %s",
-		reported, h.Ops[op].Region, s, j.reportedLag())
+		reported, h.Ops[op].Region, s, j.reportedLag()).As(anomaly.ReplicaLag)
 }
 
 // followed judges Q34.
@@ -122,7 +123,7 @@ func (j *judge) followed(h *history.History) (result history.Result) {
 	took := elections(h, leads, j.medianElection(), &tally)
 	if median, above := medianAbove(took, j.medianElection()); above {
 		return refute(h, nil, "the median of %d elections after a leader failed was %s; the limit is %s",
-			len(took), median, j.medianElection())
+			len(took), median, j.medianElection()).As(anomaly.SlowElection)
 	}
 	read, f := 0, j.facts(h)
 	for i := range h.Ops {

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
@@ -234,7 +235,9 @@ func (j *judge) young(h *history.History) (result history.Result) {
 	}
 	median, above := medianAbove(lags, j.medianLag())
 	if above {
-		return refute(h, nil, "the median lag in %d reads of mirrors was %s; the limit is %s", len(lags), median, j.medianLag())
+		return refute(h, nil, "the median lag in %d reads of mirrors was %s; the limit is %s",
+			len(lags), median, j.medianLag()).
+			As(anomaly.ReplicaLag)
 	}
 	r := history.Passed("the median lag of mirrors was %s", judging.Seconds(median))
 	return judging.Enough(r, len(lags), 20, "reads of mirrors were made after recovery")

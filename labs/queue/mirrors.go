@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
@@ -105,11 +106,12 @@ func (j *judge) repairs(h *history.History) history.Result {
 		}
 		if found++; !slices.Contains(h.Ops[i].Out.(q.Reconciled).Repaired, q.Cursor{Shard: c.Shard, Seq: c.Seq}) {
 			return refute(h, []int{c.op, i}, "did not repair %s in region %s, which %s had corrupted",
-				place{c.Shard, c.Seq}, c.region, cite(&h.Ops[c.op]))
+				place{c.Shard, c.Seq}, c.region, cite(&h.Ops[c.op])).As(anomaly.UndetectedDamage)
 		}
 	}
 	if vain := f.comparedNothing(); len(vain) > 2 {
-		return refute(h, vain, "compared no shard, and neither did the previous %d such requests", len(vain)-1)
+		return refute(h, vain, "compared no shard, and neither did the previous %d such requests", len(vain)-1).
+			As(anomaly.NoEffect)
 	}
 	if found == 0 {
 		return history.Skipped("no mirror was corrupted and then compared")
@@ -131,7 +133,7 @@ func (j *judge) mirrored(h *history.History) history.Result {
 			for _, c := range out.Repaired {
 				if !slices.ContainsFunc(f.flips(), func(o *flipped) bool { return o.op < i && o.region == region && o.Shard == c.Shard }) {
 					return citing(refute(h, []int{i}, "found that region %s's mirror of shard %s differs from the shard at offset %d",
-						region, c.Shard, c.Seq), f.ackOf(place{c.Shard, c.Seq}))
+						region, c.Shard, c.Seq), f.ackOf(place{c.Shard, c.Seq})).As(anomaly.DivergentReplicas)
 				}
 			}
 		case q.Records:
@@ -142,7 +144,7 @@ func (j *judge) mirrored(h *history.History) history.Result {
 				at, n := place{out.Shard, out.Records[k].Seq}, f.of(v)
 				if n == nil {
 					return refute(h, []int{i}, "got record %s from region %s's mirror of shard %s, but no client sent that record",
-						v, region, out.Shard)
+						v, region, out.Shard).As(anomaly.WrongRecord)
 				}
 				if want := original[at]; want != nil && want != v {
 					return f.replaced(i, at, v, want)
@@ -184,7 +186,7 @@ func (f *facts) replaced(read int, at place, got, want *value) history.Result {
 	}
 	op := &f.h.Ops[read]
 	return refute(f.h, append(ops, read), "got record %s from region %s's mirror at %s, but the shard acknowledged that offset "+
-		"for record %s in reply to %s%s", got, op.Region, at, want, cite(&f.h.Ops[ack]), polled)
+		"for record %s in reply to %s%s", got, op.Region, at, want, cite(&f.h.Ops[ack]), polled).As(anomaly.WrongRecord)
 }
 
 // firstWith returns the positions of the first acknowledged send and the first poll that have v at a place, or -1.
@@ -303,7 +305,7 @@ func (j *judge) lag(h *history.History) (result history.Result) {
 			if region, _ := f.served(home, op.Call); settled && region != op.Region && op.Call > j.healthy {
 				late = late.Or(refute(h, []int{i},
 					"for shard %s got a reply that is not marked as coming from a mirror, but region %s does not serve that shard",
-					out.Shard, op.Region).Late(op.Call-j.healthy, op.Return, j.MirrorLag))
+					out.Shard, op.Region).As(anomaly.WrongReply).Late(op.Call-j.healthy, op.Return, j.MirrorLag))
 			}
 			continue
 		}
@@ -316,7 +318,7 @@ func (j *judge) lag(h *history.History) (result history.Result) {
 		if must := before(acks[out.Shard], complete); must > out.End {
 			return citing(refute(h, []int{i},
 				"shows a lag of %s for region %s's mirror of shard %s, but the mirror lacks offset %d, which is older than that lag",
-				label, op.Region, out.Shard, must), f.ackOf(place{out.Shard, must}))
+				label, op.Region, out.Shard, must), f.ackOf(place{out.Shard, must})).As(anomaly.WrongReply)
 		}
 		if !settled || tally.Request(op, intactMirror, f.corrupted(op, out.Shard)) {
 			continue
@@ -327,7 +329,7 @@ func (j *judge) lag(h *history.History) (result history.Result) {
 			since := max(acked, op.Call-j.healthy)
 			r := refute(h, []int{i},
 				"shows that region %s's mirror of shard %s lacks offset %d, %s after its acknowledgement; the limit is %s",
-				op.Region, out.Shard, out.End+1, op.Call-acked, j.lagBound)
+				op.Region, out.Shard, out.End+1, op.Call-acked, j.lagBound).As(anomaly.ReplicaLag)
 			late = late.Or(citing(r, f.ackOf(place{out.Shard, out.End + 1})).Late(since, op.Return, op.Call-since-j.lagBound))
 		}
 	}

@@ -70,8 +70,9 @@ func (j *judge) agreement(h *history.History) history.Result {
 			case !known:
 				m[seq] = seen{v, i}
 			case there.value != v:
-				return refute(h, []int{there.op, i}, "shows record %s at %s, but %s shows record %s there",
+				r := refute(h, []int{there.op, i}, "shows record %s at %s, but %s shows record %s there",
 					v, place{shard, seq}, cite(&h.Ops[there.op]), there.value)
+				return judging.Against(h, r, f.firstSend(v), f.firstSend(there.value))
 			default:
 				again++
 			}

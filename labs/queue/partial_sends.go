@@ -44,9 +44,10 @@ func (j *judge) torn(h *history.History) history.Result {
 		for _, p := range f.promotions[home] {
 			for _, end := range p.Declared {
 				if b, torn := within(end); torn {
-					return refute(h, []int{b.op},
+					r := refute(h, []int{b.op},
 						"got offsets %d to %d of shard %s, but failover %d ended that shard at offset %d",
 						b.first, b.last, end.Shard, p.Generation, end.Seq)
+					return f.afterFailover(r, end.Shard)
 				}
 			}
 		}

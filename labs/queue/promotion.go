@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -57,10 +58,11 @@ func (j *judge) planned(h *history.History) history.Result {
 			sent++
 			if last := out.Seq + uint64(len(in.Values)) - 1; p.ends[out.Shard] < last {
 				// A failover stops waiting for a region that does not answer in time, and a starved region may not.
-				lost = lost.Or(refute(h, []int{i},
+				r := refute(h, []int{i},
 					"got offset %d of shard %s, but the planned failover to region %s at %s left that record out, "+
 						"although the old region was reachable",
-					last, out.Shard, p.Region, p.at).Late(p.at-j.TakeoverTimeout-j.failover, p.at, gatewayWait))
+					last, out.Shard, p.Region, p.at)
+				lost = lost.Or(f.afterFailover(r, out.Shard).Late(p.at-j.TakeoverTimeout-j.failover, p.at, gatewayWait))
 			}
 		}
 	}
@@ -103,7 +105,7 @@ func (j *judge) promotionsDone(h *history.History) history.Result {
 		if serving == nil {
 			region, _ := f.served(in.Home, op.Call)
 			return refute(h, []int{i}, "to move keyspace %s to region %s got done, but region %s served it",
-				in.Home, in.To, region)
+				in.Home, in.To, region).As(anomaly.NoEffect)
 		}
 		kept := func(g keyspaceGeneration) bool { _, lost := leftOut[g]; return !lost }
 		if !out.Lossy && !slices.ContainsFunc(serving, kept) {

@@ -36,6 +36,37 @@ func citing(r history.Result, ops ...int) history.Result {
 	return r
 }
 
+// firstSend returns the first operation that sent a record, or nil.
+func (f *facts) firstSend(v *value) *history.Op {
+	if n := f.of(v); n != nil {
+		return &f.h.Ops[n.op]
+	}
+	return nil
+}
+
+// afterFailover adds to a violation the last request for the failover that ended a shard's generation. There is no such
+// request if a fault started the failover.
+func (f *facts) afterFailover(r history.Result, s q.Shard) history.Result {
+	for _, p := range f.promotions[homeOf(s)] {
+		if p.Generation > generationOf(s) {
+			want := q.Promote{Home: p.Home, To: p.Region}
+			return judging.Against(f.h, r, judging.Last(f.h, p.at, func(op *history.Op) bool {
+				requests := op.In == any(want) || op.In == any(q.PromoteNow(want))
+				return requests && p.earliest < f.expiry(op.Return)
+			}))
+		}
+	}
+	return r
+}
+
+// lastCommit returns a group's last commit in a shard by the given time, or nil.
+func lastCommit(h *history.History, group string, s q.Shard, by time.Duration) *history.Op {
+	return judging.Last(h, by, func(op *history.Op) bool {
+		in, is := op.In.(q.Commit)
+		return is && in.Group == group && in.Shard == s
+	})
+}
+
 // firstShowing returns the first operation whose reply gave the offset of the named record, or -1.
 func (f *facts) firstShowing(n id) int {
 	for i := range f.h.Ops {

@@ -85,6 +85,11 @@ func TestAViolationCitesBothSidesOfTheContradiction(t *testing.T) {
 			s.h.Ops[0].Out, s.h.Ops[0].Outcome = q.Refused{}, history.Failed
 			s.poll(plainGroup, first, 0, 1, 1)
 		}, []int{0, 1}},
+		{"an offset has two records", "Q2", func(s *story) {
+			s.send(first, 1, 1, 1)
+			s.send(first, 2, 2, 1)
+			s.poll(plainGroup, first, 0, 2, 1)
+		}, []int{0, 1, 2}},
 		{"a record takes effect twice", "Q15", func(s *story) {
 			s.send(first, 1, 1, 1)
 			deliver(s, "p/1")

@@ -1,10 +1,12 @@
 package queue
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -12,6 +14,7 @@ import (
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"
+	"faultlab/nodes/wire"
 )
 
 // refusedAreAbsent judges, for Q6, that no refused send is in the log. A record of a tail may be resent after its refusal.
@@ -24,8 +27,9 @@ func (j *judge) refusedAreAbsent(h *history.History) history.Result {
 		}
 		refused++
 		if n := f.names[id{in.Producer, in.Number}]; n.placed && !n.tail && !n.expired {
-			return citing(refute(h, []int{i}, "for record %s with key %s was refused, but that record is in the log at %s",
+			r := citing(refute(h, []int{i}, "for record %s with key %s was refused, but that record is in the log at %s",
 				name(in.Producer, in.Number), in.Key, n.at), f.firstShowing(id{in.Producer, in.Number}))
+			return judging.Against(h, r, &h.Ops[n.op]).As(anomaly.RejectedButApplied)
 		}
 	}
 	return history.Passed("the log has no record from %s", judging.Count(refused, "refused send"))
@@ -58,7 +62,7 @@ func (j *judge) caused(h *history.History) history.Result {
 			if is && asked[in.Producer] <= last && !j.askedLater(h, i, last) {
 				return refute(h, []int{i}, "for record %s was refused (%s), but its producer had used no higher "+
 					"sequence number",
-					name(in.Producer, in.Number), no.Why)
+					name(in.Producer, in.Number), no.Why).As(anomaly.FalseRejection)
 			}
 		case q.Poll:
 			if isInvalid(in) {
@@ -66,13 +70,15 @@ func (j *judge) caused(h *history.History) history.Result {
 			}
 			if g := (consumerGroup{in.Home, in.Group}); is && newest[g] <= in.Generation && op.Phase != history.Final {
 				return refute(h, []int{i}, "under generation %d was refused (%s), but group %s never had a newer generation",
-					in.Generation, no.Why, in.Group)
+					in.Generation, no.Why, in.Group).As(anomaly.FalseRejection)
 			}
 		default:
 			// A third-party node need not implement admin requests.
 			builtIn := len(h.Events) > 0 && op.ClientFault != nemesis.Manual
 			if builtIn && judging.Refused(op) && !isInvalid(in) && !j.mayRefuse(h, op) {
-				return refute(h, []int{i}, "is valid, but got the reply %s %+v", typeName(op.Out), op.Out)
+				failure, _ := op.Out.(wire.Error)
+				return refute(h, []int{i}, "is valid, but was rejected: %s", cmp.Or(no.Why, failure.Text)).
+					As(anomaly.FalseRejection)
 			}
 		}
 	}
@@ -201,7 +207,7 @@ func (j *judge) says(h *history.History) (result history.Result) {
 			}
 			if waited > within {
 				return refute(h, []int{i}, "has invalid arguments, but gateway %s did not reject it within %s, although no fault was active",
-					op.Node, within)
+					op.Node, within).As(anomaly.HighLatency)
 			}
 			if op.Out != nil {
 				asked++
@@ -216,7 +222,7 @@ func (j *judge) says(h *history.History) (result history.Result) {
 		}
 		if asked++; op.Out == nil {
 			return refute(h, []int{i}, "got no reply from gateway %s for %s, although that node was running",
-				op.Node, op.Return-op.Call)
+				op.Node, op.Return-op.Call).As(anomaly.NoReply)
 		}
 	}
 	if asked == 0 {

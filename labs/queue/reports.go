@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
@@ -95,7 +96,9 @@ func (j *judge) fenced(h *history.History) history.Result {
 					return refute(h, nil,
 						"nodes disagree on failover %d of keyspace %s: at %s, node %s reports new region %s with final shard offsets %s, "+
 							"but other nodes report region %s with final shard offsets %s",
-						b.Generation, b.Home, e.At, e.Node, b.Region, endsNotIn(b.Declared, p.Declared), p.Region, endsNotIn(p.Declared, b.Declared))
+						b.Generation, b.Home, e.At, e.Node, b.Region, endsNotIn(b.Declared, p.Declared), p.Region,
+						endsNotIn(p.Declared, b.Declared)).
+						As(anomaly.ConflictingOwners)
 				}
 			}
 		case q.Learnt:
@@ -107,7 +110,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 			if slices.ContainsFunc(learnt[e.Node][b.Home], knew) {
 				return refute(h, nil,
 					"node %s learned of failover %d of keyspace %s a second time at %s, so it had forgotten the failover",
-					e.Node, b.Generation, b.Home, e.At)
+					e.Node, b.Generation, b.Home, e.At).As(anomaly.ConflictingOwners)
 			}
 			learnt[e.Node][b.Home] = append(learnt[e.Node][b.Home], promotion{Promoted: q.Promoted{Generation: b.Generation}, at: e.At})
 		}
@@ -131,16 +134,17 @@ func (j *judge) fenced(h *history.History) history.Result {
 		home := homeOf(out.Shard)
 		for _, l := range learnt[op.Node][home] {
 			if l.at < op.Call && f.excludes(l.Generation, out.Shard, out.Seq+uint64(len(in.Values))-1) {
-				return refute(h, []int{i},
+				r := refute(h, []int{i},
 					"got offset %d of shard %s from node %s, which had known since %s that failover %d excludes that offset",
 					out.Seq, out.Shard, op.Node, l.at, l.Generation)
+				return f.afterFailover(r, out.Shard).As(anomaly.UnfencedWrite)
 			}
 		}
 		if tails[home] == nil {
 			tail, missing := j.reported(f, home)
 			if missing != "" && f.vain(home, missing) {
 				return history.Refuted(nil, "after recovery, region %s answered no request to list the records of "+
-					"keyspace %s that a failover left out", missing, home)
+					"keyspace %s that a failover left out", missing, home).As(anomaly.NoReply)
 			}
 			if missing != "" {
 				return history.Doubted("at the end of the run, region %s did not list the records of keyspace %s that "+
@@ -150,9 +154,10 @@ func (j *judge) fenced(h *history.History) history.Result {
 		}
 		for k := range in.Values {
 			if _, listed := tails[home][id{in.Producer, in.Number + uint64(k)}]; !listed && !f.canonical(out.Shard, out.Seq+uint64(k)) {
-				return citing(refute(h, []int{i},
+				r := citing(refute(h, []int{i},
 					"got offset %d of shard %s, which a failover left out, but no report lists that record",
 					out.Seq+uint64(k), out.Shard), f.finalReport(out.Shard))
+				return f.afterFailover(r, out.Shard).As(anomaly.UnreportedLoss)
 			}
 		}
 	}
@@ -192,11 +197,11 @@ func (j *judge) conserved(h *history.History) history.Result {
 			if last != nil && other != nil && !f.repeats(home, other, last) {
 				return refute(h, []int{other.op, last.op},
 					"for keyspace %s returned a report that differs from the one that region %s gave just before",
-					home, region)
+					home, region).As(anomaly.WrongReply)
 			}
 			if last == nil && f.vain(home, region) {
 				return history.Refuted(nil, "after recovery, region %s answered no request to list the records of "+
-					"keyspace %s that a failover left out", region, home)
+					"keyspace %s that a failover left out", region, home).As(anomaly.NoReply)
 			}
 			if other == nil {
 				return history.Doubted("at the end of the run, region %s answered fewer than two requests to list the "+
@@ -215,14 +220,15 @@ func (j *judge) conserved(h *history.History) history.Result {
 			switch {
 			case n == nil:
 				return citing(history.Refuted(nil, "the final report on keyspace %s lists record %s, which no client sent", home, at),
-					f.lastListing(home, at))
+					f.lastListing(home, at)).As(anomaly.WrongReply)
 			case n.placed && !tail[at] && !n.expired: // the tail may hold a second copy of an expired send
 				return citing(refute(h, []int{n.op}, "put record %s at %s, but the final report lists it as missing from the log",
-					name(at.producer, at.number), n.at), f.firstShowing(at), f.lastListing(home, at))
+					name(at.producer, at.number), n.at), f.firstShowing(at), f.lastListing(home, at)).
+					As(anomaly.WrongReply)
 			case !n.placed && tail[at]:
 				return citing(refute(h, []int{n.op},
 					"contains record %s, which the final report on keyspace %s lists as resent, but no client found that record in the log",
-					name(at.producer, at.number), home), f.lastListing(home, at))
+					name(at.producer, at.number), home), f.lastListing(home, at)).As(anomaly.WrongReply)
 			}
 		}
 		for i := range h.Ops {
@@ -236,9 +242,10 @@ func (j *judge) conserved(h *history.History) history.Result {
 					continue
 				}
 				if _, listed := tail[id{in.Producer, in.Number + uint64(k)}]; !listed {
-					return citing(refute(h, []int{i},
+					r := citing(refute(h, []int{i},
 						"for key %s was acknowledged at offset %d of shard %s, but after recovery that record is neither in the log nor in a report",
 						in.Key, out.Seq+uint64(k), out.Shard), f.finalReport(out.Shard))
+					return f.afterFailover(r, out.Shard).As(anomaly.UnreportedLoss)
 				}
 			}
 		}

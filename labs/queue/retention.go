@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
@@ -217,7 +218,8 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 					if !excused {
 						late = late.Or(refute(h, []int{i},
 							"shows that region %s's mirror of shard %s still holds offset %d, %s after the shard had dropped it",
-							out.Region, s.Shard, s.First, op.Call-k.at).Late(k.at, op.Return, op.Call-max(k.at, settled+j.healthy)-j.mirroredBy()))
+							out.Region, s.Shard, s.First, op.Call-k.at).
+							As(anomaly.KeptTooLong).Late(k.at, op.Return, op.Call-max(k.at, settled+j.healthy)-j.mirroredBy()))
 						break
 					}
 				}
@@ -237,7 +239,7 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 				!tally.Case(steadyLeader, f.leaders(s.Group, op.Call-j.clockLag()) > 0) {
 				late = late.Or(refute(h, []int{i},
 					"shows that shard %s still holds offset %d, which is %s old and which both groups have committed",
-					s.Shard, s.First, age).Late(op.Call-j.droppedAfter(), op.Return, j.MirrorLag))
+					s.Shard, s.First, age).As(anomaly.KeptTooLong).Late(op.Call-j.droppedAfter(), op.Return, j.MirrorLag))
 			}
 			list := acks[s.Shard]
 			at := slices.IndexFunc(list, func(a ack) bool { return a.seq >= s.First })
@@ -247,7 +249,7 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 			real := op.Call - list[at].at
 			if over := real - age - time.Duration(1+f.leaders(s.Group, list[at].at))*j.clockLag(); over > 0 {
 				late = late.Or(refute(h, []int{i}, "shows offset %d of shard %s as %s old, but it was acknowledged %s earlier",
-					s.First, s.Shard, age, real).Late(list[at].at, op.Return, over))
+					s.First, s.Shard, age, real).As(anomaly.WrongReply).Late(list[at].at, op.Return, over))
 			}
 		}
 	}

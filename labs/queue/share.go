@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -62,7 +63,7 @@ func (j *judge) shared(h *history.History) history.Result {
 			if l.home == g.home && l.group == g.group && op.Call > h.Ops[l.op].Return+leftWithin && g.number <= l.number {
 				return refute(h, []int{l.op, i},
 					"shows group %s of keyspace %s still in generation %d, %s after a consumer left it",
-					g.group, g.home, g.number, op.Call-h.Ops[l.op].Return)
+					g.group, g.home, g.number, op.Call-h.Ops[l.op].Return).As(anomaly.Unfinished)
 			}
 		}
 		if strings.HasPrefix(in.Group, ownGroup+" ") {
@@ -74,7 +75,7 @@ func (j *judge) shared(h *history.History) history.Result {
 			if alone++; taken != 1<<16 {
 				return refute(h, []int{i},
 					"made the client the only consumer of a new group, but its shards cover only %d of %d hashes",
-					taken, 1<<16)
+					taken, 1<<16).As(anomaly.Imbalance)
 			}
 		}
 		of := owners[g]
@@ -86,7 +87,7 @@ func (j *judge) shared(h *history.History) history.Result {
 			if who, known := of[c.Shard]; known && who != in.Member {
 				return refute(h, []int{i},
 					"assigned shard %s to consumer %s in generation %d of group %s, in which consumer %s already had that shard",
-					c.Shard, in.Member, g.number, in.Group, who)
+					c.Shard, in.Member, g.number, in.Group, who).As(anomaly.ConflictingOwners)
 			}
 			of[c.Shard] = in.Member
 		}
@@ -94,7 +95,7 @@ func (j *judge) shared(h *history.History) history.Result {
 		s = [2]int{min(s[0], len(out.Shards)), max(s[1], len(out.Shards))}
 		if sizes[g] = s; s[1]-s[0] > 1 {
 			return refute(h, []int{i}, "shows that in generation %d of group %s, one consumer has %s and another has %d",
-				g.number, in.Group, judging.Count(s[0], "shard"), s[1])
+				g.number, in.Group, judging.Count(s[0], "shard"), s[1]).As(anomaly.Imbalance)
 		}
 		lists++
 	}
@@ -134,7 +135,9 @@ func (j *judge) waited(h *history.History) (result history.Result) {
 		took, wait := op.Return-op.Call, time.Duration(in.WaitMs)*time.Millisecond
 		if len(out.Records) == 0 && !out.Sealed {
 			if empty++; took < wait-j.Tick-2*waitLeast {
-				return refute(h, []int{i}, "for shard %s returned no records after %s, but should have waited for %s", in.Shard, took, wait)
+				return refute(h, []int{i}, "for shard %s returned no records after %s, but should have waited for %s",
+					in.Shard, took, wait).
+					As(anomaly.WrongReply)
 			}
 		}
 		if n := len(out.Records); n > 0 {
@@ -147,7 +150,7 @@ func (j *judge) waited(h *history.History) (result history.Result) {
 	}
 	if median, above := medianAbove(delays, wokenUsual); above {
 		return refute(h, nil, "in %d long polls, the median delay from acknowledgement to reply was %s; the limit is %s",
-			len(delays), median, wokenUsual)
+			len(delays), median, wokenUsual).As(anomaly.HighLatency)
 	}
 	r := history.Passed("%s waited until the timeout, and %d until a record arrived", judging.Count(empty, "poll"), len(delays))
 	return judging.EnoughFaultFree(h, r, empty+len(delays), 10, "polls had to wait after recovery")
@@ -198,9 +201,10 @@ func (j *judge) recalled(h *history.History) history.Result {
 			return refute(h, []int{n.op, i}, "repeated the acknowledged record %s, but was refused for the quota", name)
 		}
 		if no, is := op.Out.(q.NotNow); is && no.Why == q.TooOld {
-			return refute(h, []int{i},
+			r := refute(h, []int{i},
 				"repeated record %s and was rejected as too old, but its producer had made only %s since",
 				name, judging.Count(last[in.Producer]-at, "send"))
+			return judging.Against(h, r, &h.Ops[n.op])
 		}
 	}
 	return judging.Enough(history.Passed("none of %d retried sends was rejected as too old within the deduplication "+

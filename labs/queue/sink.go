@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/internal/soften"
 	q "faultlab/nodes/queue"
 )
@@ -15,7 +16,9 @@ import (
 // once judges Q15 over single records, of which a send may hold several.
 func (j *judge) once(h *history.History) history.Result {
 	if home := j.mute(h); home != "" {
-		return history.Refuted(nil, "after recovery, the sink of keyspace %s answered none of the requests for its effects", home)
+		return history.Refuted(nil,
+			"after recovery, the sink of keyspace %s answered none of the requests for its effects", home).
+			As(anomaly.NoReply)
 	}
 	f := j.facts(h)
 	each := &history.History{End: h.End, Ops: make([]history.Op, 0, len(f.names))}

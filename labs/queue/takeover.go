@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -140,10 +141,11 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 				}
 				// The last record of the send must be within the end that the promotion declared for its shard.
 				if last := out.Seq + uint64(len(op.In.(q.Send).Values)) - 1; p.ends[out.Shard] < last {
-					return refute(h, []int{k},
+					r := refute(h, []int{k},
 						"got offset %d of shard %s, but the failover to region %s completed without that record "+
 							"only %s after the failover was requested",
 						last, out.Shard, p.Region, p.at-asked)
+					return f.afterFailover(r, out.Shard).As(anomaly.LossyFailover)
 				}
 			}
 		}
@@ -183,7 +185,7 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 		}
 		if waited++; !f.changed(r.home, r.from, r.from+limit) {
 			return refute(h, []int{r.op}, "to move keyspace %s to region %s did not complete within %s, while region %s was cut off",
-				r.home, r.to, limit, served)
+				r.home, r.to, limit, served).As(anomaly.Unfinished)
 		}
 	}
 	if waited == 0 {

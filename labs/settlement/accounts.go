@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/checker/linear"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -56,8 +57,27 @@ func (j *judge) linearizable(f *facts) history.Result {
 			})
 		}
 	}
-	r := linear.Check(linear.Model[int]{
-		Name: "account",
+	r := linear.CheckEach(f.accountModel, ops, linear.Budget{Confirm: f.h.Confirm}).Result()
+	if r.Verdict == history.Pass {
+		r.Reason = fmt.Sprintf("the reads of %s are linearizable", judging.Count(len(read), "account"))
+	}
+	r.Evidence = map[string]any{"accounts": len(read), "account_reads": reads}
+	return judging.Named(anomaly.WrongBalance, r)
+}
+
+// accountModel returns the model of an account, whose state is the number of its last version.
+func (f *facts) accountModel(account string) linear.Model[int] {
+	balance := func(number int) ledger.Version {
+		if number == 0 {
+			return ledger.Version{}
+		}
+		return f.book.Accounts[account][number-1]
+	}
+	show := func(number int) string {
+		return fmt.Sprintf("%d with %d reserved", balance(number).Posted, balance(number).Pending)
+	}
+	return linear.Model[int]{
+		Name: "account", Show: show,
 		Step: func(at int, in, out any) (int, error) {
 			v := in.(version)
 			if v.number > 0 {
@@ -66,12 +86,8 @@ func (j *judge) linearizable(f *facts) history.Result {
 				}
 				return v.number, nil
 			}
-			var now [2]int64
-			if list := f.book.Accounts[v.account]; at > 0 {
-				now = [2]int64{list[at-1].Posted, list[at-1].Pending}
-			}
-			if out != nil && out.([2]int64) != now {
-				return at, fmt.Errorf("the account holds %d with %d reserved", now[0], now[1])
+			if now := balance(at); out != nil && out.([2]int64) != [2]int64{now.Posted, now.Pending} {
+				return at, fmt.Errorf("the account holds %s", show(at))
 			}
 			return at, nil
 		},
@@ -84,20 +100,21 @@ func (j *judge) linearizable(f *facts) history.Result {
 		},
 		Say: func(in, out any) string {
 			if v := in.(version); v.number > 0 {
-				return fmt.Sprintf("change %d", v.number)
+				before, after := balance(v.number-1), balance(v.number)
+				payment := f.book.Logs[ledger.Shard(account)].At(after.Index).Payment
+				if after.Posted == before.Posted {
+					return fmt.Sprintf("change %d by payment %s: %+d reserved",
+						v.number, payment, after.Pending-before.Pending)
+				}
+				return fmt.Sprintf("change %d by payment %s: %+d", v.number, payment, after.Posted-before.Posted)
 			}
-			balance, _ := out.([2]int64)
-			return fmt.Sprintf("read a balance of %d with %d reserved", balance[0], balance[1])
+			read, _ := out.([2]int64)
+			return fmt.Sprintf("read a balance of %d with %d reserved", read[0], read[1])
 		},
-	}, ops, linear.Budget{Confirm: f.h.Confirm}).Result()
-	if r.Verdict == history.Pass {
-		r.Reason = fmt.Sprintf("the reads of %s are linearizable", judging.Count(len(read), "account"))
 	}
-	r.Evidence = map[string]any{"accounts": len(read), "account_reads": reads}
-	return r
 }
 
-// strictBalances judges the balances of L9.
+// strictBalances judges the balances of L9. It reports a right balance at an outdated log size only if no balance is wrong.
 func (j *judge) strictBalances(f *facts) history.Result {
 	type ack struct {
 		op   *history.Op
@@ -105,6 +122,7 @@ func (j *judge) strictBalances(f *facts) history.Result {
 	}
 	acks := map[string][]ack{} // by shard: the size that its log definitely had when an operation returned
 	reads := 0
+	var outdated history.Result
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		switch out := op.Out.(type) {
@@ -133,18 +151,39 @@ func (j *judge) strictBalances(f *facts) history.Result {
 				at++
 			}
 			if high.op != nil && a.size < high.size {
-				return citing(byClient(a.op, "read a stale balance of account %s at log size %d: client %s had already seen size %d of shard %s at %s",
-					out.Account, a.size, high.op.Client, high.size, shard, judging.Seconds(high.op.Return)), high.op)
+				r := f.staleBalance(a.op, high.op, high.size)
+				if r.Anomaly == anomaly.WrongBalance {
+					return r
+				}
+				outdated = outdated.Or(r)
 			}
 			if v, known := f.book.Balance(out.Account, a.size); known && (v.Posted != out.Posted || v.Pending != out.Pending && f.book.Logs[shard].First == 0) {
 				return citing(byClient(a.op, "read that account %s holds %d with %d reserved, but the log at size %d gives %d with %d reserved",
-					out.Account, out.Posted, out.Pending, a.size, v.Posted, v.Pending), f.request(f.paymentAt(shard, v.Index)))
+					out.Account, out.Posted, out.Pending, a.size, v.Posted,
+					v.Pending), f.request(f.paymentAt(shard, v.Index))).
+					As(anomaly.WrongBalance)
 			}
 		}
 	}
 	r := history.Passed("all %d balance reads were current and matched the log", reads).
 		Summarized("%d balance reads were current", reads)
-	return judging.Enough(r, reads, 50, "balances were read")
+	return outdated.Or(judging.Enough(r, reads, 50, "balances were read"))
+}
+
+// staleBalance returns the violation that a balance is from before a size of the log, which the operation seen had
+// already shown. If the balance was different by then, the violation cites the last entry that changed it.
+func (f *facts) staleBalance(read, seen *history.Op, size uint64) history.Result {
+	out := read.Out.(s.Balance)
+	shard := ledger.Shard(out.Account)
+	r := citing(byClient(read, "read a stale balance of account %s at log size %d: client %s had already seen size %d of "+
+		"shard %s at %s", out.Account, out.Size, seen.Client, size, shard, judging.Seconds(seen.Return)), seen)
+	now, known := f.book.Balance(out.Account, size)
+	if !known || now.Index < out.Size || now.Posted == out.Posted && now.Pending == out.Pending {
+		return r.As(anomaly.StalePosition)
+	}
+	r.Reason += fmt.Sprintf("; the reply has %d with %d reserved, but entry %d had changed that to %d with %d reserved",
+		out.Posted, out.Pending, now.Index, now.Posted, now.Pending)
+	return f.withEntries(r, f.entry(shard, now.Index)).As(anomaly.WrongBalance)
 }
 
 // honestStatements judges the statements of L9.
@@ -158,7 +197,7 @@ func (j *judge) honestStatements(f *facts) history.Result {
 		in := f.h.Ops[i].In.(s.GetStatement)
 		if in.AsOf > 0 && out.Head.Size != in.AsOf {
 			return byClient(&f.h.Ops[i], "requested a statement of account %s as of log size %d, but got one as of log size %d",
-				in.Account, in.AsOf, out.Head.Size)
+				in.Account, in.AsOf, out.Head.Size).As(anomaly.WrongStatement)
 		}
 		opening, lines, closing, known := f.book.Statement(out.Account, out.From, out.Head.Size)
 		if !known {
@@ -169,8 +208,12 @@ func (j *judge) honestStatements(f *facts) history.Result {
 		if !same {
 			r := byClient(&f.h.Ops[i], "got a statement of account %s from node %s for log sizes %d to %d whose balance goes from %d to %d in %s; "+
 				"in the log, the balance goes from %d to %d in %s", out.Account, f.h.Ops[i].Node, out.From, out.Head.Size,
-				out.Opening, out.Closing, judging.Count(len(out.Lines), "line"), opening, closing, judging.Count(len(lines), "line"))
-			return citing(r, f.request(f.book.Payments[firstDifference(lines, out.Lines)]))
+				out.Opening, out.Closing, judging.Count(len(out.Lines),
+					"line"), opening, closing, judging.Count(len(lines), "line")).
+				As(anomaly.WrongStatement)
+			line, difference := firstDifference(lines, out.Lines)
+			r.Reason += difference
+			return citing(r, f.request(f.book.Payments[line.Payment]))
 		}
 	}
 	back := checker.Monotonic{View: func(op *history.Op) (checker.Reading, bool) {
@@ -183,24 +226,31 @@ func (j *judge) honestStatements(f *facts) history.Result {
 		return checker.Reading{Of: of, Number: int64(out.Head.Size)}, known
 	}}.Check(f.h)
 	if back.Verdict == history.Fail {
-		return back
+		return back.As(anomaly.NonmonotonicRead)
 	}
 	return judging.Enough(history.Passed("all %d account statements match the log",
 		folded), folded, 20, "statements were served")
 }
 
-// firstDifference returns the payment of the first line that only one of two statements has, or "".
-func firstDifference(want []ledger.Line, got []s.Line) string {
+// firstDifference returns the first line that only one of two statements has, and a clause that names it for a reason.
+// Both are empty if the statements have the same lines.
+func firstDifference(want []ledger.Line, got []s.Line) (line ledger.Line, clause string) {
 	for len(want) > 0 && len(got) > 0 && want[0] == ledger.Line(got[0]) {
 		want, got = want[1:], got[1:]
 	}
 	switch {
 	case len(want) > 0 && (len(got) == 0 || want[0].Index <= got[0].Index):
-		return want[0].Payment
+		line, clause = want[0], "; the statement lacks "
 	case len(got) > 0:
-		return got[0].Payment
+		line, clause = ledger.Line(got[0]), "; only the statement has "
+	default:
+		return line, ""
 	}
-	return ""
+	clause += fmt.Sprintf("the line of %+d for entry %d", line.Amount, line.Index)
+	if line.Payment != "" {
+		clause += " of payment " + line.Payment
+	}
+	return line, clause
 }
 
 // bootOf returns how often the node of an operation may have started before it. After a restart, a node may serve an older

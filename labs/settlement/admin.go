@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -39,6 +40,7 @@ func (j *judge) operated(f *facts) history.Result {
 			first := f.h.Ops[w.asked[0]].Call
 			late = late.Or(history.Refuted(w.asked[:min(5, len(w.asked))],
 				"from %s, after recovery, %d requests %s never completed", judging.Seconds(first), len(w.asked), what).
+				As(anomaly.Unfinished).
 				Late(first, f.h.End, (f.h.Ops[w.asked[len(w.asked)-1]].Return-first)/2))
 		}
 	}
@@ -89,7 +91,8 @@ func (f *facts) overdue(region string) (r history.Result, bad bool) {
 			request := f.request(f.book.Payments[e.Payment])
 			if request != nil && request.Call >= f.h.Healed+judging.Recovery && age > f.tuning.WindowLength+judging.Recovery {
 				return f.byEntry(e, "after recovery, window %d of region %s has been open for %s, but should close after %s",
-					window, region, judging.Seconds(age), judging.Limit(f.tuning.WindowLength)), true
+					window, region, judging.Seconds(age), judging.Limit(f.tuning.WindowLength)).
+					As(anomaly.Unfinished), true
 			}
 		}
 		if before = e; e.Kind != "closed" {
@@ -98,7 +101,7 @@ func (f *facts) overdue(region string) (r history.Result, bad bool) {
 		opened, window = e, e.Size+1
 		if f.book.Settled[ledger.Place{Region: region, Window: e.Size}] == nil && f.between(e, now) > judging.Recovery {
 			return f.byEntry(e, "window %d of region %s is closed, and was not settled %s later",
-				e.Size, region, judging.Seconds(f.between(e, now))), true
+				e.Size, region, judging.Seconds(f.between(e, now))).As(anomaly.Unfinished), true
 		}
 	}
 	return r, false
@@ -136,7 +139,7 @@ func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
 			if x == nil || x.Planted == nil {
 				if f.readToEnd() && f.book.Logs[in.Shard].First == 0 && f.readAfter(op, in.Shard) {
 					return byClient(op, "injected discrepancy %q in shard %s, but the log does not have it",
-						in.Item, in.Shard), true
+						in.Item, in.Shard).As(anomaly.NoEffect), true
 				}
 				continue
 			}
@@ -144,7 +147,8 @@ func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
 			want := ledger.Leg{Account: in.Shard + "/@due." + in.With + "/" + in.Currency, Amount: in.Amount}
 			if x.Planted.Legs[0] != want {
 				return byClient(op, "injected a discrepancy of %d on account %s, but entry %d has %d on account %s",
-					want.Amount, want.Account, x.Planted.Index, x.Planted.Legs[0].Amount, x.Planted.Legs[0].Account), true
+					want.Amount, want.Account, x.Planted.Index, x.Planted.Legs[0].Amount, x.Planted.Legs[0].Account).
+					As(anomaly.NoEffect), true
 			}
 		case s.Reconciled:
 			for _, b := range out.Breaks {
@@ -166,7 +170,8 @@ func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
 		for _, d := range all {
 			if d.at < op.Call && out.Size <= d.index && d.shard == shard {
 				return citing(byClient(op, "read a balance from before entry %d of shard %s, although that entry's admin request had "+
-					"completed at %s", d.index, d.shard, judging.Seconds(d.at)), &f.h.Ops[d.op]), true
+					"completed at %s", d.index, d.shard, judging.Seconds(d.at)), &f.h.Ops[d.op]).
+					As(anomaly.StaleRead), true
 			}
 		}
 	}

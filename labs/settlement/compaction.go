@@ -1,10 +1,13 @@
 package settlement
 
 import (
+	"fmt"
 	"slices"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -20,6 +23,18 @@ func (f *facts) compactions() map[string][]*ledger.Entry {
 		}
 	}
 	return all
+}
+
+// afterCompaction adds a shard's last compaction before a time to a violation, if there is one. From then on, nodes
+// derive roots and proofs from the hashes that the compaction left.
+func (f *facts) afterCompaction(r history.Result, shard string, at time.Duration) history.Result {
+	for _, e := range slices.Backward(f.compactions()[shard]) {
+		if f.earliest(e) <= at {
+			r.Reason += fmt.Sprintf("; entry %d compacts the entries below %d", e.Index, e.Size)
+			return f.withEntries(r, e)
+		}
+	}
+	return r
 }
 
 // compacted judges the part of L15 that is about compaction.
@@ -63,8 +78,10 @@ func (f *facts) wrongOpening() (r history.Result, bad bool) {
 		}
 		for _, account := range sortedKeys(left) {
 			if v, known := f.book.Balance(account, out.Base); known && v.Posted != left[account] {
-				return byClient(op, "read from node %s that compaction left %d on account %s, but the entries below index %d sum to %d",
-					op.Node, left[account], account, out.Base, v.Posted), true
+				r = byClient(op,
+					"read from node %s that compaction left %d on account %s, but the entries below index %d sum to %d",
+					op.Node, left[account], account, out.Base, v.Posted).As(anomaly.WrongBalance)
+				return f.afterCompaction(r, out.Shard, op.Return), true
 			}
 		}
 	}
@@ -80,8 +97,10 @@ func (f *facts) uncompacted() (r history.Result, bad bool) {
 		case s.Entries:
 			for _, e := range compactions[out.Shard] {
 				if e.Index < out.Head.Size && out.Base < e.Size {
-					return byClient(op, "read from node %s that the log of shard %s starts at entry %d, but entry %d drops those below %d",
-						op.Node, out.Shard, out.Base, e.Index, e.Size), true
+					r = byClient(op,
+						"read from node %s that the log of shard %s starts at entry %d, but entry %d drops those below %d",
+						op.Node, out.Shard, out.Base, e.Index, e.Size).As(anomaly.NoEffect)
+					return f.withEntries(r, e), true
 				}
 			}
 		case s.Done:
@@ -97,7 +116,9 @@ func (f *facts) uncompacted() (r history.Result, bad bool) {
 				continue
 			}
 			if below > log.First && !slices.ContainsFunc(compactions[in.Shard], func(e *ledger.Entry) bool { return e.Size >= below }) {
-				return byClient(op, "got the reply that shard %s is compacted, but the entries below index %d were not dropped", in.Shard, below), true
+				return byClient(op,
+					"got the reply that shard %s is compacted, but the entries below index %d were not dropped", in.Shard, below).
+					As(anomaly.NoEffect), true
 			}
 		}
 	}

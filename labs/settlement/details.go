@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -85,7 +86,8 @@ func (f *facts) unlistedBreak() (r history.Result, bad bool) {
 			return slices.ContainsFunc(out.Breaks, planted) || op.Outcome != history.OK || op.ClientFault != ""
 		}
 		if (judging.FaultFree{Of: judging.Any}).Between(f.h, from, to) && !slices.ContainsFunc(f.h.Ops, mayList) {
-			r = f.byEntry(x.Corrected, "discrepancy %q is corrected, but no reconciliation reported it", in.Item)
+			r = f.byEntry(x.Corrected, "discrepancy %q is corrected, but no reconciliation reported it", in.Item).
+				As(anomaly.WrongReply)
 			return citing(r, plant), true
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -64,7 +65,7 @@ func (j *judge) quotesIssued(f *facts) (r history.Result, bad bool) {
 	for _, p := range f.book.Order {
 		if p.Original == nil && p.Quote != "" && rates[p.Quote] != p.Rate {
 			return f.byEntry(p.Accepted, "payment %s uses quote %s at the rate %d, but the FX engine issued no such quote",
-				p.ID, p.Quote, p.Rate), true
+				p.ID, p.Quote, p.Rate).As(anomaly.InvalidQuote), true
 		}
 	}
 	return r, false
@@ -89,7 +90,8 @@ func (j *judge) ratesConsistent(f *facts) (r history.Result, bad bool) {
 		if left := float64(there.Rate) * float64(back.Rate) / s.RateUnit / s.RateUnit; left < 0.99 || left > 1.01 {
 			return byNode(e, "issued quote %s, which contradicts quote %s issued at %s: 100 %s become %.0f when "+
 				"exchanged to %s and back",
-				there.ID, back.ID, judging.Seconds(earlier.At), back.From, 100*left, back.To), true
+				there.ID, back.ID, judging.Seconds(earlier.At), back.From, 100*left, back.To).
+				As(anomaly.InvalidQuote), true
 		}
 	}
 	return r, false
@@ -105,15 +107,17 @@ func (j *judge) verdictsGiven(f *facts) (r history.Result, bad bool) {
 			continue
 		}
 		if want, known := f.required(x.Region, p); known && x.Verdict != want.verdict {
-			return byNode(e, "gave the compliance verdict %q on payment %s from account %s to account %s, but its region's rules require %q",
-				x.Verdict, p.ID, p.Accepted.From, p.Accepted.To, want.verdict), true
+			r = byNode(e,
+				"gave the compliance verdict %q on payment %s from account %s to account %s, but its region's rules require %q",
+				x.Verdict, p.ID, p.Accepted.From, p.Accepted.To, want.verdict).As(anomaly.WrongVerdict)
+			return f.underRules(judging.Against(f.h, r, f.request(p)), x.Region, want.version), true
 		}
 	}
 	for _, p := range f.book.Order {
 		for _, e := range p.Screened {
 			if !given[s.Screened{Payment: p.ID, Region: e.Region, Verdict: s.Verdict(e.Verdict)}] {
 				return f.byEntry(e, "payment %s has the verdict %q, which the compliance service of region %s never gave",
-					p.ID, e.Verdict, e.Region), true
+					p.ID, e.Verdict, e.Region).As(anomaly.UnapprovedPayment), true
 			}
 		}
 	}
@@ -126,10 +130,14 @@ func (j *judge) notifiedOnce(f *facts) (r history.Result, bad bool) {
 	for e, n := range events[s.Notified](f.h) {
 		of := [2]string{e.Node, n.Payment}
 		if times[of]++; times[of] > 1 {
-			return byNode(e, "had notified %d times that payment %s is %s", times[of], n.Payment, n.State), true
+			r = byNode(e, "had notified %d times that payment %s is %s", times[of], n.Payment, n.State).
+				As(anomaly.AppliedTwice)
+			return judging.Against(f.h, r, f.request(f.book.Payments[n.Payment])), true
 		}
 		if p := f.book.Payments[n.Payment]; p != nil && p.Decided != nil && p.State() != string(n.State) {
-			return byNode(e, "notified that payment %s is %s, but the log says that it is %s", p.ID, n.State, p.State()), true
+			r = byNode(e, "notified that payment %s is %s, but the log says that it is %s", p.ID, n.State, p.State()).
+				As(anomaly.WrongEvent)
+			return f.withEntries(r, p.Decided), true
 		}
 	}
 	return r, false
@@ -151,8 +159,9 @@ func (j *judge) independent(f *facts) history.Result {
 		local++
 		if e := crossed[p.ID]; e != nil {
 			c := e.Event.(s.Crossed)
-			return byNode(e, "sent a %q message about payment %s to shard %s, although the payment involves only shard %s",
+			r := byNode(e, "sent a %q message about payment %s to shard %s, although the payment involves only shard %s",
 				c.What, p.ID, c.To, p.Accepted.Shard)
+			return judging.Against(f.h, r, f.request(p))
 		}
 	}
 	if len(crossed) == 0 {

@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 )
 
@@ -24,7 +25,7 @@ func (f *facts) postedLate() (r history.Result, bad bool) {
 		}
 		if age := f.earliest(p.Decided) - f.latest(p.Accepted); age > lifetime(p) && age > lifetime(p)+f.clockErrorOf(p) {
 			return f.byEntry(p.Decided, "payment %s is posted at least %s after it was accepted, but expires after %s",
-				p.ID, judging.Seconds(age), judging.Seconds(lifetime(p))), true
+				p.ID, judging.Seconds(age), judging.Seconds(lifetime(p))).As(anomaly.WrongExpiry), true
 		}
 	}
 	return r, false
@@ -38,7 +39,7 @@ func (f *facts) expiredEarly() (r history.Result, bad bool) {
 		}
 		if age := f.latest(p.Decided) - f.earliest(p.Accepted); age < lifetime(p)-f.clockErrorOf(p) {
 			return f.byEntry(p.Decided, "payment %s expired at most %s after it was accepted, but should expire after %s",
-				p.ID, judging.Seconds(age), judging.Seconds(lifetime(p))), true
+				p.ID, judging.Seconds(age), judging.Seconds(lifetime(p))).As(anomaly.WrongExpiry), true
 		}
 	}
 	return r, false
@@ -60,7 +61,7 @@ func (f *facts) quoteUsedLate() (r history.Result, bad bool) {
 		age, valid := f.earliest(e)-quoted.Return, time.Duration(e.Quote.Until-e.Quote.Issued)
 		if age > valid+f.clockError(e.Shard, quoted.Call, f.latest(e)) {
 			return citing(f.byEntry(e, "payment %s uses quote %s at least %s after it was issued, but it is valid for %s",
-				p.ID, e.Quote.ID, judging.Seconds(age), judging.Seconds(valid)), quoted), true
+				p.ID, e.Quote.ID, judging.Seconds(age), judging.Seconds(valid)), quoted).As(anomaly.InvalidQuote), true
 		}
 	}
 	return r, false

@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/internal/anomaly"
 	s "faultlab/nodes/settlement"
 )
 
@@ -28,18 +29,19 @@ func (f *facts) exported(shard string, t time.Duration) (sent, acknowledged uint
 
 // compactedUnexported checks that a compaction under audited rules drops only entries whose export was confirmed.
 func (f *facts) compactedUnexported(e *ledger.Entry) (r history.Result, bad bool) {
-	region, audited := ledger.Region(e.Shard), false
+	region, version := ledger.Region(e.Shard), uint64(0)
 	for _, ruled := range f.regulation().logged[[2]string{e.Shard, region}] {
 		if ruled.Index < e.Index {
-			audited = f.regulation().sent[rulesVersion{region, ruled.Size}].Audited
+			version = ruled.Size
 		}
 	}
-	if !audited {
+	if version == 0 || !f.regulation().sent[rulesVersion{region, version}].Audited {
 		return r, false
 	}
 	if sent, _ := f.exported(e.Shard, f.latest(e)); sent < e.Size {
-		return f.byEntry(e, "the audited shard compacted the entries below %d, but only those below %d were exported",
-			e.Size, sent), true
+		r = f.byEntry(e, "the audited shard compacted the entries below %d, but only those below %d were exported",
+			e.Size, sent).As(anomaly.DroppedEarly)
+		return f.underRules(r, region, version), true
 	}
 	return r, false
 }

@@ -13,6 +13,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/checker/merkle"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -274,7 +275,8 @@ func (f *facts) show(shard string, index uint64, data []byte, op int) {
 	f.later[position{shard, index}] = append(f.later[position{shard, index}], shown{data, op})
 	if earlier := &f.h.Ops[first.op]; f.clash == nil {
 		r := citing(byClient(&f.h.Ops[op], "read entry %d of shard %s from node %s, and it differs from the entry that node %s served at %s",
-			index, shard, f.h.Ops[op].Node, earlier.Node, judging.Seconds(earlier.Return)), earlier)
+			index, shard, f.h.Ops[op].Node, earlier.Node, judging.Seconds(earlier.Return)), earlier).
+			As(anomaly.RewrittenLog)
 		f.clash = &r
 	}
 }
@@ -351,7 +353,8 @@ func (f *facts) add(l *layout) {
 func (f *facts) garble(shard string, index uint64, err error) {
 	if f.garbled == nil {
 		op := &f.h.Ops[f.entries[shard][index].op]
-		r := byClient(op, "read entry %d of shard %s from node %s, and it is malformed: %s", index, shard, op.Node, err)
+		r := byClient(op, "read entry %d of shard %s from node %s, and it is malformed: %s", index, shard, op.Node, err).
+			As(anomaly.InvalidEntry)
 		f.garbled = &r
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -83,16 +84,19 @@ func (j *judge) flipsFound(f *facts) history.Result {
 		entry, block, repaired := f.found(op, in)
 		switch out := scrub.Out.(s.Scrubbed); {
 		case entry > scrub.Return:
-			return citing(byClient(scrub, missed, op.Node, "an entry", in.Shard, judging.Seconds(op.Return)), op)
+			return citing(byClient(scrub, missed, op.Node, "an entry", in.Shard, judging.Seconds(op.Return)), op).
+				As(anomaly.UndetectedDamage)
 		case block > scrub.Return:
-			return citing(byClient(scrub, missed, op.Node, "a block", in.Shard, judging.Seconds(op.Return)), op)
+			return citing(byClient(scrub, missed, op.Node, "a block", in.Shard, judging.Seconds(op.Return)), op).
+				As(anomaly.UndetectedDamage)
 		case repaired > scrub.Return && (out.Missing == 0 || out.Missing > s.SegmentSize):
 			return citing(byClient(scrub, "got the reply that node %s lacks %s, but the node really lacks one segment of shard %s",
-				op.Node, judging.Count(out.Missing, "entry"), in.Shard), op)
+				op.Node, judging.Count(out.Missing, "entry"), in.Shard), op).As(anomaly.WrongReply)
 		case min(repaired, f.h.End) > entry+j.repairTime():
 			end := min(repaired, f.h.End)
 			r = r.Or(history.Refuted([]int{i, i + k}, "at %s, node %s found a tampered entry of shard %s, but had not repaired it %s later",
-				judging.Seconds(entry), op.Node, in.Shard, judging.Seconds(j.repairTime())).Late(entry, end, end-entry-j.repairTime()))
+				judging.Seconds(entry), op.Node, in.Shard, judging.Seconds(j.repairTime())).
+				As(anomaly.UnrepairedDamage).Late(entry, end, end-entry-j.repairTime()))
 		}
 		r = r.Or(history.Passed("%s detected the entry and the block of shard %s that were tampered with on its disk",
 			op.Node, in.Shard))

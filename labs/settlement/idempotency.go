@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -38,7 +39,10 @@ func (f *facts) reusedEarly() (r history.Result, bad bool) {
 			what := fmt.Sprintf("idempotency %s is accepted as payment %s, at most %s after the key's previous payment %s "+
 				"ended; the idempotency window is %s",
 				nameOf(p), p.ID, judging.Seconds(to-from), earlier.ID, judging.Limit(f.tuning.KeyWindow))
-			return f.breach(&ledger.Breach{Rule: ledger.Once, Shard: p.Accepted.Shard, Index: p.Accepted.Index, What: what}), true
+			return f.breach(&ledger.Breach{
+				Rule: ledger.Once, Anomaly: anomaly.DuplicatePayment,
+				Shard: p.Accepted.Shard, Index: p.Accepted.Index, What: what,
+			}), true
 		}
 	}
 	return r, false
@@ -103,8 +107,13 @@ func (f *facts) repliesToKey(n name, count *retries) (r history.Result, bad bool
 			case f.mayForget(n, max(previous.Return, op.Return)):
 				count.expired++
 			default:
-				return citing(byClient(op, "got payment %s for %s, but client %s got payment %s for the same key at %s", paid.Payment,
-					n, previous.Client, previous.Out.(s.Paid).Payment, judging.Seconds(previous.Return)), previous), true
+				earlier := previous.Out.(s.Paid)
+				r = byClient(op, "got payment %s for %s, but client %s got payment %s for the same key at %s", paid.Payment,
+					n, previous.Client, earlier.Payment, judging.Seconds(previous.Return)).As(anomaly.DuplicatePayment)
+				if earlier.State == s.Posted && paid.State == s.Posted {
+					r = chargedTwice(r)
+				}
+				return judging.Against(f.h, citing(r, previous), &f.h.Ops[w.ops[0]]), true
 			}
 			previous = op
 		}
@@ -117,9 +126,12 @@ func (f *facts) wrongPayment(n name, op *history.Op, body ledger.Hash) (r histor
 	switch p := f.book.Payments[op.Out.(s.Paid).Payment]; {
 	case p == nil:
 	case nameOf(p) != n:
-		return citing(byClient(op, "got payment %s for %s, but that payment belongs to %s", p.ID, n, nameOf(p)), f.request(p)), true
+		return citing(byClient(op, "got payment %s for %s, but that payment belongs to %s",
+			p.ID, n, nameOf(p)), f.request(p)).
+			As(anomaly.WrongPayment), true
 	case p.Accepted.Body != body:
-		r = byClient(op, "reused %s with a different body, and got payment %s instead of a conflict", n, p.ID)
+		r = byClient(op, "reused %s with a different body, and got payment %s instead of a conflict", n, p.ID).
+			As(anomaly.WrongPayment)
 		return citing(r, f.request(p)), true
 	}
 	return r, false
@@ -129,12 +141,14 @@ func (f *facts) wrongPayment(n name, op *history.Op, body ledger.Hash) (r histor
 func (f *facts) wronglyRejected(n name, op *history.Op, body ledger.Hash) (r history.Result, bad bool) {
 	_, conflict := op.Out.(s.Conflict)
 	if conflict && !slices.ContainsFunc(f.asked[n].bodies, func(b ledger.Hash) bool { return b != body }) {
-		return byClient(op, "got a conflict for %s, but that client never sent another body with that key", n), true
+		return byClient(op, "got a conflict for %s, but that client never sent another body with that key", n).
+			As(anomaly.FalseRejection), true
 	}
 	for _, p := range f.payments(n) {
 		read := f.h.Ops[f.entries[p.Accepted.Shard][p.Accepted.Index].op].Return // p was accepted by then
 		if p.Accepted.Body == body && !f.mayForget(n, max(op.Return, read)) {
-			r = byClient(op, "got a rejection for %s, but the same request was accepted as payment %s", n, p.ID)
+			r = byClient(op, "got a rejection for %s, but the same request was accepted as payment %s", n, p.ID).
+				As(anomaly.RejectedButApplied)
 			return citing(r, f.requestOf(p, r.Ops), f.readOf(p.Accepted)), true
 		}
 	}
@@ -156,7 +170,8 @@ func (f *facts) forgottenKey() (r history.Result, bad bool) {
 			ack := &f.h.Ops[k]
 			if paid, ok := ack.Out.(s.Paid); ok && ack.Return < op.Call {
 				return citing(byClient(op, "requested the status of %s and was rejected (%q), although payment %s was "+
-					"acknowledged for that key at %s", n, refused.Why, paid.Payment, judging.Seconds(ack.Return)), ack), true
+					"acknowledged for that key at %s", n, refused.Why, paid.Payment, judging.Seconds(ack.Return)), ack).
+					As(anomaly.ForgottenKey), true
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/replicated"
@@ -203,7 +204,9 @@ func (j *judge) unanswered(f *facts, tally *exempt.Tally) (r history.Result, bad
 		}
 		delay := j.handOverDelay(op.In) * time.Duration(f.handOvers(op.Call, op.Return))
 		if !tally.Request(op, fewHandOvers, usual+delay >= deadline) {
-			return byClient(op, "had no reply from node %s to a %s request, although no fault was active", op.Node, typeName(op.In)), true
+			return byClient(op, "had no reply from node %s to a %s request, although no fault was active",
+				op.Node, typeName(op.In)).
+				As(anomaly.NoReply), true
 		}
 	}
 	return r, false
@@ -236,9 +239,11 @@ func (j *judge) neverServed(f *facts) (r history.Result, bad bool) {
 	}
 	switch {
 	case reads >= 20 && !read:
-		return history.Refuted(nil, "none of %d reads of entries succeeded, although no fault was active", reads), true
+		return history.Refuted(nil, "none of %d reads of entries succeeded, although no fault was active", reads).
+			As(anomaly.Unfinished), true
 	case quotes >= 5 && !quoted:
-		return history.Refuted(nil, "none of %d requests for a quote succeeded, although no fault was active", quotes), true
+		return history.Refuted(nil, "none of %d requests for a quote succeeded, although no fault was active", quotes).
+			As(anomaly.Unfinished), true
 	}
 	return r, false
 }
@@ -267,7 +272,8 @@ func (j *judge) oftenLate(f *facts) (r history.Result, bad bool) {
 	for _, class := range sortedKeys(late) {
 		if n, op := len(late[class]), late[class][0]; checker.BelowShare(total[class]-n, total[class], mostlyRate) {
 			return history.Refuted([]int{op.Index}, "%d of %d %s were late while no fault was active; the first, by client %s at %s, took %s",
-				n, total[class], class, op.Client, judging.Seconds(op.Call), judging.Seconds(op.Return-op.Call)), true
+				n, total[class], class, op.Client, judging.Seconds(op.Call), judging.Seconds(op.Return-op.Call)).
+				As(anomaly.HighLatency), true
 		}
 	}
 	return r, false
@@ -334,7 +340,7 @@ func (j *judge) soonEverywhere(f *facts) history.Result {
 	for _, kind := range sortedKeys(late) {
 		if n := len(late[kind]); checker.BelowShare(total[kind]-n, total[kind], mostlyRate) {
 			return f.byEntry(late[kind][0], "after recovery, %d of %d parts of payments were %s more than %g s after the "+
-				"decision, starting with this one", n, total[kind], kind, within.Seconds())
+				"decision, starting with this one", n, total[kind], kind, within.Seconds()).As(anomaly.ReplicaLag)
 		}
 	}
 	inTime := total["posted"] + total["released"] - len(late["posted"]) - len(late["released"])

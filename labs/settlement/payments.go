@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -49,7 +50,7 @@ func (j *judge) doubleEntry(f *facts) history.Result {
 		for _, currency := range sortedKeys(sums) {
 			if sums[currency] != 0 {
 				return history.Refuted(nil, "the balances that compaction left in shard %s sum to %d %s, not to 0",
-					shard, sums[currency], currency)
+					shard, sums[currency], currency).As(anomaly.WrongTotal)
 			}
 		}
 	}
@@ -74,7 +75,8 @@ func (j *judge) atomic(f *facts) history.Result {
 		}
 		if p := f.book.Payments[paid.Payment]; p != nil && p.Decided != nil && p.State() != string(paid.State) {
 			return citing(byClient(&f.h.Ops[i], "got the reply that payment %s is %s, but entry %d of shard %s says that it is %s",
-				p.ID, paid.State, p.Decided.Index, p.Decided.Shard, p.State()), f.readOf(p.Decided))
+				p.ID, paid.State, p.Decided.Index, p.Decided.Shard, p.State()), f.readOf(p.Decided)).
+				As(anomaly.ConflictingOutcome)
 		}
 	}
 	if f.readToEnd() {
@@ -100,7 +102,12 @@ func (j *judge) noOverdraft(f *facts) history.Result {
 		if b, ok := f.h.Ops[i].Out.(s.Balance); ok && !ledger.Own(b.Account) {
 			reads++
 			if b.Posted-b.Pending < 0 || b.Pending < 0 {
-				return byClient(&f.h.Ops[i], "read an invalid balance: account %s holds %d, and %d are reserved", b.Account, b.Posted, b.Pending)
+				r := byClient(&f.h.Ops[i], "read an invalid balance: account %s holds %d, and %d are reserved",
+					b.Account, b.Posted, b.Pending).As(anomaly.Overdraft)
+				if v, known := f.book.Balance(b.Account, b.Size); known && v.Index > 0 {
+					r = f.withEntries(r, f.entry(ledger.Shard(b.Account), v.Index))
+				}
+				return r
 			}
 		}
 	}
@@ -109,7 +116,7 @@ func (j *judge) noOverdraft(f *facts) history.Result {
 			voided++
 			if !f.mayLack(p) {
 				return f.byEntry(p.Decided, "payment %s of %d is voided for insufficient funds, but account %s had that amount "+
-					"available the whole time", p.ID, p.Out, p.Accepted.From)
+					"available the whole time", p.ID, p.Out, p.Accepted.From).As(anomaly.FalseRejection)
 			}
 		}
 	}
@@ -139,7 +146,8 @@ func (j *judge) exchanged(f *facts) history.Result {
 func (j *judge) unsignedQuote(f *facts) (r history.Result, bad bool) {
 	for i := range f.h.Ops {
 		if quote, is := f.h.Ops[i].Out.(s.Quote); is && !quoteOf(&quote).Signed(j.engine) {
-			return byClient(&f.h.Ops[i], "got quote %s, which is not signed by the FX engine", quote.ID), true
+			return byClient(&f.h.Ops[i], "got quote %s, which is not signed by the FX engine", quote.ID).
+				As(anomaly.InvalidQuote), true
 		}
 	}
 	return r, false
@@ -162,12 +170,14 @@ func (j *judge) windowed(f *facts) history.Result {
 		switch {
 		case e == nil && (log.First > 0 || log.Open && out.Order >= log.End()): // that part of the log was not read
 		case e == nil:
-			return byClient(op, closed+", but no entry settles it", out.Window, out.Region)
+			return byClient(op, closed+", but no entry settles it", out.Window, out.Region).As(anomaly.WrongReply)
 		case e.Index != out.Order:
-			return citing(byClient(op, closed+" by entry %d, but entry %d settles it", out.Window, out.Region, out.Order, e.Index), f.readOf(e))
+			return citing(byClient(op, closed+" by entry %d, but entry %d settles it",
+				out.Window, out.Region, out.Order, e.Index), f.readOf(e)).
+				As(anomaly.WrongReply)
 		case !slices.Equal(netsOf(out.Nets), e.Nets):
 			return citing(byClient(op, closed+", with sums that differ from those in entry %d of shard %s",
-				out.Window, out.Region, e.Index, e.Shard), f.readOf(e))
+				out.Window, out.Region, e.Index, e.Shard), f.readOf(e)).As(anomaly.WrongTotal)
 		}
 	}
 	n := len(f.book.Settled)
@@ -186,8 +196,10 @@ func (j *judge) gated(f *facts) history.Result {
 	for _, p := range f.book.Order {
 		for _, e := range p.Screened {
 			if want, _ := f.required(e.Region, p); e.Verdict != string(want.verdict) {
-				return f.byEntry(e, "payment %s from account %s to account %s has the verdict %q of region %s, but that region's rules require %q",
-					p.ID, p.Accepted.From, p.Accepted.To, e.Verdict, e.Region, want.verdict)
+				r := f.byEntry(e,
+					"payment %s from account %s to account %s has the verdict %q of region %s, but that region's rules require %q",
+					p.ID, p.Accepted.From, p.Accepted.To, e.Verdict, e.Region, want.verdict).As(anomaly.WrongVerdict)
+				return f.underRules(r, e.Region, want.version)
 			}
 			if e.Verdict != string(s.Allow) {
 				stopped++
@@ -223,7 +235,7 @@ func (j *judge) finished(f *facts) history.Result {
 		if p.Decided != nil && f.latest(p.Accepted) < f.h.Healed && f.earliest(p.Decided) > deadline {
 			at := f.earliest(p.Decided)
 			late = late.Or(f.byEntry(p.Decided, "payment %s was accepted before the last heal, and was still undecided %s after it",
-				p.ID, judging.Seconds(at-f.h.Healed)).Late(f.h.Healed, at, at-deadline))
+				p.ID, judging.Seconds(at-f.h.Healed)).As(anomaly.Unfinished).Late(f.h.Healed, at, at-deadline))
 		}
 	}
 	r := history.Passed("all %d accepted payments ended: %d posted, %d voided, %d expired, %d held for review",
@@ -260,7 +272,7 @@ func (j *judge) reconciled(f *facts) history.Result {
 		case done != nil && done.Return < op.Call && len(out.Breaks) > 0:
 			return citing(byClient(op, "reconciled and found discrepancy %q, which the reconciliation at %s should "+
 				"have corrected",
-				out.Breaks[0].Item, judging.Seconds(done.Return)), done)
+				out.Breaks[0].Item, judging.Seconds(done.Return)), done).As(anomaly.UnrepairedDamage)
 		case done == nil || op.Return < done.Return:
 			done = op
 		}
@@ -270,7 +282,8 @@ func (j *judge) reconciled(f *facts) history.Result {
 	}
 	for _, item := range sortedKeys(f.book.Breaks) {
 		if x := f.book.Breaks[item]; x.Planted != nil && x.Corrected == nil && f.readToEnd() {
-			return f.byEntry(x.Planted, "discrepancy %q was injected and never corrected", x.Planted.Item)
+			r := f.byEntry(x.Planted, "discrepancy %q was injected and never corrected", x.Planted.Item)
+			return judging.Against(f.h, r, done).As(anomaly.UnrepairedDamage)
 		}
 	}
 	n := len(f.book.Breaks)
@@ -286,12 +299,13 @@ func (f *facts) falseBreak(op *history.Op, breaks []s.Break) (r history.Result, 
 	for _, b := range breaks {
 		x := f.book.Breaks[b.Shard+" "+b.Item]
 		if log := f.book.Logs[b.Shard]; x == nil && log.First == 0 && !log.Open {
-			return byClient(op, found+"which was never injected", b.Item, b.Amount, b.Account), true
+			return byClient(op, found+"which was never injected", b.Item, b.Amount, b.Account).
+				As(anomaly.FalseAlarm), true
 		}
 		if x != nil && x.Planted.Legs[0] != (ledger.Leg{Account: b.Account, Amount: b.Amount}) {
 			leg := x.Planted.Legs[0]
 			return byClient(op, found+"but it was injected as %d on account %s",
-				b.Item, b.Amount, b.Account, leg.Amount, leg.Account), true
+				b.Item, b.Amount, b.Account, leg.Amount, leg.Account).As(anomaly.WrongReply), true
 		}
 	}
 	return r, false

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/checker/merkle"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -41,9 +42,11 @@ func (f *facts) headsAgree(heads []seenHead) (r history.Result, agreed int) {
 		case other == nil:
 			first[position{t.Shard, t.Size}] = t
 		case t.Root != other.Root:
-			r = t.violation(differs, "root", t.Root[:6], other.Node, other.Root[:6], judging.Seconds(other.at))
+			r = t.violation(differs, "root", t.Root[:6], other.Node, other.Root[:6], judging.Seconds(other.at)).
+				As(anomaly.DivergentReplicas)
 		case t.Chain != other.Chain:
-			r = t.violation(differs, "chain hash", t.Chain[:6], other.Node, other.Chain[:6], judging.Seconds(other.at))
+			r = t.violation(differs, "chain hash", t.Chain[:6], other.Node, other.Chain[:6], judging.Seconds(other.at)).
+				As(anomaly.DivergentReplicas)
 		case t.Node != other.Node:
 			agreed++
 		}
@@ -57,7 +60,8 @@ func (f *facts) headsAgree(heads []seenHead) (r history.Result, agreed int) {
 	for i := range heads {
 		t, chain := &heads[i], f.chains[heads[i].Shard]
 		if n := t.Size / f.tuning.BlockEntries; n > 0 && uint64(len(chain)) >= n && chain[n-1] != t.Chain {
-			return t.violation("has the chain hash %x, but the entries hash to %x", t.Chain[:6], chain[n-1][:6]), 0
+			return t.violation("has the chain hash %x, but the entries hash to %x", t.Chain[:6], chain[n-1][:6]).
+				As(anomaly.WrongRoot), 0
 		}
 	}
 	return r, agreed
@@ -69,7 +73,9 @@ func (f *facts) rootsMatch(heads []seenHead) (r history.Result, compared int) {
 		t := &heads[i]
 		if root, known := f.roots[t.Shard][t.Size]; known {
 			if compared++; root != t.Root {
-				return t.violation("has the root %x, but the entries that clients read hash to %x", t.Root[:6], root[:6]), 0
+				r = t.violation("has the root %x, but the entries that clients read hash to %x", t.Root[:6], root[:6]).
+					As(anomaly.WrongRoot)
+				return f.afterCompaction(r, t.Shard, t.at), 0
 			}
 		}
 	}
@@ -85,7 +91,7 @@ func (f *facts) checkHeads() (history.Result, int) {
 			keys[t.Node] = ledger.Key(t.Node)
 		}
 		if !t.Signed(keys[t.Node]) {
-			return t.violation("has an invalid signature"), 0
+			return t.violation("has an invalid signature").As(anomaly.InvalidProof), 0
 		}
 	}
 	return f.rootsMatch(f.heads)
@@ -103,7 +109,10 @@ func (f *facts) proofs(selected func(shard string) bool) (r history.Result, rece
 			receipts++
 			in := op.In.(s.GetReceipt)
 			if n := (name{in.Client, in.Key}); f.receiptFlaw(n, &out) != "" {
-				return byClient(op, "got a receipt for %s from node %s, but %s", n, op.Node, f.receiptFlaw(n, &out)), 0, 0
+				r = byClient(op, "got a receipt for %s from node %s, but %s", n, op.Node, f.receiptFlaw(n, &out)).
+					As(anomaly.InvalidProof)
+				r = judging.Against(f.h, r, f.request(f.payment(n)))
+				return f.afterCompaction(r, out.Entry.Shard, op.Return), 0, 0
 			}
 		case s.Consistency:
 			if !selected(out.Shard) {
@@ -111,8 +120,9 @@ func (f *facts) proofs(selected func(shard string) bool) (r history.Result, rece
 			}
 			consistencies++
 			if !merkle.Consistent(out.Old.Size, merkle.Hash(out.Old.Root), out.New.Size, merkle.Hash(out.New.Root), plain(out.Proof)) {
-				return byClient(op, "got an invalid consistency proof from node %s, for sizes %d and %d of shard %s",
-					op.Node, out.Old.Size, out.New.Size, out.Shard), 0, 0
+				r = byClient(op, "got an invalid consistency proof from node %s, for sizes %d and %d of shard %s",
+					op.Node, out.Old.Size, out.New.Size, out.Shard).As(anomaly.InvalidProof)
+				return f.afterCompaction(r, out.Shard, op.Return), 0, 0
 			}
 		}
 	}
@@ -179,8 +189,11 @@ func (f *facts) wrongLeaf() (r history.Result, bad bool) {
 				kind = "accepted"
 			}
 			if e.Payment != paid.Payment || e.Kind != kind || e.Body != w.bodies[k] {
-				return byClient(&f.h.Ops[i], "got the reply that payment %s is %s by entry %d of shard %s, but that entry is not about "+
-					"this request: it is %s", paid.Payment, paid.State, paid.Index, e.Shard, describe(e)), true
+				r = byClient(&f.h.Ops[i],
+					"got the reply that payment %s is %s by entry %d of shard %s, but that entry is not about "+
+						"this request: it is %s", paid.Payment, paid.State, paid.Index, e.Shard, describe(e)).
+					As(anomaly.WrongReply)
+				return judging.Against(f.h, r, f.readOf(e)), true
 			}
 		}
 	}

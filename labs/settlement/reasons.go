@@ -3,12 +3,14 @@ package settlement
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -36,13 +38,50 @@ func citing(r history.Result, ops ...*history.Op) history.Result {
 	return r
 }
 
+// withEntries adds entries to the evidence of a violation, and cites the requests that caused them. It ignores nil.
+func (f *facts) withEntries(r history.Result, entries ...*ledger.Entry) history.Result {
+	entries = slices.DeleteFunc(entries, func(e *ledger.Entry) bool { return e == nil })
+	evidence := entryEvidence(entries...)
+	maps.Copy(evidence, r.Evidence)
+	r.Evidence = evidence
+	for _, e := range entries {
+		r.Keys = append(r.Keys, entryKey(e))
+		r = judging.Against(f.h, r, f.causeOf(e))
+	}
+	return r
+}
+
+// causeOf returns the request that caused an entry, or nil if the shard logged the entry by itself.
+func (f *facts) causeOf(e *ledger.Entry) *history.Op {
+	if e.Payment != "" {
+		return f.request(f.book.Payments[e.Payment])
+	}
+	return judging.Last(f.h, f.latest(e), func(op *history.Op) bool {
+		switch in := op.In.(type) {
+		case s.Plant:
+			return e.Kind == "planted" && in.Shard == e.Shard && in.Item == e.Item
+		case s.Reconcile:
+			return e.Kind == "corrected"
+		case s.Compact:
+			return e.Kind == "compacted" && in.Shard == e.Shard && e.Why != s.RetentionEnded
+		case s.SetRules:
+			return e.Kind == "ruled" && in.Rules.Region == e.Region && in.Rules.Version == e.Size
+		case s.CloseWindow:
+			out, _ := op.Out.(s.WindowClosed)
+			window := cmp.Or(out.Window, in.Window)
+			return (e.Kind == "closed" || e.Kind == "settled") && in.Region == e.Region && window == e.Size
+		}
+		return false
+	})
+}
+
 // breach returns a violation of the ledger's rules. The reason names the client that requested the entry's payment, or
 // else the client that read the entry.
 func (f *facts) breach(b *ledger.Breach) history.Result {
 	if r, ok := f.paidTwice(b); ok {
 		return r
 	}
-	r := history.Refuted(nil, "%s", b.String())
+	r := history.Refuted(nil, "%s", b.String()).As(b.Anomaly)
 	at, shown := f.entries[b.Shard][b.Index]
 	if !shown {
 		return r
@@ -50,18 +89,49 @@ func (f *facts) breach(b *ledger.Breach) history.Result {
 	read := &f.h.Ops[at.op]
 	source := fmt.Sprintf("client %s read the entry from node %s at %s", read.Client, read.Node, judging.Seconds(read.Return))
 	if e := f.entry(b.Shard, b.Index); e != nil {
-		r.Evidence = entryEvidence(e)
-		if e.Payment == "" {
-			r.Keys = append(r.Keys, entryKey(e))
-		}
+		r = f.withEntries(r, e, f.conflicting(b.Anomaly, e))
 		if request := f.request(f.book.Payments[e.Payment]); request != nil {
 			_, key := named(request.In)
 			source = fmt.Sprintf("client %s first sent key %q at %s", request.Client, key, judging.Seconds(request.Call))
 			r = citing(r, request, f.request(f.rival(b.Rule, e)))
 		}
+		if b.Rule == ledger.Exchange {
+			r = judging.Against(f.h, r, f.quoted[e.Quote.ID])
+		}
 	}
 	r.Reason += "; " + source
 	return citing(r, read)
+}
+
+// conflicting returns the other entry that is part of an anomaly of the entry e, or nil.
+func (f *facts) conflicting(harm string, e *ledger.Entry) *ledger.Entry {
+	p := cmp.Or(f.book.Payments[e.Payment], &ledger.Payment{})
+	switch harm {
+	case anomaly.PartialPayment, anomaly.ConflictingOutcome, anomaly.LeakedReservation:
+		return p.Decided
+	case anomaly.InvalidReversal:
+		return cmp.Or(p.Original, &ledger.Payment{}).Accepted
+	case anomaly.AppliedTwice:
+		return f.firstApplication(p, e)
+	}
+	return nil
+}
+
+// firstApplication returns the earlier entry that had the same effect as e, or nil. e belongs to the payment p, which
+// is empty if e has no payment.
+func (f *facts) firstApplication(p *ledger.Payment, e *ledger.Entry) *ledger.Entry {
+	for _, o := range f.book.Logs[e.Shard].Entries {
+		if o.Index >= e.Index || o.Kind != e.Kind {
+			continue
+		}
+		other := f.book.Payments[o.Payment]
+		sameReversal := p.Original != nil && other != nil && other.Original == p.Original && o.State == e.State
+		sameSubject := o.Payment == e.Payment && o.Item == e.Item && o.Size == e.Size
+		if sameSubject || sameReversal {
+			return o
+		}
+	}
+	return nil
 }
 
 // entryKey returns the name of an entry in the events of a trace, by which lab explain follows the entry.
@@ -121,7 +191,10 @@ func (f *facts) paidTwice(b *ledger.Breach) (r history.Result, ok bool) {
 	if second < 1 {
 		return r, false
 	}
-	r = history.Refuted(nil, "%s", b.String())
+	r = history.Refuted(nil, "%s", b.String()).As(b.Anomaly)
+	if all[second-1].State() == "posted" && all[second].State() == "posted" {
+		r = chargedTwice(r)
+	}
 	var entries []*ledger.Entry
 	for _, p := range all[second-1 : second+1] {
 		if op := f.requestOf(p, r.Ops); op != nil && !slices.Contains(r.Ops, op.Index) {
@@ -145,6 +218,12 @@ func (f *facts) paidTwice(b *ledger.Breach) (r history.Result, ok bool) {
 	}
 	r.Evidence = entryEvidence(entries...)
 	return r, true
+}
+
+// chargedTwice turns the violation that a key has two payments into the graver one that both moved money.
+func chargedTwice(r history.Result) history.Result {
+	r.Reason += "; both payments were posted"
+	return r.As(anomaly.DoubleCharge)
 }
 
 // requestOf returns the first request that was answered with p. If there is none, it returns the first request with p's

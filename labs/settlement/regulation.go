@@ -1,6 +1,7 @@
 package settlement
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -24,9 +26,10 @@ type rulesVersion struct {
 
 // A regulation indexes the changes of rules in a history.
 type regulation struct {
-	sent   map[rulesVersion]s.Rules
-	acks   []*history.Op
-	logged map[[2]string][]*ledger.Entry // by shard and region, in log order
+	sent      map[rulesVersion]s.Rules
+	published map[rulesVersion]*history.Op // the first request with each version
+	acks      []*history.Op
+	logged    map[[2]string][]*ledger.Entry // by shard and region, in log order
 }
 
 // regulation returns the changes of rules, which it indexes on the first call.
@@ -34,10 +37,14 @@ func (f *facts) regulation() *regulation {
 	if f.rules != nil {
 		return f.rules
 	}
-	all := &regulation{sent: map[rulesVersion]s.Rules{}, logged: map[[2]string][]*ledger.Entry{}}
+	all := &regulation{
+		sent: map[rulesVersion]s.Rules{}, published: map[rulesVersion]*history.Op{}, logged: map[[2]string][]*ledger.Entry{},
+	}
 	for i := range f.h.Ops {
 		if in, ok := f.h.Ops[i].In.(s.SetRules); ok {
-			all.sent[rulesVersion{in.Rules.Region, in.Rules.Version}] = in.Rules
+			version := rulesVersion{in.Rules.Region, in.Rules.Version}
+			all.sent[version] = in.Rules
+			all.published[version] = cmp.Or(all.published[version], &f.h.Ops[i])
 		}
 		if _, ok := f.h.Ops[i].Out.(s.Rules); ok {
 			all.acks = append(all.acks, &f.h.Ops[i])
@@ -188,7 +195,7 @@ func (j *judge) rulesAsSent(f *facts) (r history.Result, bad bool) {
 	for _, ack := range all.acks {
 		if got := ack.Out.(s.Rules); !sameRules(got, all.sent[rulesVersion{got.Region, got.Version}]) {
 			return byClient(ack, "got rules that no operator sent as version %d of region %s",
-				got.Version, got.Region), true
+				got.Version, got.Region).As(anomaly.WrongReply), true
 		}
 	}
 	for _, shard := range f.book.Shards {
@@ -199,9 +206,12 @@ func (j *judge) rulesAsSent(f *facts) (r history.Result, bad bool) {
 				sent, known := all.sent[rulesVersion{region, e.Size}]
 				switch err := json.Unmarshal([]byte(e.Memo), &logged); {
 				case err != nil || !known || !sameRules(logged, sent):
-					return f.byEntry(e, "no operator sent these rules as version %d of region %s: %s", e.Size, region, e.Memo), true
+					return f.byEntry(e, "no operator sent these rules as version %d of region %s: %s",
+						e.Size, region, e.Memo).
+						As(anomaly.InvalidEntry), true
 				case e.Size <= last:
-					return f.byEntry(e, "version %d of the rules of region %s follows version %d", e.Size, region, last), true
+					return f.byEntry(e, "version %d of the rules of region %s follows version %d", e.Size, region, last).
+						As(anomaly.InvalidEntry), true
 				}
 				last = e.Size
 			}
@@ -217,23 +227,40 @@ func sameRules(a, b s.Rules) bool {
 }
 
 // unlawful finds a posted payment that its binding rules forbid, and a verdict that does not follow from those rules.
+// It reports a right verdict under a wrong version only if it finds nothing else.
 func (f *facts) unlawful() (r history.Result, bad bool) {
+	var mislabelled history.Result
 	for _, p := range f.book.Order {
 		for _, region := range p.Regions() {
 			if want, _ := f.required(region, p); p.State() == "posted" && want.verdict != s.Allow {
-				return f.byEntry(p.Decided, "payment %s of %d from account %s to account %s is posted, but version %d of the "+
-					"rules of region %s forbids it", p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, want.version, region), true
+				r = f.byEntry(p.Decided, "payment %s of %d from account %s to account %s is posted, but version %d of the "+
+					"rules of region %s forbids it",
+					p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, want.version, region).
+					As(anomaly.UnapprovedPayment)
+				return f.underRules(r, region, want.version), true
 			}
 		}
 		for _, e := range p.Screened {
 			want, _ := f.required(e.Region, p)
-			if got := (ruling{s.Verdict(e.Verdict), e.Why == s.Reported, e.Size}); got != want {
-				return f.byEntry(e, "region %s screened payment %s of %d from account %s to account %s as %s, but its rules require %s",
-					e.Region, p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, got, want), true
+			got := ruling{s.Verdict(e.Verdict), e.Why == s.Reported, e.Size}
+			if got == want {
+				continue
 			}
+			r = f.byEntry(e, "region %s screened payment %s of %d from account %s to account %s as %s, but its rules require %s",
+				e.Region, p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, got, want)
+			r = f.underRules(r, e.Region, want.version)
+			if got.verdict != want.verdict || got.report != want.report {
+				return r.As(anomaly.WrongVerdict), true
+			}
+			mislabelled = mislabelled.Or(r.As(anomaly.StaleRules))
 		}
 	}
-	return r, false
+	return mislabelled, mislabelled.Verdict == history.Fail
+}
+
+// underRules adds to a violation the request that published a version of a region's rules.
+func (f *facts) underRules(r history.Result, region string, version uint64) history.Result {
+	return judging.Against(f.h, r, f.regulation().published[rulesVersion{region, version}])
 }
 
 func (r ruling) String() string {
@@ -263,7 +290,8 @@ func (f *facts) staleRules() (r history.Result, bad bool) {
 			if ack != nil && ack.Return < request.Call {
 				return citing(f.byEntry(p.Accepted, "payment %s is accepted under version %d of the rules of region %s, but "+
 					"version %d was acknowledged at %s",
-					p.ID, version, region, ack.Out.(s.Rules).Version, judging.Seconds(ack.Return)), ack), true
+					p.ID, version, region, ack.Out.(s.Rules).Version, judging.Seconds(ack.Return)), ack).
+					As(anomaly.StaleRules), true
 			}
 		}
 	}

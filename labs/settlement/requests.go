@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
 )
@@ -19,20 +20,21 @@ func (f *facts) asRequested() (r history.Result, bad bool) {
 	for _, p := range f.book.Order {
 		w := f.asked[nameOf(p)]
 		if w == nil {
-			return f.byEntry(p.Accepted, "no client sent %s", nameOf(p)), true
+			return f.byEntry(p.Accepted, "no client sent %s", nameOf(p)).As(anomaly.InvalidEntry), true
 		}
 		k := slices.Index(w.bodies, p.Accepted.Body)
 		if k < 0 {
-			return f.byEntry(p.Accepted, "payment %s has the hash of a body that no client sent with its key", p.ID), true
+			return f.byEntry(p.Accepted, "payment %s has the hash of a body that no client sent with its key", p.ID).
+				As(anomaly.InvalidEntry), true
 		}
 		if why := cmp.Or(f.unlike(p.Accepted, f.h.Ops[w.ops[k]].In), unfounded(p)); why != "" {
-			return f.byEntry(p.Accepted, "payment %s %s", p.ID, why), true
+			return f.byEntry(p.Accepted, "payment %s %s", p.ID, why).As(anomaly.InvalidEntry), true
 		}
 		for _, i := range w.ops {
 			paid, _ := f.h.Ops[i].Out.(s.Paid)
 			if final := paid.Payment == p.ID && paid.State != s.Accepted; final && p.Decided != nil && paid.Why != p.Decided.Why {
 				return byClient(&f.h.Ops[i], "got the reply that payment %s is %s (%q), but the log gives the reason %q",
-					p.ID, paid.State, paid.Why, p.Decided.Why), true
+					p.ID, paid.State, paid.Why, p.Decided.Why).As(anomaly.WrongReply), true
 			}
 		}
 	}
@@ -103,7 +105,9 @@ func (f *facts) wrongTime() (r history.Result, bad bool) {
 			want = e.Time
 		}
 		if h.Time != want {
-			return h.violation("has a timestamp that differs by %s from the ledger time of its last block", ledgerSeconds(h.Time-want)), true
+			return h.violation("has a timestamp that differs by %s from the ledger time of its last block",
+				ledgerSeconds(h.Time-want)).
+				As(anomaly.WrongReply), true
 		}
 	}
 	return r, false

@@ -7,6 +7,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/checker/merkle"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/settlement"
@@ -68,7 +69,7 @@ func (j *judge) retained(f *facts) (result history.Result) {
 func (f *facts) compactedEarly(e *ledger.Entry) (r history.Result, bad bool) {
 	if e.Size+f.tuning.KeptSegments*s.SegmentSize > e.Index {
 		return f.byEntry(e, "the shard compacted the entries below %d by itself, but must keep %s",
-			e.Size, judging.Count(f.tuning.KeptSegments, "full segment")), true
+			e.Size, judging.Count(f.tuning.KeptSegments, "full segment")).As(anomaly.DroppedEarly), true
 	}
 	last := f.entry(e.Shard, e.Size-1)
 	if last == nil {
@@ -80,9 +81,9 @@ func (f *facts) compactedEarly(e *ledger.Entry) (r history.Result, bad bool) {
 	}
 	if age < f.tuning.RetentionPeriod {
 		r = f.byEntry(e, "the shard compacted entry %d by itself after %s, but the retention period is %s",
-			last.Index, judging.Seconds(age), judging.Limit(f.tuning.RetentionPeriod))
+			last.Index, judging.Seconds(age), judging.Limit(f.tuning.RetentionPeriod)).As(anomaly.DroppedEarly)
 		r.Keys = slices.Insert(r.Keys, 0, entryKey(last))
-		return r, true
+		return judging.Against(f.h, r, f.causeOf(last)), true
 	}
 	return r, false
 }
@@ -100,7 +101,8 @@ func (f *facts) compactedLate(log *ledger.Log, compactions []*ledger.Entry, tall
 		return r
 	}
 	r = f.byEntry(oldest, "the entry ends a segment and was at least %s old at %s, but was never compacted; the "+
-		"retention period is %s", judging.Seconds(age), judging.Seconds(at), judging.Limit(f.tuning.RetentionPeriod))
+		"retention period is %s", judging.Seconds(age), judging.Seconds(at), judging.Limit(f.tuning.RetentionPeriod)).
+		As(anomaly.KeptTooLong)
 	return citing(r, end).Late(f.latest(oldest), end.Return, compactWithin-f.tuning.ScrubInterval)
 }
 
@@ -165,7 +167,8 @@ func (j *judge) renewedReceipts(f *facts, compactions map[string][]*ledger.Entry
 			entry, head := receipts[in].Out.(s.Receipt).Entry, out.Head
 			if !merkle.Included(leafOf(&entry), in.Index, head.Size, plain(out.Path), merkle.Hash(head.Root)) {
 				return citing(byClient(op, "got a proof from node %s with which the receipt for entry %d of shard %s does not "+
-					"verify at size %d", op.Node, in.Index, in.Shard, head.Size), receipts[in]), 0
+					"verify at size %d", op.Node, in.Index, in.Shard, head.Size), receipts[in]).
+					As(anomaly.InvalidProof), 0
 			}
 			if at >= 0 && compactions[in.Shard][at].Index < head.Size {
 				renewed++
@@ -173,7 +176,8 @@ func (j *judge) renewedReceipts(f *facts, compactions map[string][]*ledger.Entry
 		case s.Refused:
 			if at >= 0 && !f.causes.recovering(op) && !f.causes.notOnReplica(op) {
 				return citing(byClient(op, "holds a receipt for the compacted entry %d of shard %s, but node %s refused to "+
-					"prove that entry: %s", in.Index, in.Shard, op.Node, out.Why), receipts[in]), 0
+					"prove that entry: %s", in.Index, in.Shard, op.Node, out.Why), receipts[in]).
+					As(anomaly.FalseRejection), 0
 			}
 		}
 	}

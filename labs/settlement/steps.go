@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/raftlog"
 	s "faultlab/nodes/settlement"
@@ -37,7 +38,8 @@ func (j *judge) stepsOnce(f *facts) history.Result {
 	}
 	for e, c := range events[s.Crossed](f.h) {
 		if c.From == c.To {
-			return byNode(e, "sent a %q message about payment %s from shard %s to the same shard", c.What, c.Payment, c.From)
+			return byNode(e, "sent a %q message about payment %s from shard %s to the same shard", c.What, c.Payment, c.From).
+				As(anomaly.ExtraMessages)
 		}
 	}
 	order, times := f.faultFreeSteps()
@@ -51,7 +53,7 @@ func (j *judge) stepsOnce(f *facts) history.Result {
 		if n, x := len(repeated[what]), repeated[what][0]; checker.BelowShare(total[what]-n, total[what], mostlyRate) {
 			return history.Refuted(nil, "%d of %d %q messages were repeated while no fault was active; %s sent the "+
 				"message for payment %s a total of %d times",
-				n, total[what], what, x.from, x.payment, times[x])
+				n, total[what], what, x.from, x.payment, times[x]).As(anomaly.ExtraMessages)
 		}
 	}
 	r := history.Passed("retries stayed within their limit for %d messages between shards in fault-free periods", len(order))
@@ -96,13 +98,15 @@ func (j *judge) stableLeaders(f *facts) (r history.Result, bad bool) {
 	for e, leads := range events[raftlog.Leads](f.h) {
 		if e.At < firstFault {
 			if first := j.layout.shard(leads.Group).voters[0]; led[leads.Group] || e.Node != string(first) {
-				return byNode(e, "became the leader of shard %s before any fault; node %s should lead it from the start", leads.Group, first), true
+				return byNode(e, "became the leader of shard %s before any fault; node %s should lead it from the start",
+					leads.Group, first).
+					As(anomaly.NeedlessElection), true
 			}
 			led[leads.Group] = true
 		}
 		if f.h.Healed+judging.Recovery <= e.At && e.At < handedOver {
 			return byNode(e, "replaced the leader of shard %s, although the last fault ended at %s",
-				leads.Group, judging.Seconds(f.h.Healed)), true
+				leads.Group, judging.Seconds(f.h.Healed)).As(anomaly.NeedlessElection), true
 		}
 	}
 	return r, false
@@ -116,7 +120,8 @@ func (j *judge) keptVotes(f *facts) (r history.Result, bad bool) {
 			if !slices.ContainsFunc(faults, func(w history.Window) bool {
 				return w.Start <= e.At && (slices.Contains(w.Nodes, string(id)) || slices.Contains(w.Down, string(id)))
 			}) {
-				return byNode(e, "reported that node %s has no vote in %s, although its disk is intact", id, seats.Group), true
+				return byNode(e, "reported that node %s has no vote in %s, although its disk is intact", id, seats.Group).
+					As(anomaly.LostVote), true
 			}
 		}
 	}

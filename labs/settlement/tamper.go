@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -43,12 +44,12 @@ func (j *judge) tamperEvident(f *facts) history.Result {
 			scrubs++
 			if out.Damaged > 0 && !f.flipped(op.Node, op.Return) {
 				return byClient(op, "requested a final scrub, and node %s found %s that it had not reported",
-					out.Node, judging.Count(out.Damaged, "damaged segment"))
+					out.Node, judging.Count(out.Damaged, "damaged segment")).As(anomaly.UndetectedDamage)
 			}
 		}
 	}
 	if left := lacking(f.h); len(left) > 0 {
-		return history.Refuted(nil, "damage was never repaired: %s", left[0])
+		return history.Refuted(nil, "damage was never repaired: %s", left[0]).As(anomaly.UnrepairedDamage)
 	}
 	if scrubs < len(j.layout.ledger) {
 		return history.Doubted("only %d of %d replicas completed the final scrub", scrubs, len(j.layout.ledger))
@@ -77,12 +78,13 @@ func (f *facts) damageReports() (r history.Result, damaged, repaired int) {
 			}
 			if x.How != "missing" && !f.afterDiskFault(e) && !f.flipped(e.Node, e.At) {
 				return byNode(e, "reported its file %s as %s, but its disk had no fault in the previous %s",
-					x.Log, x.How, judging.Limit(s.TScrub)), 0, 0
+					x.Log, x.How, judging.Limit(s.TScrub)).As(anomaly.FalseAlarm), 0, 0
 			}
 		case s.Repaired:
 			at := segment{e.Node, x.Shard, x.Segment}
 			if !open[at] {
-				return byNode(e, "repaired segment %d of shard %s, but had not reported it as damaged", x.Segment, x.Shard), 0, 0
+				return byNode(e, "repaired segment %d of shard %s, but had not reported it as damaged", x.Segment, x.Shard).
+					As(anomaly.FalseAlarm), 0, 0
 			}
 			delete(open, at)
 			repaired++
@@ -107,7 +109,7 @@ func (f *facts) unreported(w history.Window) (r history.Result, bad bool) {
 		})
 		if !reported && !interrupted {
 			return history.Refuted(nil, "the disk of node %s was damaged (%s) at %s; the node restarted at %s and never reported it",
-				node, w.Form, judging.Seconds(w.Start), judging.Seconds(w.End)), true
+				node, w.Form, judging.Seconds(w.Start), judging.Seconds(w.End)).As(anomaly.UndetectedDamage), true
 		}
 	}
 	return r, false

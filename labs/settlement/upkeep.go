@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/replicated"
@@ -19,7 +20,7 @@ func (j *judge) upkeep(f *facts) (result history.Result) {
 	defer tally.AddTo(&result)
 	partBytes := replicated.TransferBytes.Int(j.topology)
 	if r := judging.UncompactedLog(f.h, int(j.tuning.SnapshotEntries), partBytes, &tally); r.Verdict == history.Fail {
-		return r
+		return judging.Named(anomaly.UncompactedLog, r)
 	}
 	counting := func(find func(*exempt.Tally) (history.Result, bool)) search {
 		return func(*facts) (history.Result, bool) { return find(&tally) }
@@ -66,7 +67,8 @@ func (f *facts) staleRates(tally *exempt.Tally) (r history.Result, bad bool) {
 		if old[of] = true; len(old) > 1 {
 			return byNode(e, "still quoted the rate it had at %s for %s to %s, and no rate has changed since; a rate "+
 				"is valid for %s",
-				judging.Seconds(before.At), of.from, of.to, judging.Seconds(f.tuning.RateLifetime)), true
+				judging.Seconds(before.At), of.from, of.to, judging.Seconds(f.tuning.RateLifetime)).
+				As(anomaly.InvalidQuote), true
 		}
 	}
 	return r, false
@@ -93,7 +95,7 @@ func (f *facts) sourceHeeded(tally *exempt.Tally) (r history.Result, bad bool) {
 			be := told.In.(s.Service).Be
 			if _, quoted := op.Out.(s.Quote); be == "down" && quoted || be == "up" && op.Outcome == history.Failed {
 				return citing(byClient(op, "got a %s reply for %s to %s, although the source of rates has been %s since %s",
-					typeName(op.Out), in.From, in.To, be, judging.Seconds(told.Return)), told), true
+					typeName(op.Out), in.From, in.To, be, judging.Seconds(told.Return)), told).As(anomaly.NoEffect), true
 			}
 		}
 	}
@@ -134,7 +136,7 @@ func (f *facts) longTails() (r history.Result, bad bool) {
 			digested[at] = x.Index
 			if from, began := kept[at]; began && x.Index > from+f.longestTail(from) {
 				return byNode(e, "had applied %d commands of shard %s since its last snapshot; the limit is %d",
-					x.Index-from, x.Shard, f.longestTail(from)), true
+					x.Index-from, x.Shard, f.longestTail(from)).As(anomaly.UncompactedLog), true
 			}
 		}
 	}
@@ -166,7 +168,7 @@ func (f *facts) noSnapshot() (r history.Result, bad bool) {
 		}
 		if kept < had {
 			return byClient(op, "got the reply that node %s took a snapshot of shard %s, but its last snapshot is at command %d of %d",
-				op.Node, in.Shard, kept, had), true
+				op.Node, in.Shard, kept, had).As(anomaly.NoEffect), true
 		}
 	}
 	return r, false
@@ -217,7 +219,9 @@ func (j *judge) scrubbed(f *facts, tally *exempt.Tally) (rounds int, r history.R
 			rounds++
 			if got.at < f.h.End-round || got.entries < had || got.blocks < had/j.tuning.BlockEntries {
 				return rounds, history.Refuted(nil, "node %s did not scrub all of %s in the last %s of the run; its last scrub, at %s, read %s of %d, and %s",
-					node, shard.name, judging.Seconds(round), judging.Seconds(got.at), judging.Count(got.entries, "entry"), had, judging.Count(got.blocks, "block"))
+					node, shard.name, judging.Seconds(round), judging.Seconds(got.at), judging.Count(got.entries,
+						"entry"), had, judging.Count(got.blocks, "block")).
+					As(anomaly.Unfinished)
 			}
 		}
 	}
@@ -243,7 +247,7 @@ func (f *facts) unread(tally *exempt.Tally) (r history.Result, bad bool) {
 		}
 		if out.Entries+out.Missing < had {
 			return byClient(op, "requested a full scrub of node %s, which had %d entries, but the scrub read %d and reported %d as missing",
-				op.Node, had, out.Entries, out.Missing), true
+				op.Node, had, out.Entries, out.Missing).As(anomaly.NoEffect), true
 		}
 	}
 	return r, false

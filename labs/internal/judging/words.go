@@ -55,3 +55,29 @@ func List[S ~string](items []S) string {
 	}
 	return strings.Join(words[:len(words)-1], ", ") + " and " + words[len(words)-1]
 }
+
+// Difference describes where two lists first differ: "after 64 equal values, the first has 7 and 9, and the second ends".
+func Difference[T comparable](first, second []T) string {
+	same := 0
+	for same < min(len(first), len(second)) && first[same] == second[same] {
+		same++
+	}
+	rest := func(list []T) string {
+		var words []string
+		for _, v := range list[same:] {
+			words = append(words, fmt.Sprint(v))
+		}
+		switch {
+		case len(list) == 0:
+			return "is empty"
+		case len(words) == 0:
+			return "ends"
+		}
+		return "has " + List(words)
+	}
+	text := fmt.Sprintf("the first %s, and the second %s", rest(first), rest(second))
+	if same > 0 {
+		text = fmt.Sprintf("after %s, %s", Count(same, "equal value"), text)
+	}
+	return text
+}

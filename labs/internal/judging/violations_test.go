@@ -1,0 +1,63 @@
+package judging
+
+import (
+	"slices"
+	"testing"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+)
+
+// failing returns a checker whose violation cites one operation.
+func failing(op int, anomaly string) checker.Func {
+	return func(*history.History) history.Result { return history.Refuted([]int{op}, "op %d", op).As(anomaly) }
+}
+
+// withOpenEnd returns a history whose last operation is unsettled.
+func withOpenEnd() *history.History {
+	return &history.History{End: 9, Ops: []history.Op{
+		{Index: 0, Call: 1, Return: 2, Outcome: history.OK},
+		{Index: 1, Call: 3, Return: 4, Outcome: history.OK},
+		{Index: 2, Call: 5, Return: 9, Outcome: history.Unknown},
+	}}
+}
+
+func TestNamingKeepsExistingNames(t *testing.T) {
+	for given, want := range map[string]string{"": "new", "lost": "lost", ",permanent": "new,permanent"} {
+		if got := Naming("new", failing(0, given)).Check(nil).Anomaly; got != want {
+			t.Errorf("%q became %q, want %q", given, got, want)
+		}
+	}
+	late := history.Refuted(nil, "late").Late(0, 1, 1)
+	if r := Named("new", late.Or(late)); r.Further[0].Anomaly != "new" {
+		t.Errorf("the further violation has the anomaly %q", r.Further[0].Anomaly)
+	}
+}
+
+func TestFirstDescribesOneViolationAndNamesAll(t *testing.T) {
+	r := First{failing(1, "stale"), failing(0, "lost")}.Check(withOpenEnd())
+	if r.Reason != "op 1; also lost" || r.Anomaly != "stale,lost" || !slices.Equal(r.Ops, []int{1}) {
+		t.Errorf("%q with the anomaly %q cites %v", r.Reason, r.Anomaly, r.Ops)
+	}
+}
+
+func TestCitationsNeverChangeWhetherAViolationIsSettled(t *testing.T) {
+	h := withOpenEnd()
+	if r := Against(h, failing(1, "")(h), &h.Ops[0], nil, &h.Ops[2]); !slices.Equal(r.Ops, []int{0, 1}) {
+		t.Errorf("Against cites %v", r.Ops)
+	}
+	if r := (First{failing(1, ""), failing(2, "")}).Check(h); !CitesUnsettled(h, r) {
+		t.Errorf("First cites %v", r.Ops)
+	}
+}
+
+func TestDifferenceOmitsTheCommonStart(t *testing.T) {
+	for want, lists := range map[string][2][]int{
+		"after 2 equal values, the first has 3, and the second ends": {{1, 2, 3}, {1, 2}},
+		"the first is empty, and the second has 1, 2, 3 and 2 more":  {nil, {1, 2, 3, 4, 5}},
+	} {
+		if got := Difference(lists[0], lists[1]); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
