@@ -28,6 +28,7 @@
 # make test-paths          twelve bugs and their controls on every runtime and through every command; RUN=wasm for some cells
 # make test-go-modules     the tests of five public Go modules with SEEDS=20 in lab go test; RUN=raft for one
 # make test-sweeps         the property tests of the checkers and of explain, with more cases and all designs
+# make test-stories        lab explain keeps the anomaly of every known bug of the main designs; RUN=queue/mirror for some
 # make test-bugbench       the search finds the textbook bugs, plans show the designs' mistakes, and the controls pass
 # make test-toolchains     the simulator's self-test, races and conformance program with the other supported Go release
 # make test-cross          type-check all code and tests for other systems, then make cross
@@ -43,7 +44,8 @@
 .PHONY: test-requests regress lint-python test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 \
 	test-named-faults test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record \
 	test-regressions test-projects test-glomers test-sweeps test-bugbench test-toolchains test-cross test-track-record \
-	test-fresh-seeds test-docker-main test-builds-brief test-manual-brief test-race-brief test-rest cpu-times bench bench-bugs mutants cross
+	test-fresh-seeds test-docker-main test-builds-brief test-manual-brief test-race-brief test-rest test-stories \
+	cpu-times bench bench-bugs mutants cross
 
 BENCH = .
 # LONG runs the tests of .ci/long, which may get only the CPU time that other suites leave.
@@ -215,6 +217,9 @@ test-sweeps:
 		-run 'Corrupted|OnAnyClock|BatchesAgree|LeasesAccept|EachSpan|Separated|ExportedProcess|BruteForce'
 	if [ $(HERE) = linux-amd64 ]; then \
 		$(LONG) ./nodes/cluster/gosim/internal/native -run Objdump -files /lib/x86_64-linux-gnu/libc.so.6; fi
+
+test-stories:
+	LAB_STORIES=1 $(LONG) -run '^TestExplanationOfEveryKnownBug/$(RUN)' ./cmd/internal/output
 
 test-bugbench:
 	LAB_BUGBENCH=1 $(LONG) -run '^Test(SearchFinds|PlansShow)' ./cmd/bugbench
