@@ -281,6 +281,11 @@ func (s *shrinker) try(seeds int, candidates ...Options) bool {
 		if s.ctx.Err() != nil {
 			return false
 		}
+		if err == nil && run.Disputed() != nil { // Do saves no attempt that lacks the violation
+			run.Options.focus = nil
+			run.Judge(s.lab)
+			err = run.saveIfDisputed(s.lab)
+		}
 		if err != nil {
 			s.err = err
 			return false
