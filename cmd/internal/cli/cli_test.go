@@ -350,7 +350,8 @@ func TestASavedRunIsCheckedReplayedAndReported(t *testing.T) {
 		}
 	})
 	t.Run("shrink leaves a run that fails too", func(t *testing.T) {
-		if status, out, err := lab(t, "shrink", dir); status != Failed || !strings.Contains(out, " to 1, load from 1m") || err != "" {
+		status, out, err := lab(t, "shrink", dir)
+		if status != Failed || !strings.Contains(strings.Join(strings.Fields(out), " "), " to 1, fault phase from 1m") || err != "" {
 			t.Errorf("status %d: %s %s", status, out, err)
 		}
 	})

@@ -207,7 +207,8 @@ func TestAFailedComposeRunFitsOnAScreenAndItsCommandsWork(t *testing.T) {
 	wantAll(t, typeShop(t, Failed, "lab replay"), "the same faults", "durable=no")
 
 	shrunk := typeShop(t, Failed, lineAfter(t, out, "next:"))
-	wantAll(t, shrunk, "attempt 1:", "with 1 fault (kill)", " to 1, load from 40s", "1 fault: kill")
+	wantAll(t, shrunk, "attempt 1:", "with 1 fault (kill)", "1 fault: kill")
+	wantAll(t, strings.Join(strings.Fields(shrunk), " "), " to 1, fault phase from 40s")
 	typeShop(t, Failed, lineAfter(t, shrunk, "next:"))
 	typeShop(t, Failed, "lab regress regress")
 }
