@@ -66,13 +66,13 @@ func (m *machine) describe(names []string, ids []ID, say func(subject, value str
 			say(id.text()+" at its coordinator "+m.name, state+describe.If(r.Attempt > 1, fmt.Sprint(", attempt ", r.Attempt)))
 		}
 		if s := m.sessions.find(id.Session); s != nil && s.Number >= id.Number {
-			say("session "+id.Session+" in "+m.name, fmt.Sprintf("has seen #%d", id.Number))
+			say("session "+id.Session+" in "+m.name, fmt.Sprintf("has seen #%d or later", id.Number))
 		}
 	}
 	if concerned {
 		place := [...]string{owned: "owned", sealed: "sealed for group " + m.target, gone: "moved to group " + m.target}
-		say("range "+m.name+" in group "+m.group.Name,
-			fmt.Sprintf("%s, epoch %d, keys before %s", place[m.stage], m.epoch, cmp.Or(m.to, "the end")))
+		bound := cmp.Or(describe.If(m.to != "", "ends before "+m.to), "no upper bound")
+		say("range "+m.name+" in group "+m.group.Name, fmt.Sprintf("%s, epoch %d, %s", place[m.stage], m.epoch, bound))
 	}
 }
 

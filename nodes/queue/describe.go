@@ -68,8 +68,11 @@ func description(v any) (d nodes.Description) {
 			return Cursor{h.At.Shard, h.End}.text() + describe.If(h.Sealed, " (sealed)")
 		}), "no shards")
 	case Elsewhere:
-		d.Text = "this group takes no sends for the key" + describe.If(v.Frozen, " until a promotion is decided") +
-			describe.If(len(v.Known) > 0, "; it knows "+locationsText(v.Known))
+		d.Text = "this group does not serve the request"
+		if v.Frozen {
+			d.Text = "this group takes no sends until a promotion is decided"
+		}
+		d.Text += describe.If(len(v.Known) > 0, "; it knows "+locationsText(v.Known))
 	case Finish:
 		d = onShard(v.Shard, "has consumer group %s finished %s?", v.Consumer, v.Shard)
 	case SealRight:
@@ -248,7 +251,7 @@ func valueText(value string) string {
 // ": offset 1=c3/2, 2..10=c1/2..10".
 func recordsText(records []Record) string {
 	if len(records) == 0 {
-		return ": no records"
+		return ": no further records"
 	}
 	var series [][]Record
 	for start, i := 0, 1; i <= len(records); i++ {

@@ -118,7 +118,7 @@ func (s *shard) describe(t topic, say func(subject, value string)) {
 				describe.If(!c.Open, ", waiting for the parents")+describe.If(c.Tentative, ", only reserved"))
 		}
 	}
-	status := describe.If(s.Own, "served") + describe.If(!s.Own, "a mirror") + describe.If(s.Sealed, ", sealed") +
+	status := describe.If(s.Own, "the original") + describe.If(!s.Own, "a mirror") + describe.If(s.Sealed, ", sealed") +
 		describe.If(s.First > 1, fmt.Sprintf(", dropped before offset %d", s.First))
 	if !s.Own || s.Sealed || t.records == nil { // otherwise each send would be a change
 		status += fmt.Sprintf(", ends at %d", s.end())

@@ -80,8 +80,9 @@ func description(v any) (d nodes.Description) {
 	case CorrectBreak:
 		d.Text = v.Break.text()
 	case Damaged:
-		d = describe.Text("%s from %d in %s: %s", describe.Count(int(v.Count), "ledger entry"), v.First, v.Log, v.How)
-		d.Group = v.Shard
+		// Only the damage to a segment has a count.
+		entries := fmt.Sprintf("%s from %d in ", describe.Count(int(v.Count), "ledger entry"), v.First)
+		d.Text, d.Group = describe.If(v.Count > 0, entries)+"log "+v.Log+": "+v.How, v.Shard
 	case Repaired:
 		d.Text, d.Group = fmt.Sprintf("segment %d of %s, with the copy of %s", v.Segment, v.Shard, v.From), v.Shard
 	case Consistency:
