@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strconv"
@@ -46,9 +45,7 @@ func textOf(e *trace.Event) string {
 func (s *slice) excerpt(e *trace.Event) string {
 	text := textOf(e)
 	if len(e.Text) > trace.MaxText-utf8.UTFMax && strings.HasSuffix(text, "…") { // the trace has cut its last value
-		if i := cmp.Or(strings.LastIndexByte(text, ',')+1, strings.LastIndexByte(text, ' ')+1); i > 0 {
-			text = strings.TrimSpace(text[:i]) + " …"
-		}
+		text = withoutLastValue(text)
 	}
 	text = s.withoutRequests(compactJSON.Replace(text))
 	if gap := listGap.FindString(text); gap != "" && slices.Contains(e.Keys, s.key) && !mentions(text, s.key) {
@@ -56,6 +53,18 @@ func (s *slice) excerpt(e *trace.Event) string {
 		text = strings.Replace(text, gap, "…, "+plainJSON.Replace(strings.Join(append(items, "…"), ", ")), 1)
 	}
 	return s.shortened(text)
+}
+
+// withoutLastValue replaces the last clause of a text with an ellipsis. Of a long clause, it replaces only the last word.
+func withoutLastValue(text string) string {
+	end := strings.LastIndexByte(text, ',') + 1
+	if len(text)-end > maxExcerpt {
+		end = max(end, strings.LastIndexByte(text, ' ')+1)
+	}
+	if end == 0 {
+		return text
+	}
+	return strings.TrimSpace(text[:end]) + " …"
 }
 
 // withoutRequests removes the cited requests from a text that also has their ids. Such a request has the form

@@ -124,6 +124,12 @@ func TestExcerptKeepsCommandAndKey(t *testing.T) {
 	wantText(t, s.excerpt(abridged), "f append key B/2 value 2")
 }
 
+func TestExcerptOfACutTextKeepsTheKeyAfterItsLastComma(t *testing.T) {
+	s := &slice{key: "B/2", names: []string{"B/2"}}
+	text := "term 2, entry 6: put B/2" + strings.Repeat(" word", trace.MaxText/5) + " wo…"
+	wantText(t, s.excerpt(&trace.Event{Text: text}), "put B/2")
+}
+
 func TestStepClaimsNoMissingFsyncAtEndOfTrace(t *testing.T) {
 	s := &script{Recorder: trace.NewRecorder()}
 	reply := s.call("n1", put)
