@@ -315,10 +315,13 @@ func (s *slice) addNumbered(keys []string) {
 		return
 	}
 	for _, key := range keys {
+		if !isNumber(key) {
+			continue
+		}
 		ops := slices.DeleteFunc(slices.Clone(s.index.ops), func(op *operation) bool {
 			return !slices.ContainsFunc(s.matcher.fields(op), func(f field) bool { return f.value == key })
 		})
-		if !isNumber(key) || len(ops) == 0 || len(ops) > maxRetries {
+		if len(ops) == 0 || len(ops) > maxRetries {
 			continue
 		}
 		s.key, s.names, s.ops = key, []string{key}, ops[:1]
