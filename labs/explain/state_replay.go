@@ -57,6 +57,10 @@ func (r *replayer) readStates() error {
 	}) {
 		return nil
 	}
+	if w.failure != nil {
+		x.note("The steps lack the changes of state, because DescribeState panicked: %v.", w.failure)
+		w.found = nil
+	}
 	r.states.transitions, r.states.replicas = w.found, slices.Collect(maps.Keys(w.last))
 	in.states = r.states
 	steps := s.story(nil, in).Steps

@@ -5,6 +5,7 @@ import (
 	"sort"
 
 	"faultlab/internal/state"
+	"faultlab/labs"
 	"faultlab/labs/inspect"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -57,6 +58,7 @@ type watch struct {
 	history  map[string][]reading // by group, in log order: the facts of the first replica at each index
 	reported map[[2]string]bool   // by group and subject: replicas have differed
 	found    []transition
+	failure  error // the first panic of a DescribeState; found is then incomplete
 }
 
 func newWatch(about []any, describe func(nodes.Action) trace.Event) *watch {
@@ -105,7 +107,8 @@ func (w *watch) look(a nodes.Action, node nodes.Node) {
 }
 
 func (w *watch) read(v any) (facts []fact) {
-	if d, ok := v.(stateDescriber); ok {
+	if d, ok := v.(stateDescriber); ok && w.failure == nil {
+		defer labs.Recover(&w.failure)
 		d.DescribeState(w.about, func(subject, value string) {
 			if valueOf(facts, subject) == "" {
 				facts = append(facts, fact{subject, value})

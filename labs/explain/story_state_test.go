@@ -102,6 +102,18 @@ func TestRestartIsAStepOnlyIfTheStateDiffersAtTheSameEntry(t *testing.T) {
 	}
 }
 
+type panickingState struct{}
+
+func (panickingState) DescribeState([]any, func(subject, value string)) { panic("no such account") }
+
+func TestWatchRecordsAPanicOfDescribeState(t *testing.T) {
+	w := newWatch(nil, nil)
+	w.read(panickingState{})
+	if w.failure == nil || w.failure.Error() != "no such account" {
+		t.Errorf("got %v", w.failure)
+	}
+}
+
 func TestGoValuesAreOnlyInTheChangesOfAStep(t *testing.T) {
 	s := &script{Recorder: trace.NewRecorder()}
 	s.safePut(put)
