@@ -177,9 +177,16 @@ func (s *slice) addUncommon(alike, core []*trace.Event) {
 
 // addFaults adds the faults and admin actions before the horizon. tested has the results of the replays without them.
 // Those test a kind of admin action as a whole, so the action that is nearest to the violation's data stands for its kind.
+// So does the nearest untested fault, if the run has few kinds of fault.
 func (s *slice) addFaults(sc scope, core []*trace.Event, tested []Fault) {
-	nearest := map[string]int{} // by needed kind of admin action: an index in s.faults
-	injected := len(slices.DeleteFunc(slices.Clone(s.Faults), func(w history.Window) bool { return w.Kind == trace.AdminAction }))
+	const fewKinds = 2
+	nearest := map[string]int{} // by kind of admin action or fault: an index in s.faults
+	injected := map[string]bool{}
+	for _, w := range s.Faults {
+		if w.Kind != trace.AdminAction && !isLoad(w) {
+			injected[w.Kind] = true
+		}
+	}
 	for _, w := range s.Faults {
 		if w.Start > s.Event(s.horizon).At || isLoad(w) {
 			continue
@@ -192,12 +199,18 @@ func (s *slice) addFaults(sc scope, core []*trace.Event, tested []Fault) {
 		if apart || need == Unnecessary || w.Start > s.Event(s.evident).At {
 			c.role, c.weight = contextRole, 0.4*c.weight
 		}
-		if need == Necessary || need == Unclear || need == Untested && !isAdmin && injected == 1 {
-			if other, has := nearest[w.Form]; !isAdmin {
-				c.role = needRole
-			} else if !has || c.weight >= s.faults[other].weight {
-				nearest[w.Form] = len(s.faults)
+		compete := func(kind string) {
+			if other, has := nearest[kind]; !has || c.weight >= s.faults[other].weight {
+				nearest[kind] = len(s.faults)
 			}
+		}
+		switch needed := need == Necessary || need == Unclear; {
+		case needed && isAdmin:
+			compete(c.form)
+		case needed:
+			c.role = needRole
+		case need == Untested && !isAdmin && len(injected) <= fewKinds:
+			compete(w.Kind)
 		}
 		for _, c.Step = range s.faultSteps(w) {
 			s.faults = append(s.faults, c)

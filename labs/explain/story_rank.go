@@ -25,7 +25,7 @@ type role int
 
 const (
 	violationRole  role = iota + 1 // one of the first two cited operations, or a cited report or entry
-	needRole                       // a fault or admin request without which no replay had the violation, or the only fault
+	needRole                       // a fault or admin request without which no replay had the violation; see addFaults
 	anomalyRole                    // replicas differ, a change occurs twice, or a write of a cited request is lost
 	requestRole                    // a node applies, stores or answers a leading request
 	changeRole                     // another command changes the state to which the violation refers

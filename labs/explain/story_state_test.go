@@ -161,6 +161,21 @@ func TestEveryCitedOperationAndNeededFaultIsAKeyStep(t *testing.T) {
 	wantNoStep(t, story, "plant")
 }
 
+func TestEachOfFewKindsOfUntestedFaultIsAKeyStep(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.safePut(put)
+	tr := s.trace()
+	tr.Faults = []history.Window{{Kind: "custom", Form: "failover", Start: 1, End: 1, Nodes: []string{"other"}}}
+	for at := range time.Duration(2 * keySteps) {
+		tr.Faults = append(tr.Faults, history.Window{Kind: "slow", Start: 2 + at, End: time.Hour})
+	}
+	story := tellIncident(tr, incident{cited: []int{0}})
+	i := slices.IndexFunc(story.Steps, func(s Step) bool { return strings.Contains(s.Text, "custom:failover starts") })
+	if i < 0 || story.Steps[i].Rank > 4 { // after the request, its result and one slow fault
+		t.Errorf("step %d of %+v", i, story.Steps)
+	}
+}
+
 func TestStoryOfADoubleChargeHasBothCharges(t *testing.T) {
 	s := &script{Recorder: trace.NewRecorder()}
 	for order := 20; order < 60; order++ {
