@@ -43,6 +43,7 @@ func (all All) Check(h *history.History) history.Result {
 				summarized = one.Summary != "" || len(one.Samples) > 0
 			}
 			r.Chance = r.Chance && one.Chance
+			r.Background = mergedBackground(r, one)
 			r.Ops = append(r.Ops, one.Ops...)
 			if worst == history.Fail || one.Doubt {
 				anomalies = append(anomalies, one.Anomaly)
@@ -75,4 +76,10 @@ func (all All) Check(h *history.History) history.Result {
 	r.Reason = strings.Join(reasons, "; ")
 	r.Anomaly = strings.Join(slices.Compact(anomalies), ",")
 	return r
+}
+
+// mergedBackground returns the background of two results, without the operations that show the violation of either.
+func mergedBackground(a, b history.Result) []int {
+	shows := func(r history.Result, i int) bool { return slices.Contains(r.Ops, i) && !slices.Contains(r.Background, i) }
+	return slices.DeleteFunc(slices.Concat(a.Background, b.Background), func(i int) bool { return shows(a, i) || shows(b, i) })
 }

@@ -1,6 +1,10 @@
 package labs
 
-import "testing"
+import (
+	"testing"
+
+	"faultlab/checker/history"
+)
 
 func TestSignatureWithoutAnomalyCoversWhatItCoveredBefore(t *testing.T) {
 	for signature, want := range map[string]bool{
@@ -13,5 +17,19 @@ func TestSignatureWithoutAnomalyCoversWhatItCoveredBefore(t *testing.T) {
 	}
 	if (Known{{Signature: "L3/forgotten-key"}, {Signature: "L9"}}).Covers([]string{"L3/double-charge"}) {
 		t.Error("a double charge is covered by another anomaly or another guarantee")
+	}
+}
+
+// violating returns a failed run with two operations, whose only guarantee C1 has the result r.
+func violating(r history.Result) *Run {
+	h := &history.History{End: 9, Ops: []history.Op{{Return: 2}, {Index: 1, Return: 5}}}
+	return &Run{Verdict: history.Fail, History: h, Judged: []Judged{{Guarantee{ID: "C1"}, r}}}
+}
+
+func TestBackgroundDoesNotDateAViolation(t *testing.T) {
+	r := history.Refuted([]int{0, 1}, "planted")
+	r.Background = []int{1}
+	if violating(r).FailedAt() != 2 {
+		t.Error("a later operation of the background dates the violation")
 	}
 }

@@ -82,7 +82,7 @@ func (run *Run) earliest() (id string, at time.Duration) {
 	at = math.MaxInt64
 	for i, j := range run.violationsByTime() {
 		evident := run.evidentAt(j)
-		if len(j.Ops) == 0 && len(j.Times) > 0 && (i == 0 || crashAt < at) {
+		if evident == math.MaxInt64 && len(j.Times) > 0 && (i == 0 || crashAt < at) {
 			evident = slices.Max(j.Times)
 		}
 		if i == 0 || j.Safety() && j.Verdict == history.Fail && evident < at {
@@ -136,12 +136,12 @@ func (g Guarantee) rank() int {
 	return 2 * int(g.Tier)
 }
 
-// evidentAt returns the time at which the last operation that shows a failure ended. A failure that names no operations
-// comes after all others.
+// evidentAt returns the time at which the last operation that shows a failure ended. A failure that names no operations,
+// or only its background, comes after all others.
 func (run *Run) evidentAt(j Judged) time.Duration {
 	at := time.Duration(-1)
 	for _, i := range j.Ops {
-		if run.History != nil && i >= 0 && i < len(run.History.Ops) {
+		if run.History != nil && i >= 0 && i < len(run.History.Ops) && !slices.Contains(j.Background, i) {
 			at = max(at, run.History.Ops[i].Return)
 		}
 	}

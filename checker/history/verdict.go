@@ -52,6 +52,10 @@ type Result struct {
 	Keys     []string        `json:"-"` // the keys, ids and nodes that Reason names
 	Times    []time.Duration `json:"-"` // the times that Reason names
 
+	// Background lists those of Ops that only help to explain the violation. They do not count for the time at which it
+	// was evident.
+	Background []int `json:"-"`
+
 	// Delay is set if a slow machine could make a correct system show this violation; see [Result.Late].
 	Delay Delay `json:"-"`
 	// Further lists more violations, which matter if stalls excuse this one; see [Result.Or].

@@ -31,6 +31,7 @@ func citing(r history.Result, ops ...*history.Op) history.Result {
 	for _, op := range ops {
 		if op != nil {
 			r.Ops = append(r.Ops, op.Index)
+			r.Background = slices.DeleteFunc(r.Background, func(i int) bool { return i == op.Index })
 		}
 	}
 	slices.Sort(r.Ops)

@@ -50,7 +50,11 @@ func (checks First) Check(h *history.History) history.Result {
 		return r
 	}
 	first := violations[0]
-	r.Reason, r.Ops, r.Offender, r.Keys, r.Times = first.Reason, first.Ops, first.Offender, first.Keys, first.Times
+	if len(first.Ops) == len(first.Background) && len(r.Ops) > len(r.Background) { // only the others date the failure
+		return r
+	}
+	r.Reason, r.Keys, r.Times = first.Reason, first.Keys, first.Times
+	r.Ops, r.Background, r.Offender = first.Ops, first.Background, first.Offender
 	names := strings.Split(r.Anomaly, ",")
 	if others := slices.DeleteFunc(names[1:], func(name string) bool { return name == names[0] }); len(others) > 0 {
 		r.Reason += "; also " + strings.Join(others, ", ")
@@ -60,16 +64,15 @@ func (checks First) Check(h *history.History) history.Result {
 
 // Against returns a violation that also cites the operations that it is measured against, such as the write that a read
 // has missed. It ignores nil. It also ignores unsettled operations, which would change the verdict of an unfinished run;
-// see [CitesUnsettled].
+// see [CitesUnsettled]. The added operations are the violation's Background.
 func Against(h *history.History, r history.Result, ops ...*history.Op) history.Result {
-	all := slices.Clone(r.Ops)
+	r.Ops, r.Background = slices.Clone(r.Ops), slices.Clone(r.Background)
 	for _, op := range ops {
-		if op != nil && !CitesUnsettled(h, history.Result{Ops: []int{op.Index}}) {
-			all = append(all, op.Index)
+		if op != nil && !slices.Contains(r.Ops, op.Index) && !CitesUnsettled(h, history.Result{Ops: []int{op.Index}}) {
+			r.Ops, r.Background = append(r.Ops, op.Index), append(r.Background, op.Index)
 		}
 	}
-	slices.Sort(all)
-	r.Ops = slices.Compact(all)
+	slices.Sort(r.Ops)
 	return r
 }
 

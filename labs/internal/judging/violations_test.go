@@ -61,3 +61,16 @@ func TestDifferenceOmitsTheCommonStart(t *testing.T) {
 		}
 	}
 }
+
+func TestAddedCitationsAreBackgroundUnlessTheyShowAnotherViolation(t *testing.T) {
+	h := withOpenEnd()
+	explained := checker.Func(func(h *history.History) history.Result {
+		return Against(h, failing(0, "")(h), &h.Ops[0], &h.Ops[1])
+	})
+	if r := (First{explained, failing(0, "")}).Check(h); !slices.Equal(r.Background, []int{1}) {
+		t.Errorf("the background of the first violation is %v", r.Background)
+	}
+	if r := (checker.All{explained, failing(1, "")}).Check(h); len(r.Background) > 0 {
+		t.Errorf("the background of both violations is %v", r.Background)
+	}
+}
