@@ -153,15 +153,14 @@ func (j *judge) strictBalances(f *facts) history.Result {
 			if high.op != nil && a.size < high.size {
 				r := f.staleBalance(a.op, high.op, high.size)
 				if r.Anomaly == anomaly.WrongBalance {
-					return r
+					return judging.Graver(f.h, outdated, r)
 				}
 				outdated = outdated.Or(r)
 			}
 			if v, known := f.book.Balance(out.Account, a.size); known && (v.Posted != out.Posted || v.Pending != out.Pending && f.book.Logs[shard].First == 0) {
-				return citing(byClient(a.op, "read that account %s holds %d with %d reserved, but the log at size %d gives %d with %d reserved",
-					out.Account, out.Posted, out.Pending, a.size, v.Posted,
-					v.Pending), f.request(f.paymentAt(shard, v.Index))).
-					As(anomaly.WrongBalance)
+				r := byClient(a.op, "read that account %s holds %d with %d reserved, but the log at size %d gives %d with %d reserved",
+					out.Account, out.Posted, out.Pending, a.size, v.Posted, v.Pending).As(anomaly.WrongBalance)
+				return judging.Graver(f.h, outdated, citing(r, f.request(f.paymentAt(shard, v.Index))))
 			}
 		}
 	}

@@ -237,22 +237,23 @@ func (f *facts) unlawful() (r history.Result, bad bool) {
 					"rules of region %s forbids it",
 					p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, want.version, region).
 					As(anomaly.UnapprovedPayment)
-				return f.underRules(r, region, want.version), true
+				return judging.Graver(f.h, mislabelled, f.underRules(r, region, want.version)), true
 			}
 		}
 		for _, e := range p.Screened {
 			want, _ := f.required(e.Region, p)
 			got := ruling{s.Verdict(e.Verdict), e.Why == s.Reported, e.Size}
-			if got == want {
+			onlyVersion := got.verdict == want.verdict && got.report == want.report
+			if got == want || onlyVersion && mislabelled.Verdict == history.Fail {
 				continue
 			}
 			r = f.byEntry(e, "region %s screened payment %s of %d from account %s to account %s as %s, but its rules require %s",
 				e.Region, p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, got, want)
 			r = f.underRules(r, e.Region, want.version)
-			if got.verdict != want.verdict || got.report != want.report {
-				return r.As(anomaly.WrongVerdict), true
+			if !onlyVersion {
+				return judging.Graver(f.h, mislabelled, r.As(anomaly.WrongVerdict)), true
 			}
-			mislabelled = mislabelled.Or(r.As(anomaly.StaleRules))
+			mislabelled = r.As(anomaly.StaleRules)
 		}
 	}
 	return mislabelled, mislabelled.Verdict == history.Fail

@@ -76,6 +76,15 @@ func Against(h *history.History, r history.Result, ops ...*history.Op) history.R
 	return r
 }
 
+// Graver returns the violation grave in place of an earlier result. It returns the earlier one if that is a violation
+// too, and only one of them is settled, so that the choice does not change the verdict of an unfinished run.
+func Graver(h *history.History, earlier, grave history.Result) history.Result {
+	if earlier.Verdict == history.Fail && CitesUnsettled(h, earlier) != CitesUnsettled(h, grave) {
+		return earlier
+	}
+	return grave
+}
+
 // CitesUnsettled reports whether a failure of a prefix cites an operation that is open at its end, or that did not
 // precede all open ones. The missing replies may explain such a failure.
 func CitesUnsettled(h *history.History, r history.Result) bool {

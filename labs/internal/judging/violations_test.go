@@ -49,6 +49,11 @@ func TestCitationsNeverChangeWhetherAViolationIsSettled(t *testing.T) {
 	if r := (First{failing(1, ""), failing(2, "")}).Check(h); !CitesUnsettled(h, r) {
 		t.Errorf("First cites %v", r.Ops)
 	}
+	for grave, want := range map[int]int{1: 1, 2: 0} {
+		if r := Graver(h, failing(0, "")(h), failing(grave, "")(h)); r.Ops[0] != want {
+			t.Errorf("Graver cites %v, want %d", r.Ops, want)
+		}
+	}
 }
 
 func TestDifferenceOmitsTheCommonStart(t *testing.T) {
