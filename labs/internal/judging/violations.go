@@ -56,7 +56,8 @@ func (checks First) Check(h *history.History) history.Result {
 	r.Reason, r.Keys, r.Times = first.Reason, first.Keys, first.Times
 	r.Ops, r.Background, r.Offender = first.Ops, first.Background, first.Offender
 	names := strings.Split(r.Anomaly, ",")
-	if others := slices.DeleteFunc(names[1:], func(name string) bool { return name == names[0] }); len(others) > 0 {
+	addsNothing := func(name string) bool { return name == "" || name == names[0] }
+	if others := slices.DeleteFunc(names[1:], addsNothing); len(others) > 0 {
 		r.Reason += "; also " + strings.Join(others, ", ")
 	}
 	return r

@@ -35,8 +35,8 @@ func TestNamingKeepsExistingNames(t *testing.T) {
 }
 
 func TestFirstDescribesOneViolationAndNamesAll(t *testing.T) {
-	r := First{failing(1, "stale"), failing(0, "lost")}.Check(withOpenEnd())
-	if r.Reason != "op 1; also lost" || r.Anomaly != "stale,lost" || !slices.Equal(r.Ops, []int{1}) {
+	r := First{failing(1, "stale"), failing(0, "lost"), failing(0, "")}.Check(withOpenEnd())
+	if r.Reason != "op 1; also lost" || r.Anomaly != "stale,lost," || !slices.Equal(r.Ops, []int{1}) {
 		t.Errorf("%q with the anomaly %q cites %v", r.Reason, r.Anomaly, r.Ops)
 	}
 }
