@@ -33,3 +33,11 @@ func TestBackgroundDoesNotDateAViolation(t *testing.T) {
 		t.Error("a later operation of the background dates the violation")
 	}
 }
+
+func TestShrinkingOnRealTimeAcceptsTheOriginalAnomalyInAnyPlace(t *testing.T) {
+	with := func(anomaly string) *Run { return violating(history.Refuted(nil, "planted").As(anomaly)) }
+	s := &shrinker{id: "C1", real: true, signature: "C1/grave", least: with("mild,grave"), runs: 2}
+	if !s.same(with("other,grave")) || s.same(with("mild")) {
+		t.Error("an attempt must count exactly if it has the original anomaly")
+	}
+}

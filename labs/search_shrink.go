@@ -54,6 +54,7 @@ func (p shrinkPolicy) shrink(ctx context.Context, lab Lab, run *Run, id string, 
 	needsLoad := slices.ContainsFunc(run.Judged, func(j Judged) bool { return j.ID == id && j.needsFullLoad() })
 	s.Partial = p.Partial && !needsLoad && run.Traits().Deterministic && lab.Workload != nil && lab.Job == nil
 	s.Replayed = p.Replayed && run.made && run.Options.Trace != nil && run.Has(id)
+	s.signature = run.mainSignature(id)
 	s.rushed = run.Schedule.RushesRebuild(s.ground)
 	if !s.reproduce() {
 		return nil, s.err
@@ -141,6 +142,8 @@ type shrinker struct {
 	real   bool
 	ground nemesis.Ground
 	rushed bool // the original run already rushes a rebuild, so candidates may too
+
+	signature string // the first signature of the violation in the original run
 
 	least  *Run            // the smallest run with the violation
 	result *Run            // the last value of least with at most maxOps operations
@@ -243,7 +246,8 @@ func (s *shrinker) untried(seeds int, candidates []Options) (all []shrinkAttempt
 
 // same reports whether an attempt has the violation, with the same first signature as the smallest run. If a later
 // signature counted too, the anomaly could change over several attempts. The first replay of a deterministic run may
-// have any signature, because an earlier version may have saved the run without one.
+// have any signature, because an earlier version may have saved the run without one. On real time, attempts are few and
+// their anomalies vary, so the first signature of the original run may have any place.
 func (s *shrinker) same(run *Run) bool {
 	if run.Doubted() && !s.least.Doubted() && s.runs > 1 { // a certain failure must not shrink to a doubted one
 		return false
@@ -260,6 +264,9 @@ func (s *shrinker) same(run *Run) bool {
 	}
 	if s.least.hasCounterexample(s.id) && !run.hasCounterexample(s.id) {
 		return false
+	}
+	if s.real && s.id != "" && s.signature != "" {
+		return run.Has(s.id) && slices.Contains(run.Signatures(), s.signature)
 	}
 	want := s.least.mainSignature(s.id)
 	unknown := want == "" || want == crashID+"/other"
