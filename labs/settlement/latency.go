@@ -340,7 +340,7 @@ func (j *judge) soonEverywhere(f *facts) history.Result {
 	for _, kind := range sortedKeys(late) {
 		if n := len(late[kind]); checker.BelowShare(total[kind]-n, total[kind], mostlyRate) {
 			return f.byEntry(late[kind][0], "after recovery, %d of %d parts of payments were %s more than %g s after the "+
-				"decision, starting with this one", n, total[kind], kind, within.Seconds()).As(anomaly.ReplicaLag)
+				"decision, starting with this one", n, total[kind], kind, within.Seconds()).As(anomaly.Unfinished)
 		}
 	}
 	inTime := total["posted"] + total["released"] - len(late["posted"]) - len(late["released"])
