@@ -80,6 +80,8 @@ func (all All) Check(h *history.History) history.Result {
 
 // mergedBackground returns the background of two results, without the operations that show the violation of either.
 func mergedBackground(a, b history.Result) []int {
-	shows := func(r history.Result, i int) bool { return slices.Contains(r.Ops, i) && !slices.Contains(r.Background, i) }
+	shows := func(r history.Result, i int) bool {
+		return slices.Contains(r.Ops, i) && !slices.Contains(r.Background, i)
+	}
 	return slices.DeleteFunc(slices.Concat(a.Background, b.Background), func(i int) bool { return shows(a, i) || shows(b, i) })
 }
