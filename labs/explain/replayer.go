@@ -103,7 +103,8 @@ func (x *Explanation) recursIn(run *labs.Run) bool {
 		return run.Has(id)
 	}
 	explained := labs.Run{Topology: run.Topology, Judged: []labs.Judged{x.Violation}}
-	return slices.Contains(run.Signatures(), explained.Signatures()[0])
+	signatures := explained.Signatures()
+	return len(signatures) == 0 || slices.Contains(run.Signatures(), signatures[0])
 }
 
 // A fork is a way to continue the explained run with fresh randomness.

@@ -18,3 +18,11 @@ func TestAReplayCountsOnlyWithTheExplainedAnomaly(t *testing.T) {
 		}
 	}
 }
+
+func TestAnyViolationOfTheGuaranteeCountsIfTheExplainedOneHasNoSignature(t *testing.T) {
+	id := labs.Guarantee{ID: "C1"}
+	x := &Explanation{Violation: labs.Judged{Guarantee: id}}
+	if !x.recursIn(&labs.Run{Judged: []labs.Judged{{Guarantee: id, Result: history.Refuted(nil, "planted")}}}) {
+		t.Error("the replay does not count")
+	}
+}
