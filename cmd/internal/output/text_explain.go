@@ -208,8 +208,10 @@ func needsSummary(faults []explain.Fault) string {
 			parts = append(parts, "The failure needs "+list+".")
 		case need == explain.Unclear:
 			parts = append(parts, "The failure may need "+list+".")
+		case need == explain.Unnecessary && len(names) > 1 && parts == nil:
+			parts = append(parts, fmt.Sprintf("No single fault is needed: each of the %d can be left out.", len(names)))
 		case need == explain.Unnecessary && len(names) > 1:
-			parts = append(parts, fmt.Sprintf("%d faults can each be left out.", len(names)))
+			parts = append(parts, fmt.Sprintf("%d other faults can each be left out.", len(names)))
 		case need == explain.Unnecessary:
 			parts = append(parts, "The run also fails without "+list+".")
 		case len(names) > 2:

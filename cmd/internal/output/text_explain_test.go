@@ -145,3 +145,14 @@ func TestLongLineIsCutBetweenWords(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestSummarySaysThatNoSingleFaultIsNeeded(t *testing.T) {
+	spare := explain.Fault{Window: history.Window{Kind: "kill"}, Kept: true, Need: explain.Unnecessary}
+	needed := explain.Fault{Window: history.Window{Kind: "wipe"}, Kept: true, Need: explain.Necessary}
+	if got := needsSummary([]explain.Fault{spare, spare}); !strings.HasPrefix(got, "No single fault is needed") {
+		t.Errorf("got %q", got)
+	}
+	if got := needsSummary([]explain.Fault{spare, spare, needed}); !strings.Contains(got, "2 other faults") {
+		t.Errorf("got %q", got)
+	}
+}
