@@ -37,6 +37,8 @@ const (
 	Untested Need = "not tested"
 )
 
+func (n Need) mayBeNeeded() bool { return n == Necessary || n == Unclear }
+
 const (
 	leastSamples = 3  // continuations of one fork; fewer can show nothing
 	usualSamples = 12 // if the budget allows
@@ -248,7 +250,9 @@ func (r *replayer) findAlternatives(kept []*Fault) error {
 		if err != nil {
 			return err
 		}
-		if !failed[0] {
+		if failed[0] {
+			x.note("The run also fails without all %d unnecessary faults at once.", len(spare))
+		} else {
 			x.note("Each of %d faults of this run is not necessary by itself, but the replay without all of them does not "+
 				"have the violation. One of them can stand in for another.", len(spare))
 		}

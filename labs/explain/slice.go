@@ -27,6 +27,7 @@ type slice struct {
 	roles   map[trace.ID]role    // of the events whose role does not follow from their kind
 	groups  map[string]service   // that served the cited operations
 	keys    []string             // of the violation
+	numbers []string             // in the text of the violation; its keys may lack them
 	remarks map[trace.ID]string  // facts to add to the step of an event
 	names   []string             // the keys, values and ids that the slice follows, the most specific first
 	key     string               // see Story.Key
@@ -77,11 +78,14 @@ func newSlice(t *trace.Trace, in incident) *slice {
 		in.keys = slices.DeleteFunc(s.clues(s.dataOf(in.reason)), func(w string) bool { return !mentions(s.ops[0].invoke.Text, w) })
 	}
 	s.keys = in.keys
+	s.numbers = slices.DeleteFunc(words(in.reason), func(w string) bool { return !isNumber(w) })
 	s.addOperations(in.keys)
 	s.addFurtherCited(in.evidence)
 	s.addKeys(in.keys)
 	s.addNumbered(in.keys)
 	s.addOrigin()
+	s.addResends()
+	s.noteHiddenDifference()
 	s.addLastRead(in.cited)
 	s.addMoments(in.times, in.keys)
 	if in.broken != nil {
@@ -105,6 +109,11 @@ func (s *slice) findHorizon(in incident) {
 	s.evident = cmp.Or(last, s.evident)
 	if len(s.ops) != 1 { // the fate of a single operation may show only later
 		s.horizon = s.evident
+	}
+	for _, f := range in.faults { // a later fault may have destroyed the cited data
+		if f.Kept && f.Need.mayBeNeeded() && f.Window.Start > s.Event(s.horizon).At {
+			s.horizon = min(s.lastAt(max(f.Window.Start, f.Window.End))+1, trace.ID(len(s.Events)))
+		}
 	}
 }
 

@@ -204,7 +204,7 @@ func (s *slice) addFaults(sc scope, core []*trace.Event, tested []Fault) {
 				nearest[kind] = len(s.faults)
 			}
 		}
-		switch needed := need == Necessary || need == Unclear; {
+		switch needed := need.mayBeNeeded(); {
 		case needed && isAdmin:
 			compete(c.form)
 		case needed:

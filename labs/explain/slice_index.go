@@ -20,6 +20,7 @@ type index struct {
 	bands                   []trace.Band
 	syncedBy                map[trace.ID]*trace.Event // by write: the first completed fsync that covers it
 	syncs, crashes          map[string][]*trace.Event // by node
+	probes                  map[string]int            // how often each was reached
 	hasWrites               bool
 }
 
@@ -38,6 +39,7 @@ type operation struct {
 
 func newIndex(t *trace.Trace) *index {
 	x := &index{Trace: t, byIndex: map[int]*operation{}, bands: slices.DeleteFunc(t.Bands(), trace.Band.IsAdmin)}
+	x.probes = map[string]int{}
 	x.firstEffect, x.nextEffect = make([]trace.ID, len(t.Events)+1), make([]trace.ID, len(t.Events)+1)
 	for i := len(t.Events) - 1; i >= 0; i-- {
 		if e := &t.Events[i]; e.Cause != 0 {
@@ -50,6 +52,8 @@ func newIndex(t *trace.Trace) *index {
 		case e.Kind == trace.Invoke:
 			x.byIndex[e.Op] = &operation{invoke: e}
 			x.ops = append(x.ops, x.byIndex[e.Op])
+		case e.Kind == trace.Probe:
+			x.probes[e.Text]++
 		case op == nil:
 		case e.Kind == trace.Return:
 			op.end = e

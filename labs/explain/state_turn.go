@@ -16,6 +16,7 @@ import (
 type turn struct {
 	*transition
 	entry    string // the one of its entries that the story shows: "entry 7: send c1/2"
+	second   string // the next best of its entries, or ""
 	own      bool   // the entry has a leading request; see [slice.leads]
 	repeats  *turn  // an earlier turn that applied the same request or added the same elements, or nil
 	repeated bool   // a later turn repeats it, and changes a fact again
@@ -49,6 +50,20 @@ func (t *turn) addsOrRemoves(name string) bool {
 	return !isNumber(name) && slices.ContainsFunc(t.changes, func(c update) bool {
 		return (c.before == "" || c.after == "") && slices.Contains(words(c.subject), name)
 	})
+}
+
+// item returns the first name in the subject of an update: the record, payment or key whose fact it is.
+func (c update) item() string {
+	all := words(c.subject)
+	if i := slices.IndexFunc(all, func(w string) bool { return strings.ContainsAny(w, digits+"/") && !isNumber(w) }); i >= 0 {
+		return all[i]
+	}
+	return ""
+}
+
+// createsOrRemoves reports whether an update creates or removes the fact of one of the items.
+func (c update) createsOrRemoves(items []string) bool {
+	return (c.before == "" || c.after == "") && slices.Contains(items, c.item())
 }
 
 // turns returns the transitions that change a fact, or apply or repeat a leading request, and the number of commands of
@@ -88,7 +103,10 @@ func newTurn(of *transition, isOwn func(entry string) bool) *turn {
 		}
 		t.added += " " + after
 	}
-	t.entry = t.chooseEntry(isOwn)
+	t.entry = t.chooseEntry(isOwn, "")
+	if len(t.changes) > 0 {
+		t.second = t.chooseEntry(isOwn, t.entry)
+	}
 	t.own = isOwn(t.entry)
 	return t
 }
@@ -100,7 +118,7 @@ func (t *turn) findRepeat(first map[string]*turn, keys []string) {
 		switch earlier := first[effect]; {
 		case earlier == nil && once:
 			first[effect] = t
-		case earlier != nil && earlier.index != t.index && !earlier.repeated:
+		case earlier != nil && earlier.index != t.index && !earlier.repeated && (t.entry == "" || earlier.entry != t.entry):
 			t.repeats = earlier
 		}
 	}
@@ -119,8 +137,9 @@ func (t *turn) findRepeat(first map[string]*turn, keys []string) {
 }
 
 // chooseEntry returns the entry of a turn that shares the most data with its changes. A cited request counts as one
-// more word, and a routine entry as one less. Of equal entries, it returns the last.
-func (t *turn) chooseEntry(isOwn func(string) bool) (best string) {
+// more word, and a routine entry as one less. Of equal entries, it returns the last. It skips the entry "except", and
+// then also routine entries.
+func (t *turn) chooseEntry(isOwn func(string) bool, except string) (best string) {
 	data := words(t.added)
 	for _, c := range t.changes {
 		data = append(data, words(c.subject)...)
@@ -128,6 +147,9 @@ func (t *turn) chooseEntry(isOwn func(string) bool) (best string) {
 	most := -1
 	for _, e := range t.entries {
 		entry, n := entryID(e.Text), 0
+		if except != "" && (entry == except || e.Routine) {
+			continue
+		}
 		_, command, _ := strings.Cut(entry, ": ")
 		for _, word := range data {
 			if strings.ContainsAny(word, digits) && mentions(command, word) {

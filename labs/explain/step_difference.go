@@ -70,4 +70,4 @@ func splitLists(before, after string) (head, removed, added, tail []string) {
 }
 
 // abridged leaves out the middle of a long value.
-func abridged(value string) string { return clip(value, 60) }
+func abridged(value string) string { return clip(value, 80) }

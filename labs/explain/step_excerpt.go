@@ -28,6 +28,8 @@ var (
 	nextRecord   = regexp.MustCompile(`\s[0-9a-f]{8} \{`)
 	randomID     = regexp.MustCompile(`\b\w+:[\w-]*-[0-9a-f]{10}[\w-]* `) // a field with its value
 	listGap      = regexp.MustCompile(`…\d+ more…`)                       // in a design's description
+	abridgedList = regexp.MustCompile(`\[((?:-?\d+ )+)…(\d+) more…((?: -?\d+)+)\]`)
+	numberArray  = regexp.MustCompile(`\[[-\d,]+\]`)
 )
 
 // textOf returns the text of an event, without the time of a log line or the header of a record.
@@ -47,12 +49,76 @@ func (s *slice) excerpt(e *trace.Event) string {
 	if len(e.Text) > trace.MaxText-utf8.UTFMax && strings.HasSuffix(text, "…") { // the trace has cut its last value
 		text = withoutLastValue(text)
 	}
-	text = s.withoutRequests(compactJSON.Replace(text))
+	text = s.withNamedElements(s.withoutRequests(compactJSON.Replace(text)), e.Body)
 	if gap := listGap.FindString(text); gap != "" && slices.Contains(e.Keys, s.key) && !mentions(text, s.key) {
 		items := regexp.MustCompile(`\{[^{}]*`+regexp.QuoteMeta(strconv.Quote(s.key))+`[^{}]*\}`).FindAllString(e.Body, 2)
 		text = strings.Replace(text, gap, "…, "+plainJSON.Replace(strings.Join(append(items, "…"), ", ")), 1)
 	}
+	if e.Kind == trace.Invoke && s.exactCauses() && s.leads(s.byIndex[e.Op]) && strings.Contains(text, ", ") {
+		text = s.bestClauses(text, maxWhole) // any clause may be the one that the violation is about
+		if utf8.RuneCountInString(text) <= maxWhole {
+			return text
+		}
+	}
 	return s.shortened(text)
+}
+
+// withNamedElements restores the elements that the violation names to the abridged lists of a text, each with its
+// neighbors. It takes them from the JSON body. A list stays as it is if the violation names more than a few.
+func (s *slice) withNamedElements(text, body string) string {
+	const most = 4
+	return abridgedList.ReplaceAllStringFunc(text, func(short string) string {
+		parts := abridgedList.FindStringSubmatch(short)
+		head, tail := strings.Fields(parts[1]), strings.Fields(parts[3])
+		omitted, _ := strconv.Atoi(parts[2])
+		for _, array := range numberArray.FindAllString(body, -1) {
+			all := strings.Split(strings.Trim(array, "[]"), ",")
+			end := len(head) + omitted
+			if len(all) != end+len(tail) || !slices.Equal(all[:len(head)], head) || !slices.Equal(all[end:], tail) {
+				continue
+			}
+			isNamed := func(element string) bool { return slices.Contains(s.numbers, element) }
+			shown, named := head, 0
+			for i := len(head); i < end; i++ {
+				if isNamed(all[i]) {
+					named++
+				}
+				if slices.ContainsFunc(all[i-1:i+2], isNamed) {
+					shown = append(shown, all[i])
+				} else if shown[len(shown)-1] != "…" {
+					shown = append(shown, "…")
+				}
+			}
+			if named > 0 && named <= most {
+				return "[" + strings.Join(append(shown, tail...), " ") + "]"
+			}
+		}
+		return short
+	})
+}
+
+// noteHiddenDifference adds the fields that differ to the steps of the first two cited requests, if their texts are equal.
+func (s *slice) noteHiddenDifference() {
+	if len(s.ops) < 2 || !s.ops[1].cited {
+		return
+	}
+	pair := []*trace.Event{s.ops[0].invoke, s.ops[1].invoke}
+	slices.SortFunc(pair, byID)
+	if pair[0].Type != pair[1].Type || s.excerpt(pair[0]) != s.excerpt(pair[1]) {
+		return
+	}
+	for i, e := range pair {
+		others := slices.Concat(objects(pair[1-i].Body)...)
+		var own []string
+		for _, f := range slices.Concat(objects(e.Body)...) {
+			if !slices.Contains(others, f) {
+				own = append(own, f.name+"="+f.value)
+			}
+		}
+		if own != nil && s.exactCauses() {
+			s.remarks[e.ID] += ", with " + abridged(strings.Join(own, " "))
+		}
+	}
 }
 
 // withoutLastValue replaces the last clause of a text with an ellipsis. Of a long clause, it replaces only the last word.
@@ -93,19 +159,20 @@ func (s *slice) relevance(part string) (n int) {
 	if has(s.key) {
 		n += len(s.key)
 	}
-	if slices.ContainsFunc(s.names, has) {
+	isValue := func(number string) bool { return len(number) > 1 && has(number) }
+	if slices.ContainsFunc(s.names, has) || slices.ContainsFunc(s.numbers, isValue) {
 		n++
 	}
 	return n
 }
 
 // bestClauses leaves out clauses of a long enumeration. It keeps the first, the last and the most relevant clause, and
-// further relevant ones that fit.
-func (s *slice) bestClauses(text string) string {
+// further relevant ones that fit into limit characters.
+func (s *slice) bestClauses(text string, limit int) string {
 	start := strings.Index(text[:min(len(text), maxLabel)], ": ") + 1 // "term 2, entry 6:" belongs to the first clause
 	clauses := strings.Split(text[start:], ", ")
 	clauses[0] = text[:start] + clauses[0]
-	if len(text) <= maxExcerpt || len(clauses) < 4 {
+	if len(text) <= limit || len(clauses) < 4 {
 		return text
 	}
 	kept := map[int]bool{0: true, len(clauses) - 1: true}
@@ -128,11 +195,26 @@ func (s *slice) bestClauses(text string) string {
 	most := s.relevance(clauses[order[0]])
 	for n, i := range order {
 		kept[i] = most == 0 || s.relevance(clauses[i]) > 0
-		if utf8.RuneCountInString(joined()) > maxExcerpt && (n > 0 || most == 0) {
+		if utf8.RuneCountInString(joined()) > limit && (n > 0 || most == 0) {
 			kept[i] = false
 		}
 	}
 	return joined()
+}
+
+// entryHead returns the start of the entry to which the last of the parts belongs, as in "term 2, entry 7: copied ". It
+// returns "" if that part starts an entry, or if no part does.
+func entryHead(parts []string) string {
+	for i, part := range slices.Backward(parts) {
+		if index, command, found := strings.Cut(part, ": "); found && isPosition(index) {
+			if i == len(parts)-1 {
+				break
+			}
+			kind, _, _ := strings.Cut(command, " ")
+			return index + ": " + kind + " "
+		}
+	}
+	return ""
 }
 
 // shortened returns about maxExcerpt characters of a text. They include the first name of the slice that the text
@@ -147,10 +229,10 @@ func (s *slice) shortened(text string) string {
 		if text == parts[0] {
 			text += " …"
 		} else {
-			text = "… " + text
+			text = entryHead(parts[:slices.Index(parts, text)+1]) + "… " + text
 		}
 	}
-	text = s.bestClauses(text)
+	text = s.bestClauses(text, maxExcerpt)
 	if utf8.RuneCountInString(text) <= maxWhole && s.index != nil && s.exactCauses() {
 		return text
 	}

@@ -137,3 +137,41 @@ func TestStepClaimsNoMissingFsyncAtEndOfTrace(t *testing.T) {
 	reply()
 	wantSteps(t, s.storyOf(func(tr *trace.Trace) { tr.Source = trace.GoPrograms }), "n1 writes to log: ")
 }
+
+func TestAbridgedListShowsTheElementsThatTheViolationNames(t *testing.T) {
+	s := &slice{numbers: []string{"15"}}
+	e := &trace.Event{Text: "reads [11 12 …6 more… 19 20 21]", Body: `{"list":[11,12,13,14,15,16,17,18,19,20,21]}`}
+	wantText(t, s.excerpt(e), "reads [11 12 … 14 15 16 … 19 20 21]")
+}
+
+func TestExcerptOfABatchKeepsTheHeadOfItsEntry(t *testing.T) {
+	s := &slice{keys: []string{"B/2"}}
+	parts := []string{"term 2, entry 7: copied A/1", strings.Repeat("other ", 20), "B/2 at offset 1"}
+	wantText(t, s.shortened(strings.Join(parts, nodes.BatchSeparator)), "term 2, entry 7: copied … B/2 at offset 1")
+}
+
+func TestEqualRequestsShowTheFieldInWhichTheyDiffer(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.safePut(put)
+	s.safePut(strings.Replace(put, "}", `,"memo":"x"}`, 1))
+	story := s.storyOf(func(tr *trace.Trace) {
+		for i := range tr.Events {
+			if tr.Events[i].Kind == trace.Invoke {
+				tr.Events[i].Text = "v100 to k1"
+			}
+		}
+	})
+	wantSteps(t, story, "v100 to k1, with memo=x")
+}
+
+func TestLeadingRequestKeepsItsClauses(t *testing.T) {
+	const request = "read A/1, find values from 4 to 900 in the keys A/2, find values from -3 to 1 in the keys A/3, read A/4"
+	s := &script{Recorder: trace.NewRecorder()}
+	s.safeGet("n1")
+	wantSteps(t, s.storyOf(func(tr *trace.Trace) { tr.Events[0].Text = request }), request)
+}
+
+func TestClockReadNamesTheMethodAboveAWrapper(t *testing.T) {
+	e := &trace.Event{Site: []trace.Frame{{Function: "store.clock"}, {Function: "store.(*machine).leased"}}}
+	wantText(t, inFunction(e), " in machine.leased")
+}

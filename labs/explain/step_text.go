@@ -86,7 +86,7 @@ func (s *slice) step(d *draft) Step {
 		}
 	default:
 		st.Label = cmp.Or(s.content(h), h.Detail)
-		st.Text = does("reports", "report") + " " + st.Label
+		st.Text = who + s.trigger(d) + " " + verb(st.Lanes, "reports", "report") + " " + st.Label
 	}
 	st.Text += s.remarks[h.ID]
 	st.Label, st.Text = clip(st.Label, maxLabel), sentence(st.Text)
@@ -115,12 +115,14 @@ func (s *slice) until(kind trace.BandKind, d *draft) string {
 // leaderOf returns "leader of group A2", or "leader" if the group has no name.
 func leaderOf(group string) string { return strings.TrimSuffix("leader of group "+group, " of group ") }
 
-// inFunction returns the innermost function of an event's call stack, in the form " in machine.leased", or "".
+// inFunction returns the innermost method of an event's call stack, in the form " in machine.leased", or "". A plain
+// function may only wrap the call, so it is named only if the stack has no method.
 func inFunction(e *trace.Event) string {
 	if len(e.Site) == 0 {
 		return ""
 	}
-	_, function, _ := strings.Cut(e.Site[0].Function, ".")
+	method := slices.IndexFunc(e.Site, func(f trace.Frame) bool { return strings.Count(f.Function, ".") > 1 })
+	_, function, _ := strings.Cut(e.Site[max(method, 0)].Function, ".")
 	return " in " + strings.NewReplacer("(*", "", ")", "").Replace(function)
 }
 
@@ -158,7 +160,11 @@ func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
 	if end.Detail != string(history.OK) {
 		st.Text += " (outcome: " + end.Detail + ")"
 	} else if op := s.byIndex[end.Op]; op != nil && (s.leads(op) || s.ops == nil) && s.answeredAlone(op) {
-		st.Text += " (no message from other nodes since the request)"
+		role := ""
+		if group := s.deposed(s.reply(op)); group != "" {
+			role = from + " no longer leads " + group + "; "
+		}
+		st.Text += " (" + role + "no message from other nodes since the request)"
 	}
 	st.Text += ": " + st.Label
 }
@@ -181,10 +187,7 @@ func (s *slice) wordMessage(st *Step, d *draft) {
 // trigger returns " on a timer" if a timer caused the events of a step, and "" if it caused none. If it caused only
 // some, the result names their nodes.
 func (s *slice) trigger(d *draft) string {
-	timed := slices.DeleteFunc(slices.Clone(d.heads), func(e *trace.Event) bool {
-		cause := s.Event(e.Cause)
-		return cause == nil || cause.Kind != nodes.ActionTimer
-	})
+	timed := slices.DeleteFunc(slices.Clone(d.heads), func(e *trace.Event) bool { return !s.onTimer(e) })
 	if len(timed) == 0 || !s.exactCauses() {
 		return ""
 	} else if lanes := lanesOf(timed, nodeOf); len(lanes) < len(lanesOf(d.heads, nodeOf)) {

@@ -7,7 +7,7 @@ import (
 	"faultlab/nodes"
 )
 
-// This file finds the node from which a wrong reply came.
+// This file finds the node from which a wrong reply came, and the retry that led to it.
 
 // suspect returns the fields Node and Forwarder of a story.
 func (s *slice) suspect(in incident) (node, forwarder string) {
@@ -40,6 +40,58 @@ func (s *slice) addOrigin() {
 			s.roles[e.ID] = requestRole
 		}
 	}
+}
+
+// addResends adds, for each leading operation, the last message in which the client's node passed the request on after a
+// timeout. The message may have changed, so a name of the violation in a message of the same type is enough.
+func (s *slice) addResends() {
+	for _, op := range s.ops {
+		reply := s.reply(op)
+		if reply == nil || !s.leads(op) || !s.exactCauses() {
+			continue
+		}
+		sends := s.matching(op.invoke.ID, reply.ID, func(e *trace.Event) bool {
+			return e.Kind == nodes.ActionSend && e.Node == reply.Node && !isClient(e.Peer) && !isRaft(e)
+		})
+		first := slices.IndexFunc(sends, func(e *trace.Event) bool { return slices.Contains(op.carriers, e) })
+		if first < 0 {
+			continue
+		}
+		for _, e := range slices.Backward(sends[first+1:]) {
+			renamed := slices.ContainsFunc(s.clues(s.keys), func(name string) bool {
+				return mentions(e.Text, name) && !mentions(op.invoke.Text, name)
+			})
+			if e.Type == sends[first].Type && s.onTimer(e) && (renamed || slices.Contains(op.carriers, e)) {
+				s.add(major, e)
+				s.roles[e.ID] = upsetRole
+				if renamed {
+					s.roles[e.ID] = repeatRole
+				}
+				s.remarks[e.ID] += " (first sent at " + moment(sends[first].At) + ")"
+				break
+			}
+		}
+	}
+}
+
+// onTimer reports whether a timer caused an event.
+func (x *index) onTimer(e *trace.Event) bool {
+	cause := x.Event(e.Cause)
+	return cause != nil && cause.Kind == nodes.ActionTimer
+}
+
+// deposed returns the group of a cited request that the sender of a reply had led, if another node led it at the time
+// of the reply. Otherwise it returns "".
+func (s *slice) deposed(reply *trace.Event) string {
+	for _, op := range s.ops {
+		for _, group := range lanesOf(op.carriers, func(e *trace.Event) string { return e.Group }) {
+			leaders := s.matching(0, reply.ID, func(e *trace.Event) bool { return e.Kind == trace.Leader && e.Group == group })
+			if op.cited && slices.Contains(lanesOf(leaders, nodeOf), reply.Node) && leaders[len(leaders)-1].Node != reply.Node {
+				return group
+			}
+		}
+	}
+	return ""
 }
 
 // origin returns the message in which the content of an operation's reply first appeared. It follows the messages that

@@ -25,8 +25,9 @@ type role int
 
 const (
 	violationRole  role = iota + 1 // one of the first two cited operations, or a cited report or entry
-	needRole                       // a fault or admin request without which no replay had the violation; see addFaults
+	needRole                       // a fault or admin request that the failure may need, or the first difference of replicas
 	anomalyRole                    // replicas differ, a change occurs twice, or a write of a cited request is lost
+	undoRole                       // a command undoes a change of a leading request
 	requestRole                    // a node applies, stores or answers a leading request
 	changeRole                     // another command changes the state to which the violation refers
 	uncommonRole                   // a command of another kind than those of the leading requests does so
@@ -35,16 +36,18 @@ const (
 	upsetRole                      // a crash, fault, new leader or snapshot, or a lost or late message with that data
 	backgroundRole                 // a change that is earlier than the cited requests, or in another group
 	contextRole
+	unrelatedRole // context that is about other data, or repeats a line; it ranks last, and is never a key step
 )
 
 // turnOrder lists the roles that take turns, with the round in which each joins if the design has described its changes.
-// These say more than messages do. A request may pass through many entries, so its role has two turns.
+// These say more than messages do. A request may pass through many entries, and a value through many changes,
+// so these roles have two turns.
 var turnOrder = []struct {
 	role  role
 	round int
 }{
-	{anomalyRole, 0}, {repeatRole, 0}, {uncommonRole, 0}, {changeRole, 0}, {requestRole, 0}, {upsetRole, 0},
-	{citedRole, 0}, {requestRole, 0}, {backgroundRole, 1}, {contextRole, lastToJoin},
+	{anomalyRole, 0}, {undoRole, 0}, {repeatRole, 0}, {uncommonRole, 0}, {changeRole, 0}, {requestRole, 0},
+	{upsetRole, 0}, {citedRole, 0}, {requestRole, 0}, {changeRole, 0}, {backgroundRole, 1}, {contextRole, lastToJoin},
 }
 
 const lastToJoin = 3
@@ -86,9 +89,12 @@ func (s *slice) candidates(in incident) []candidate {
 			c.weight = max(c.weight, s.weights[e.ID])
 		}
 		c.role = s.roleOf(d, len(in.transitions) > 0)
-		if op := s.operationOf(d); op != nil && (c.role != citedRole || !s.onlyReads(op)) {
+		if described && c.role == contextRole && s.isUnrelated(d) {
+			c.role = unrelatedRole
+		}
+		if op := s.operationOf(d); op != nil && (c.role != citedRole || !s.onlyReads(op) || s.exactCauses()) {
 			c.pair = op
-		} else if op != nil && c.Kind == RequestStep { // the result of a further read says what was read
+		} else if op != nil && c.Kind == RequestStep { // the result of a user's further read says what was read
 			c.role = contextRole
 		} else if c.role == anomalyRole {
 			c.pair = pairOf(h)
@@ -111,6 +117,28 @@ func (s *slice) onlyReads(op *operation) bool {
 	return slices.Contains(s.ops, op) && op.ok() && !op.isStored()
 }
 
+// witnesses reports whether an operation only read a stored entry that the violation cites by its position. The write of
+// the entry then says more.
+func (s *slice) witnesses(op *operation) bool {
+	isShown := func(key string) bool { return isPosition(key) && slices.Contains(s.names, key) }
+	return s.onlyReads(op) && !op.timed && slices.ContainsFunc(s.keys, isShown)
+}
+
+// isUnrelated reports whether a step has keys, but none that the violation or a cited request has.
+func (s *slice) isUnrelated(d *draft) bool {
+	e := s.Content(d.head())
+	if op := s.operationOf(d); op != nil {
+		e = op.invoke
+	}
+	isCited := func(key string) bool {
+		return slices.Contains(s.keys, key) || slices.ContainsFunc(s.ops, func(op *operation) bool {
+			return op.cited && slices.Contains(op.invoke.Keys, key)
+		})
+	}
+	named := slices.ContainsFunc(s.clues(s.keys), func(name string) bool { return mentions(e.Text, name) })
+	return len(e.Keys) > 0 && !slices.ContainsFunc(e.Keys, isCited) && !named && !s.carriesCited(e)
+}
+
 // pairOf returns the pair that a write shares with its loss, and with its copies on other nodes.
 func pairOf(write *trace.Event) any { return write.Name + write.Text }
 
@@ -131,6 +159,8 @@ func (s *slice) roleOf(d *draft, applies bool) role {
 	switch {
 	case s.roles[h.ID] != 0:
 		return s.roles[h.ID]
+	case op != nil && s.witnesses(op):
+		return backgroundRole
 	case op != nil && s.leads(op), s.repliesLate(h):
 		return violationRole
 	case op != nil && op.cited:
@@ -246,6 +276,8 @@ func rank(all []candidate, described bool) (steps []Step) {
 			}
 		}
 	}
+	for r.takeBest(unrelatedRole) {
+	}
 	for _, c := range all {
 		if c.Rank > 0 {
 			steps = append(steps, c.Step)
@@ -275,7 +307,9 @@ func (r *ranking) takeBest(of role) bool {
 	if best < 0 {
 		return false
 	}
-	r.take(&r.all[best])
+	if of != citedRole || r.all[best].pair == nil { // else the request comes first, so that no result is shown without it
+		r.take(&r.all[best])
+	}
 	for i, c := range r.all {
 		if c.Rank == 0 && c.pair != nil && c.pair == r.all[best].pair {
 			r.take(&r.all[i])
@@ -288,7 +322,7 @@ func (r *ranking) takeBest(of role) bool {
 func (r *ranking) take(taken *candidate) {
 	r.n++
 	taken.Rank = r.n
-	taken.Key = r.n <= keySteps || taken.role <= needRole || taken.role == citedRole
+	taken.Key = r.n <= keySteps && taken.role != unrelatedRole || taken.role <= needRole || taken.role == citedRole
 	for i := range r.all {
 		if c := &r.all[i]; c.role == upsetRole || c.role == contextRole {
 			if c.form == taken.form {
@@ -296,6 +330,9 @@ func (r *ranking) take(taken *candidate) {
 			}
 			if c.Rank == 0 && c.form == taken.form && c.Kind == MessageStep { // one lost message of a kind makes the point
 				c.role = contextRole
+			}
+			if c.Rank == 0 && c.role == contextRole && c.At == taken.At && c.Text == taken.Text {
+				c.role = unrelatedRole
 			}
 			r.overlaps[i] = max(r.overlaps[i], c.overlap(taken))
 		}

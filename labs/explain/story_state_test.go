@@ -79,7 +79,7 @@ func TestUncommonCommandIsKeyStepAmongManyChanges(t *testing.T) {
 	}
 	story := r.story("A/1")
 	wantSteps(t, keyStory(story), "compact old entries", "pay 59")
-	wantNoStep(t, story, "pay 58")
+	wantNoStep(t, story, "pay 57")
 }
 
 func TestRestartIsAStepOnlyIfTheStateDiffersAtTheSameEntry(t *testing.T) {

@@ -114,7 +114,7 @@ func TestKeyStepsShowMechanismOfKnownBug(t *testing.T) {
 		bug  string
 		want []string
 	}{
-		{multimaster.Lab(), "lease-on-wall-clock", []string{"Admin request: remove", "append", "reads its wall clock"}},
+		{multimaster.Lab(), "lease-on-wall-clock", []string{"Admin request: remove", "append", "reads its wall clock", "no longer leads"}},
 		{queue.Lab(), "cursor-goes-back", []string{"commit: offset", "cursor of group "}},
 		{queue.Lab(), "geo-dedup-ignores-producer", []string{"none -> at offset", "copied from", "the mirror of"}},
 		{settlement.Lab(), "rules-of-payer-only", []string{"adopt version 1", "under rules version"}},
