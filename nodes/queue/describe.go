@@ -20,8 +20,9 @@ func description(v any) (d nodes.Description) {
 	case Send:
 		d = describe.Text("%s to key %s", namesText(v.Producer, v.Number, len(v.Values)), v.Key)
 		d.Text += describe.If(!strings.HasPrefix(v.Key, v.Home+"/"), " of keyspace "+v.Home)
-		if len(v.Values) == 1 && v.Values[0] != "" {
-			d.Text += ": " + valueText(v.Values[0])
+		const maxValues = 4
+		if len(v.Values) <= maxValues && cmp.Or(v.Values...) != "" {
+			d.Text += ": " + describe.Join(v.Values, " and ", valueText)
 		}
 	case SendOK:
 		d = onShard(v.Shard, "stored at offset %d of %s", v.Seq, v.Shard)
@@ -29,11 +30,13 @@ func description(v any) (d nodes.Description) {
 		d = description(v.At)
 	case Poll:
 		d = onShard(v.Shard, "%s after offset %d (%s)", v.Shard, v.After, consumerText(v.Member, v.Group, v.Generation))
+		d.Text += maxText(v.Max) + describe.If(v.WaitMs > 0, fmt.Sprintf(", waits up to %d ms", v.WaitMs))
 	case Read:
-		d = onShard(v.Shard, "%s after offset %d", v.Shard, v.After)
+		d = onShard(v.Shard, "%s after offset %d%s", v.Shard, v.After, maxText(v.Max))
 	case Records:
 		d = onShard(v.Shard, "%s%s ends at %d", describe.If(v.Copy, "the mirror of "), v.Shard, v.End)
-		d.Text += describe.If(v.Sealed, " and is sealed") + recordsText(v.Records)
+		d.Text += describe.If(v.Sealed, " and is sealed") + describe.If(v.LagMs > 0, fmt.Sprintf(" (lag %d ms)", v.LagMs))
+		d.Text += recordsText(v.Records)
 		d.Keys = recordKeys(d.Keys, v.Records)
 	case Gone:
 		d = onShard(v.Shard, "retention has dropped the records of %s before offset %d", v.Shard, v.First)
@@ -49,9 +52,20 @@ func description(v any) (d nodes.Description) {
 		d = describe.Text("generation %d: %s", v.Generation, cursorsText(v.Shards))
 	case Described:
 		d = describe.Text("region %s serves the keyspace in generation %d; region %s has %s", v.Served, v.Generation, v.Region,
-			describe.Clauses(v.Shards, func(s State) string { return Cursor{s.Shard, s.End}.text() }))
+			describe.Clauses(v.Shards, State.text))
 	case Delivered:
 		d = describe.Text("%s delivered for the first time", describe.Count(v.Fresh, "record"))
+	case Effected:
+		d.Text = describe.Count(len(v.Names), "record") + " took effect"
+		for i, n := range v.Counts[:min(len(v.Counts), len(v.Names))] {
+			d.Text += describe.If(n != 1, fmt.Sprintf(", %s %d times", v.Names[i], n))
+		}
+	case Flip:
+		d = onShard(v.Shard, "corrupt the record at offset %d of %s", v.Seq, v.Shard)
+	case Freeze:
+		d = describe.Text("the sends to keyspace %s, in generation %d", v.Home, v.Generation)
+	case Survey:
+		d.Text = "the shards of keyspace " + v.Home + ", for a promotion"
 	case Deliver:
 		d = describe.Text("the records %s to the sink of keyspace %s", describe.List(v.Names), v.Home)
 	case Promote:
@@ -60,7 +74,7 @@ func description(v any) (d nodes.Description) {
 		d = describe.Text("region %s for keyspace %s, by force", v.To, v.Home)
 	case Takeover:
 		d = describe.Text("keyspace %s by region %s, from generation %d: ", v.Home, v.Region, v.Generation)
-		d.Text += describe.Clauses(v.Lineage, func(s Stretch) string { return Cursor{s.At.Shard, s.End}.text() })
+		d.Text += describe.Clauses(v.Lineage, Stretch.text)
 	case Frozen:
 		d.Text = "takes no more sends, and has " + cursorsText(v.Shards)
 	case Surveyed:
@@ -150,6 +164,9 @@ func commandDescription(c command) (d nodes.Description) {
 		d.Type, d.Body = "send", c.Send
 	case *claim:
 		d = onShard(c.Shard, "%s for consumer group %s, generation %d", c.Shard, c.Group, c.Generation)
+		if c.Generation == 0 { // it only creates the cursor
+			d = onShard(c.Shard, "a cursor in %s for consumer group %s", c.Shard, c.Group)
+		}
 	case *open:
 		d = onShard(c.Shard, "%s to consumer group %s, which has finished its parents", c.Shard, c.Group)
 	case *commit:
@@ -161,7 +178,19 @@ func commandDescription(c command) (d nodes.Description) {
 	case *adopt:
 		d = onShard(c.Child.Shard, "%s from its parent %s, with the deduplication state of %s", c.Child.Shard, c.From,
 			describe.Count(len(c.Producers)+len(c.Archive.entries), "producer"))
+		d.Text += " and " + describe.Count(len(c.Cursors), "cursor") +
+			describe.If(len(c.Parents) != 1, "; it has "+describe.Count(len(c.Parents), "parent"))
 		d.Body = c.birth
+	case *handed:
+		d = onShard(c.Child, "%s over from its parent %s", c.Child, c.From)
+	case *cancelMerge:
+		d = onShard(c.Shard, "of %s into %s", c.Shard, c.Child)
+	case *freeze:
+		d = description(c.Freeze)
+	case *survey:
+		d = description(c.Survey)
+	case *flip:
+		d = description(c.Flip)
 	case *adoptPart:
 		child := c.Birth.Child.Shard
 		d = onShard(child, "bytes %d to %d of %d for %s", c.Offset, c.Offset+uint64(len(c.Data)), c.Size, child)
@@ -183,7 +212,8 @@ func commandDescription(c command) (d nodes.Description) {
 	case *copied:
 		d = broughtDescription(c.From, c.Keyspaces)
 	case *learnt:
-		d.Text = "that " + c.Keyspace.text()
+		d.Text = "that " + c.Keyspace.text() +
+			describe.If(len(c.Keyspace.Lineage) > 0, ", with "+describe.Clauses(c.Keyspace.Lineage, Stretch.text))
 	case *enlist:
 		d = describe.Text("consumers %v of group %s, for the shards %s", c.Members, c.Group, describe.List(c.Shards))
 	case *deliver:
@@ -221,7 +251,8 @@ func broughtDescription(from string, keyspaces []Brought) nodes.Description {
 			for i := range records {
 				records[i].Seq = u.After + 1 + uint64(i) // the log does not store it
 			}
-			parts = append(parts, u.Shard.String()+describe.If(u.Sealed, " (sealed)")+recordsText(records))
+			dropped := describe.If(u.First > 1, fmt.Sprintf(" (dropped before offset %d)", u.First))
+			parts = append(parts, u.Shard.String()+describe.If(u.Sealed, " (sealed)")+dropped+recordsText(records))
 		}
 		if len(k.Names) > 0 {
 			parts = append(parts, "delivered names "+describe.List(k.Names))
@@ -273,7 +304,8 @@ func (r Record) follows(last Record) bool {
 
 func tailsText(tails []Tail) string {
 	return cmp.Or(describe.Join(tails, nodes.BatchSeparator, func(t Tail) string {
-		return "set aside from " + t.Shard.String() + recordsText(t.Records)
+		return "set aside from " + t.Shard.String() + recordsText(t.Records) +
+			describe.If(len(t.Resent) > 0, fmt.Sprintf(" (%d marked as resent)", len(t.Resent)))
 	}), "no records are set aside")
 }
 
@@ -288,6 +320,22 @@ func comparedText(compared int, repaired []Cursor) string {
 
 func locationsText(all []Location) string {
 	return describe.Clauses(all, func(l Location) string { return l.Shard.String() })
+}
+
+// shardsText returns the parents or the children of a shard as one clause.
+func shardsText(all []Location) string {
+	return describe.Join(all, " and ", func(l Location) string { return l.Shard.String() })
+}
+
+func maxText(records int) string {
+	return describe.If(records > 0, ", at most "+describe.Count(records, "record"))
+}
+
+func (s Stretch) text() string { return Cursor{s.At.Shard, s.End}.text() }
+
+func (s State) text() string {
+	text := s.Shard.String() + describe.If(s.First > 1, fmt.Sprint(" from offset ", s.First))
+	return fmt.Sprintf("%s up to offset %d%s", text, s.End, describe.If(s.Sealed, " (sealed)"))
 }
 
 func recordKeys(keys []string, records []Record) []string {
