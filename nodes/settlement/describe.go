@@ -3,6 +3,7 @@ package settlement
 import (
 	"cmp"
 	"crypto/ed25519"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
@@ -22,12 +23,14 @@ func description(v any) (d nodes.Description) {
 		return v.description()
 	case Pay:
 		// The client does not know the payment's name yet, so the idempotency key and the accounts identify the request.
-		d = describe.Text("%d from %s to %s (%s, key %s)", v.Amount, v.From, v.To, v.Client, v.Key)
-		if d.Keys = describe.AddKeys(nil, v.Key, v.From, v.To); v.Quote != nil {
+		d = describe.Text("%d from %s to %s (key %s of %s)", v.Amount, v.From, v.To, v.Key, v.Client)
+		d.Keys = describe.AddKeys(nil, v.Key, v.From, v.To)
+		if v.Quote != nil {
 			d.Text += ", quote " + v.Quote.ID
 		}
+		d.Text += describe.If(v.Within != 0, fmt.Sprintf(", expires after %d ms", v.Within)) + memoText(v.Memo)
 	case Reverse:
-		d = describe.Text("payment %s (%s, key %s)", v.Payment, v.Client, v.Key)
+		d = describe.Text("payment %s (key %s of %s)", v.Payment, v.Key, v.Client)
 		d.Keys = describe.AddKeys(nil, v.Key, v.Payment)
 	case Paid:
 		d = onPayment(v.Payment, "is %s%s", v.State, whyText(v.Why))
@@ -38,12 +41,14 @@ func description(v any) (d nodes.Description) {
 	case GetBalance:
 		d.Text, d.Keys = v.Account, []string{v.Account}
 	case Balance:
-		d.Text, d.Keys = fmt.Sprintf("%s has %d posted and %d reserved", v.Account, v.Posted, v.Pending), []string{v.Account}
+		d = describe.Text("%s has %d posted and %d reserved, after %s",
+			v.Account, v.Posted, v.Pending, describe.Count(int(v.Size), "entry"))
+		d.Keys = []string{v.Account}
 	case GetStatement:
 		d.Keys = []string{v.Account}
 	case Statement:
-		d = describe.Text("%s goes from %d to %d in %s, %s",
-			v.Account, v.Opening, v.Closing, describe.Count(len(v.Lines), "line"), v.Head.text())
+		d = describe.Text("%s goes from %d to %d in %s since entry %d, %s",
+			v.Account, v.Opening, v.Closing, describe.Count(len(v.Lines), "line"), v.From, v.Head.text())
 		d.Keys = []string{v.Account}
 	case Quote:
 		d.Text = v.text()
@@ -66,11 +71,20 @@ func description(v any) (d nodes.Description) {
 	case SetRules:
 		d = description(v.Rules)
 	case Rules:
-		d = describe.Text("version %d of the rules of region %s", v.Version, v.Region)
+		d.Text = v.name() + v.content()
+	case GetEntries:
+		d.Text, d.Group = fmt.Sprintf("up to %d entries of %s from entry %d", v.Count, v.Shard, v.First), v.Shard
+	case Fetch:
+		d.Text, d.Group = fmt.Sprintf("segment %d of %s", v.Segment, v.Shard), v.Shard
+		d.Text += describe.If(v.Offset > 0, fmt.Sprint(" from item ", v.Offset))
+	case Scrubbed:
+		d = describe.Text("node %s read %s, newly found %s, and has yet to fetch %s", v.Node,
+			describe.Count(int(v.Entries), "entry"), describe.Count(int(v.Damaged), "damaged segment"),
+			describe.Count(int(v.Missing), "entry"))
 	case GetHead:
 		d.Text, d.Group = "of "+v.Shard+describe.If(v.Size > 0, fmt.Sprintf(" at %d entries", v.Size)), v.Shard
 	case WindowClosed:
-		d = describe.Text("window %d of region %s%s", v.Window, v.Region, netsText(v.Nets))
+		d = describe.Text("window %d of region %s, settled in ledger entry %d%s", v.Window, v.Region, v.Order, netsText(v.Nets))
 	case ShardClosed:
 		d = describe.Text("window %d in shard %s%s", v.Window, v.Part, netsText(v.Nets))
 	case Reconciled:
@@ -92,6 +106,7 @@ func description(v any) (d nodes.Description) {
 		if n := uint64(len(v.Entries)); n > 1 { // the body has the first and the last entries
 			d.Text = fmt.Sprintf("%d to %d of %s", v.First, v.First+n-1, v.Shard)
 		}
+		d.Text += describe.If(v.Base > 0, fmt.Sprint(", compacted before entry ", v.Base))
 	case Fetched:
 		d = entriesDescription(v.Shard, v.Entries)
 		d.Text = fmt.Sprintf("segment %d, %s", v.Segment, d.Text) +
@@ -112,9 +127,14 @@ func description(v any) (d nodes.Description) {
 	case Screen:
 		rules := "without rules"
 		if v.Rules != nil {
-			rules = "by " + description(*v.Rules).Text
+			rules = "by " + v.Rules.name()
 		}
 		d = onPayment(v.Payment, "in region %s %s, %d from %s to %s", v.Region, rules, v.Amount, v.From, v.To)
+		if v.Credit != 0 {
+			d.Text += fmt.Sprint(", credited amount ", v.Credit)
+		} else if v.Rules != nil && len(v.Rules.DestinationLimits) > 0 {
+			d.Text += ", no credited amount"
+		}
 	case Screening:
 		d = onPayment(v.Payment, "in region %s: %s", v.Region, verdictText(v.Verdict, v.Version, v.Report))
 	case Screened:
@@ -162,10 +182,11 @@ func (c *command) description() (d nodes.Description) {
 	case screen:
 		d = description(Screening{Payment: c.Payment, Region: c.Region, Verdict: c.Verdict, Version: c.Version, Report: c.Report})
 	case quote:
-		d = onPayment(c.Payment, "with %s", c.Quote.text())
+		d = onPayment(c.Payment, "with %s%s", c.Quote.text(), atText(c.Now))
 	case decide:
 		// The state is a proposal: the payment may have ended or expired when the command is applied.
 		d = onPayment(c.Payment, "with the proposed state %s%s", c.State, whyText(c.Why))
+		d.Text += describe.If(c.State == Expired, atText(c.Now))
 	case forget:
 		d.Text = "the finished payments " + describe.List(c.IDs)
 	case prepare:
@@ -211,7 +232,7 @@ func recordDescription(r nodes.LogRecord) (d nodes.Description) {
 	case !ours:
 		return d
 	case len(r.Data) == 1:
-		d.Type, d.Text = "ledger.marker", "precedes a rewrite of this log" // see replaceLog
+		d.Type, d.Text, d.Routine = "ledger.marker", "an empty record, before the log is replaced", true // see replaceLog
 	case r.Snapshot:
 		d = describe.Opaque(r, "ledger")
 	case suffix == "blocks":
@@ -261,20 +282,27 @@ func (e *Entry) description() nodes.Description {
 	d.Text = fmt.Sprintf("ledger entry %d: %s", e.Index, e.Kind) + describe.If(e.Payment != "", " payment "+e.Payment)
 	switch e.Kind {
 	case KindAccepted:
-		d.Text += ", " + description(Pay{Client: e.Client, Key: e.Key, From: e.From, To: e.To, Amount: e.Amount}).Text
-		d.Text += describe.If(e.Reverses != "", ", reverses "+e.Reverses)
+		pay := Pay{Client: e.Client, Key: e.Key, From: e.From, To: e.To, Amount: e.Amount, Memo: e.Memo}
+		d.Text += ", " + description(pay).Text + describe.If(e.Reverses != "", ", reverses "+e.Reverses)
+		if e.Quote.ID != "" {
+			d.Text += fmt.Sprintf(", quote %s valid until %s%s", e.Quote.ID, timeText(e.Quote.Until), atText(e.Time))
+		}
 	case KindScreened:
 		d.Text += fmt.Sprintf(" in region %s, %s", e.Region, verdictText(e.Verdict, e.Size, e.Why == Reported))
 	case KindQuoted:
-		d.Text += ", " + e.Quote.text()
+		d.Text += ", " + e.Quote.text() + atText(e.Time)
 	case KindDecided:
-		d.Text += ", " + string(e.State) + whyText(e.Why)
+		d.Text += ", " + string(e.State) + whyText(e.Why) + describe.If(e.State == Expired, atText(e.Time))
 	case KindClosed, KindSettled:
 		d.Text += fmt.Sprintf(" window %d of region %s%s", e.Size, e.Region, netsText(e.Nets))
 	case KindPlanted, KindCorrected:
 		d.Text += " the break " + e.Item
 	case KindRuled:
-		d.Text += ", " + description(Rules{Region: e.Region, Version: e.Size}).Text
+		rules := Rules{Region: e.Region, Version: e.Size}
+		d.Text += ", " + rules.name()
+		if json.Unmarshal([]byte(e.Memo), &rules) == nil {
+			d.Text += rules.content()
+		}
 	case KindCompacted:
 		d.Text += fmt.Sprintf(" the entries before %d", e.Size) + whyText(e.Why)
 	case KindPosted:
@@ -295,8 +323,29 @@ func onPayment(payment, format string, args ...any) nodes.Description {
 
 func (o Order) description() nodes.Description {
 	d := onPayment(o.Payment, "to take %d from %s and give %d to %s", o.Out, o.From, o.In, o.To)
+	d.Text += describe.If(o.Quote != "", ", at the rate of quote "+o.Quote)
 	d.Keys = describe.AddKeys(d.Keys, o.From, o.To)
 	return d
+}
+
+func (r Rules) name() string {
+	return fmt.Sprintf("version %d of the rules of region %s", r.Version, r.Region)
+}
+
+// content returns a clause for each rule, as a suffix.
+func (r Rules) content() (text string) {
+	limits := func(all []Limit, side string) {
+		for _, l := range all {
+			text += describe.If(l.Max > 0, fmt.Sprintf(", deny cross-border %s above %d %s", side, l.Max, l.Currency)) +
+				describe.If(l.Report > 0, fmt.Sprintf(", report %s from %d %s", side, l.Report, l.Currency))
+		}
+	}
+	limits(r.Limits, "debits")
+	limits(r.DestinationLimits, "credits")
+	for _, c := range r.Blocked {
+		text += fmt.Sprintf(", deny payments from %s to %s", c.From, c.To)
+	}
+	return text + describe.If(r.Audited, ", compact only exported entries")
 }
 
 func (q Quote) text() string {
@@ -319,7 +368,11 @@ func netsText(nets []Net) string {
 }
 
 func verdictText(v Verdict, version uint64, report bool) string {
-	return fmt.Sprintf("%s%s under rules version %d", v, describe.If(report, " and report"), version)
+	if version == 0 {
+		return string(v) + describe.If(report, " and report") + " without rules"
+	}
+	reporting := describe.If(report, " and report") + describe.If(!report && v == Allow, " without a report")
+	return fmt.Sprintf("%s%s under rules version %d", v, reporting, version)
 }
 
 func outcomeText(commit bool) string {
@@ -330,6 +383,18 @@ func outcomeText(commit bool) string {
 }
 
 func whyText(why string) string { return describe.If(why != "", ": "+why) }
+
+// memoText returns a short memo, or the size of a long one, as a suffix.
+func memoText(memo string) string {
+	const maxBytes = 16
+	if len(memo) > maxBytes {
+		return ", a memo of " + describe.Count(len(memo), "byte")
+	}
+	return describe.If(memo != "", fmt.Sprintf(", memo %q", memo))
+}
+
+// atText returns the ledger time of a step as a suffix.
+func atText(ns int64) string { return ", at ledger time " + timeText(ns) }
 
 // timeText returns a ledger time as a time of day.
 func timeText(ns int64) string { return time.Unix(0, ns).UTC().Format("15:04:05.000") }
