@@ -119,7 +119,7 @@ func TestExercisesCauseTheBugOnlyIfItIsOn(t *testing.T) {
 			multimaster.Lab(), "read-local-no-quorum",
 			[]string{"isolate a3", "request a1: append A1/l0", "step", "request a3: read A1/l0", "step"},
 			map[string]string{
-				".status p": `^O1 .* read the list \[\]`, "[popovertarget=groups]": "A1", lastReply: "committed, any reads are empty",
+				".status p": `^O1 .* read the list \[\]`, "[popovertarget=groups]": "A1", lastReply: "committed$",
 				"[data-node=a1]": `^\[1\]$`, "[data-node=a2]": `^\[1\]$`, "[data-node=a3]": "^empty$",
 				".committed[colspan='2']": "append 1 to A1/l0", ".committed + .missing": "missing",
 			},

@@ -75,6 +75,9 @@ func description(v any) (d nodes.Description) {
 		d.Group, d.Routine = v.Group, len(v.Changes) == 0
 	case Scan:
 		d.Text = fmt.Sprintf("keys %s, at watermark %d or later", describe.Join(v.Spans, ", ", Span.text), v.After)
+		d.Text += describe.If(v.Limit > 0, ", at most "+describe.Count(v.Limit, "row")+" of each span")
+	case Aggregated:
+		d.Text = fmt.Sprintf("at watermark %d: %s with the sum %d", v.Watermark, describe.Count(v.Count, "key"), v.Sum)
 	case Aggregate:
 		d.Text = fmt.Sprintf("keys %s, at watermark %d or later", describe.Join(v.Spans, ", ", Span.text), v.After)
 	case Scanned:
@@ -196,7 +199,9 @@ func (op Op) text() string {
 	case Transfer:
 		return fmt.Sprintf("transfer %d from %s to %s", op.Value, op.Key, op.To)
 	case Find:
-		return fmt.Sprintf("find values %d..%d in keys %s..%s", op.Low, op.High, op.Key, op.To)
+		return fmt.Sprintf("find values %d to %d in keys from %s", op.Low, op.High, op.Key) +
+			describe.If(op.To != "", " to before "+op.To) +
+			describe.If(op.Skip > 0, fmt.Sprint(" offset ", op.Skip)) + describe.If(op.Limit > 0, fmt.Sprint(" limit ", op.Limit))
 	}
 	return describe.Fields(op)
 }
@@ -205,7 +210,11 @@ func (r Reply) text() string {
 	if r.Abort != "" {
 		return "aborted: " + r.Abort
 	}
-	return "committed" + resultsText(r.Results)
+	var epoch uint64
+	for _, result := range r.Results {
+		epoch = max(epoch, result.Epoch)
+	}
+	return "committed" + resultsText(r.Results) + describe.If(epoch > 1, fmt.Sprint(", highest epoch ", epoch))
 }
 
 // resultsText returns the results that are not empty, with the numbers of their steps. A step that writes has an empty
@@ -220,7 +229,7 @@ func resultsText(results []Result) string {
 		}
 	}
 	if texts == nil {
-		return describe.If(len(results) > 0, ", any reads are empty")
+		return ""
 	}
 	return ", " + describe.Clauses(texts, func(text string) string { return text })
 }
@@ -240,7 +249,8 @@ func valueText(list []int64, n int64) string {
 }
 
 func (c Change) text() string {
-	return c.Key + "=" + describe.If(c.Base > 0 && len(c.List) > 0, "...") + valueText(c.List, c.Int)
+	return c.Key + "=" + describe.If(c.Base > 0 && len(c.List) > 0, "...") + valueText(c.List, c.Int) +
+		fmt.Sprint(" at mark ", c.Mark)
 }
 
 func (p Place) text() string {
