@@ -413,7 +413,9 @@ func disorder(ops []Op, one, other int, a, b []int64) Finding {
 	for p < len(a) && p < len(b) && a[p] == b[p] {
 		p++
 	}
-	return Finding{Verdict: history.Fail, Ops: []int{one, other}, Reason: fmt.Sprintf(
+	f := bad([]int{one, other},
 		"two reads disagree about order: element %d of the list is %d in one (%s) and %d in the other (%s)",
-		p+1, a[p], who(&ops[one]), b[p], who(&ops[other]))}
+		p+1, a[p], who(&ops[one]), b[p], who(&ops[other]))
+	f.keys = []string{fmt.Sprint(a[p]), fmt.Sprint(b[p])}
+	return f
 }

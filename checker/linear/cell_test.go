@@ -165,3 +165,10 @@ func BenchmarkCells(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(ops)), "ns/op-checked")
 }
+
+func TestDisorderHasTheDisputedValuesAsKeys(t *testing.T) {
+	ops := []Op{{Client: "c1"}, {Client: "c2"}}
+	if f := disorder(ops, 0, 1, []int64{1, 3}, []int64{1, 2, 3}); !slices.Equal(f.keys, []string{"3", "2"}) {
+		t.Errorf("keys %q", f.keys)
+	}
+}

@@ -80,6 +80,9 @@ type Model[S comparable] struct {
 	// brief replaces Say in the reason of a failure. It is set if the errors of Step name the wrong part of the output.
 	brief func(in any) string
 
+	// disputed returns the parts of the object in which the result of an operation contradicts a state. It may be nil.
+	disputed func(s S, o *Op) []string
+
 	// part returns the index of the object that an operation acts on. It is set only if the model combines several
 	// objects: see [joint].
 	part func(in any) int
@@ -106,6 +109,7 @@ type Finding struct {
 	cut    bool          // until is set
 	closed bool          // Ops is already a complete counterexample
 	named  []int         // positions of the operations that Model.words names, the impossible one first
+	keys   []string      // the values and rows in dispute
 	actual any           // for a failure that [judge] found by a search: that search's [found]
 
 	anomaly string // see history.Result
@@ -181,6 +185,7 @@ type Report struct {
 	anomaly  string // see history.Result
 	offender *int
 	times    []time.Duration
+	keys     []string // see Finding.keys
 	draw     func(w io.Writer) error
 	example  []Op     // operations that are not linearizable on their own; nil for an Opaque model
 	together []string // the keys of the objects that failed as one; nil if the object Key failed alone
@@ -194,11 +199,13 @@ func (r Report) Result() history.Result {
 	if r.Key != "" {
 		result.Keys = []string{r.Key}
 	}
+	result.Keys = append(result.Keys, r.keys...)
 	return result
 }
 
-// blame records the operations that the reason of a failure names.
+// blame records the operations and the keys that the reason of a failure names.
 func (r *Report) blame(ops []Op, f Finding) {
+	r.keys = f.keys
 	if len(f.named) > 0 {
 		r.offender, f.Ops = new(ops[f.named[0]].Index), f.named
 	}
@@ -366,7 +373,7 @@ func judge[S comparable](m *Model[S], ops []Op, b Budget) verdict {
 	}
 	if m.Opaque && f.Verdict == history.Fail {
 		f.Ops = around(ops, f)
-		f.Reason, f.named = m.words(ops, f, true)
+		f.Reason, f.named, f.keys = m.words(ops, f, true)
 	} else if f.Verdict == history.Fail {
 		f.actual = f
 	}

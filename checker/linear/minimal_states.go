@@ -33,7 +33,7 @@ func (m *Model[S]) explainWithoutBinds(part []Op, f Finding, b Budget) explanati
 		}
 	}
 	var why Finding
-	why.Reason, why.named = m.words(part, actual, true)
+	why.Reason, why.named, why.keys = m.words(part, actual, true)
 	called := sort.Search(len(part), func(i int) bool { return part[i].Call > actual.until })
 	w := newWorld(m, part, b)
 	w.actual = &actual
@@ -44,7 +44,7 @@ func (m *Model[S]) explainWithoutBinds(part []Op, f Finding, b Budget) explanati
 		return explanation{example: part[:called], cited: pick(part, around(part, actual)), why: why, of: part}
 	}
 	small := w.pick(w.shrink(set))
-	why.Reason, why.named = m.words(small, m.search(small, b), false)
+	why.Reason, why.named, why.keys = m.words(small, m.search(small, b), false)
 	return byExample(small, why)
 }
 
@@ -72,7 +72,7 @@ func (m *Model[S]) tell(small, part []Op, f Finding, b Budget) explanation {
 	if s.Verdict != history.Fail {
 		return byExample(small, Finding{Reason: cmp.Or(f.Reason, unexplained)})
 	}
-	s.Reason, s.named = m.words(small, s, false)
+	s.Reason, s.named, s.keys = m.words(small, s, false)
 	e := byExample(small, s.Finding)
 	initial := slices.ContainsFunc(s.ways, func(way deadEnd[S]) bool { return way.last < 0 })
 	if len(small) == len(part) || m.Overwrites && !initial { // an overwrite leads to the same state in any history
@@ -83,7 +83,7 @@ func (m *Model[S]) tell(small, part []Op, f Finding, b Budget) explanation {
 	case !searched || part[actual.stuck].Index != stuck.Index:
 		e.why.Reason += ofExampleOnly
 	case !m.objectsAlike(stuck, s.ways, actual.ways):
-		e.why.Reason, e.why.named = m.words(part, actual, true)
+		e.why.Reason, e.why.named, e.why.keys = m.words(part, actual, true)
 		e.of = part
 		cited := map[int]bool{}
 		for _, o := range slices.Concat(small, pick(part, e.why.named)) {

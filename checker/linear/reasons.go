@@ -113,7 +113,7 @@ func (m *Model[S]) objection(state S, o *Op) string {
 
 // words explains why operations are not linearizable. They are a minimal set, unless whole says that they are all
 // operations of an object. It also returns Finding.named.
-func (m *Model[S]) words(ops []Op, f found[S], whole bool) (reason string, named []int) {
+func (m *Model[S]) words(ops []Op, f found[S], whole bool) (reason string, named []int, keys []string) {
 	named = []int{f.stuck}
 	o := &ops[f.stuck]
 	said := m.cite(o)
@@ -123,6 +123,9 @@ func (m *Model[S]) words(ops []Op, f found[S], whole bool) (reason string, named
 		if way == "" {
 			continue
 		}
+		if m.disputed != nil {
+			keys = append(keys, m.disputed(w.state, o)...)
+		}
 		if w.last >= 0 {
 			l := &ops[w.last]
 			named = append(named, w.last)
@@ -131,7 +134,7 @@ func (m *Model[S]) words(ops []Op, f found[S], whole bool) (reason string, named
 		ways = append(ways, way)
 	}
 	if len(ways) == 0 {
-		return said + " cannot happen in any order of these operations that respects real time", named
+		return said + " cannot happen in any order of these operations that respects real time", named, nil
 	}
 	last := ""
 	if whole && len(ops) > 2 {
@@ -139,5 +142,5 @@ func (m *Model[S]) words(ops []Op, f found[S], whole bool) (reason string, named
 	} else if len(ops) > 2 {
 		last = fmt.Sprintf(", in whatever order these %d operations happened", len(ops))
 	}
-	return said + " cannot happen: " + strings.Join(ways, ", or ") + last, named
+	return said + " cannot happen: " + strings.Join(ways, ", or ") + last, named, keys
 }

@@ -2,6 +2,7 @@ package linear
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -67,6 +68,13 @@ func Table(names ...string) Model[TableState] {
 		},
 		Binds: t.binds,
 		brief: tableOperation,
+		disputed: func(s TableState, o *Op) []string {
+			_, err := t.step(s, o.In, o.known())
+			if wrong, is := errors.AsType[wrongRow](err); is {
+				return wrong.keys()
+			}
+			return nil
+		},
 	}
 }
 
@@ -99,30 +107,54 @@ func (t tableNames) step(s TableState, in, out any) (TableState, error) {
 			return s, t.difference(s, results[i], []TableRow{{t[step.Row], s[step.Row]}})
 		case step.Do == FindRows:
 			if found := t.find(s, step); !slices.Equal(results[i], found) {
-				return s, t.difference(s, results[i], found)
+				wrong := t.difference(s, results[i], found)
+				wrong.search = &in.(TableIn).Steps[i]
+				return s, wrong
 			}
 		}
 	}
 	return s, nil
 }
 
+// A wrongRow is the error that a result is wrong in the named row.
+type wrongRow struct {
+	name, text string
+	search     *TableStep // nil for a read of one row
+}
+
+func (e wrongRow) Error() string {
+	if e.search == nil {
+		return e.text
+	}
+	return fmt.Sprintf("in its search for values from %d to %d, %s", e.search.Low, e.search.High, e.text)
+}
+
+// keys returns the row, and the bounds of the search in the words of a trace.
+func (e wrongRow) keys() []string {
+	if e.search == nil {
+		return []string{e.name}
+	}
+	return []string{e.name, fmt.Sprintf("values %d to %d", e.search.Low, e.search.High)}
+}
+
 // difference names one row in which a result differs from the correct one. The two must not be equal.
-func (t tableNames) difference(s TableState, got, want []TableRow) error {
+func (t tableNames) difference(s TableState, got, want []TableRow) wrongRow {
 	for _, r := range got {
 		if row := slices.Index(t, r.Name); row >= 0 && s[row] != r.Value {
-			return fmt.Errorf("it returns %d for row %s, which holds %d", r.Value, r.Name, s[row])
+			return wrongRow{name: r.Name, text: fmt.Sprintf("it returns %d for row %s, which holds %d", r.Value, r.Name, s[row])}
 		}
 	}
 	for _, r := range want {
 		if !slices.Contains(got, r) {
-			return fmt.Errorf("it omits the matching row %s, which holds %d", r.Name, r.Value)
+			return wrongRow{name: r.Name, text: fmt.Sprintf("it omits the matching row %s, which holds %d", r.Name, r.Value)}
 		}
 	}
 	at := 0
 	for at < len(want) && got[at] == want[at] {
 		at++
 	}
-	return fmt.Errorf("row %s does not belong at position %d of its result", got[at].Name, at+1)
+	name := got[at].Name
+	return wrongRow{name: name, text: fmt.Sprintf("row %s does not belong at position %d of its result", name, at+1)}
 }
 
 // tableOperation names an operation without its steps, most of which are irrelevant to the row that differs.

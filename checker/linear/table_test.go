@@ -76,7 +76,7 @@ func TestTableModelJudgesSmallHistories(t *testing.T) {
 			at(0, "c1", 0, 90, a, done), at(1, "c2", 10, 20, find(-9, 9, 0, 0), done), at(2, "c2", 30, 40, find(-9, 9, 0, 0), found(TableRow{"a", -5}))}, "", nil},
 		{"a row that was written is missed", []Op{
 			at(0, "c1", 0, 10, a, done), at(1, "c2", 11, 20, find(-9, 9, 0, 0), done)},
-			"k: a predicate read (client c2, 0.020 s) cannot happen: it omits the matching row a, which holds -5 after an update", []int{0, 1}},
+			"k: a predicate read (client c2, 0.020 s) cannot happen: in its search for values from -9 to 9, it omits the matching row a, which holds -5 after an update", []int{0, 1}},
 		{"a page lacks its last row", []Op{
 			at(0, "c1", 0, 10, a, done), at(1, "c1", 11, 20, b, done), at(2, "c2", 21, 30, find(-9, 9, 0, 1), done)}, "omits the matching row a", []int{0, 1, 2}},
 		{"a row that was seen is gone again", []Op{
@@ -87,6 +87,9 @@ func TestTableModelJudgesSmallHistories(t *testing.T) {
 			r := Check(threeRows, tc.ops, Budget{})
 			if (r.Verdict == history.Fail) != (tc.want != "") || !strings.Contains(r.Reason, tc.want) || !slices.Equal(r.Ops, tc.few) {
 				t.Errorf("%s: %s %v", r.Verdict, r.Reason, r.Ops)
+			}
+			if keys := r.Result().Keys; tc.want != "" && !slices.Contains(keys, "a") {
+				t.Errorf("the keys %q lack the omitted row", keys)
 			}
 		})
 	}
@@ -103,6 +106,7 @@ func TestTableNamesOnlyTheRowThatDiffers(t *testing.T) {
 		"row c does not belong at position 3 of its result": {a, b, c},
 		"row z does not belong at position 2 of its result": {a, {"z", 1}, b},
 	} {
+		want = "in its search for values from 1 to 2, " + want
 		if _, err := threeRows.Step(TableState{1, 2, 3}, search, [][]TableRow{rows}); fmt.Sprint(err) != want {
 			t.Errorf("%v: got %v, want %s", rows, err, want)
 		}

@@ -177,6 +177,7 @@ func (j *judge) searches(h *history.History) history.Result {
 	r := checker.Linearizable[linear.TableState]{
 		Model: tableModel, View: tableView, Pure: true, Lists: j.lists, Effects: writesRow,
 	}.Check(h)
+	r.Keys = withRowKeys(r.Keys)
 	pages := 0 // non-empty pages
 	for i := range h.Ops {
 		for k, result := range results(&h.Ops[i]) {
@@ -186,6 +187,17 @@ func (j *judge) searches(h *history.History) history.Result {
 		}
 	}
 	return judging.Enough(r, pages, 50, "predicate reads returned rows")
+}
+
+// withRowKeys replaces the names of rows in the keys of a violation with their keys. The first key is the table's journal.
+func withRowKeys(keys []string) []string {
+	keys = slices.Clone(keys)
+	for i := 1; i < len(keys); i++ {
+		if n := slices.Index(rowNames[:], keys[i]); n > 0 {
+			keys[i] = row(keys[0], n)
+		}
+	}
+	return keys
 }
 
 // writesRow reports whether a transaction may have an effect that a search shows before the journal does.
