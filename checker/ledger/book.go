@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"faultlab/internal/anomaly"
 )
@@ -139,16 +140,15 @@ func (b *Book) Against(rules ...Rule) *Breach {
 // gather collects a shard's entries about the payments that this shard accepted, as their home shard.
 func (b *Book) gather(l *Log) {
 	keys := map[[2]string]*Payment{}
-	time := int64(-1 << 62)
 	for i, e := range l.Entries {
 		if e.Shard != l.Shard || e.Index != l.First+uint64(i) {
 			what := fmt.Sprintf("the entry is labelled as entry %d of shard %s", e.Index, e.Shard)
 			b.Breaches = append(b.Breaches, Breach{Format, l.Shard, l.First + uint64(i), what, anomaly.InvalidEntry})
 		}
-		if e.Time < time {
-			b.breach(Format, anomaly.InvalidEntry, e, "its ledger time is earlier than that of the previous entry")
+		if previous := l.Entries[max(i-1, 0)]; e.Time < previous.Time {
+			b.breach(Format, anomaly.InvalidEntry, e, "its ledger time is %s, but the previous entry has the later time %s",
+				timeOfDay(e.Time), timeOfDay(previous.Time))
 		}
-		time = e.Time
 		p := b.Payments[e.Payment]
 		switch e.Kind {
 		case "accepted":
@@ -218,6 +218,11 @@ func (b *Book) reused(earlier *Payment, e *Entry) {
 // seconds formats a difference of ledger times.
 func seconds(nanoseconds int64) string { return fmt.Sprintf("%.3f s", float64(nanoseconds)/1e9) }
 
+// timeOfDay formats a ledger time.
+func timeOfDay(nanoseconds int64) string {
+	return time.Unix(0, nanoseconds).UTC().Format("15:04:05.999999999")
+}
+
 // unknown reports an entry whose payment was never accepted, provided that the relevant part of the home shard's log is
 // available.
 func (b *Book) unknown(e *Entry) {
@@ -254,7 +259,8 @@ func (b *Book) terms(p *Payment) {
 		}
 		if p.State() == "posted" {
 			if o.Reversals++; o.Reversals > 1 {
-				b.breach(Atomic, anomaly.AppliedTwice, p.Decided, "payment %s is reversed a second time", o.ID)
+				b.breach(Atomic, anomaly.AppliedTwice, p.Decided, "payment %s is reversed a second time, by payment %s",
+					o.ID, p.ID)
 			}
 			if o.State() != "posted" {
 				b.breach(Atomic, anomaly.InvalidReversal, p.Decided, "payment %s is reversed, but its state is %s",

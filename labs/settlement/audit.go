@@ -53,7 +53,8 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 		case s.Receipt:
 			given = append(given, out.Head)
 			if e := a.Book.Logs[out.Entry.Shard].At(out.Entry.Index); e != nil && e.Leaf != leafOf(&out.Entry) {
-				return byClient(&h.Ops[i], "got a receipt for entry %d of shard %s, but the disks have a different entry there", e.Index, e.Shard)
+				return byClient(&h.Ops[i], "got a receipt for entry %d of shard %s, but the disks have a different entry there: %s",
+					e.Index, e.Shard, entryText(e))
 			}
 		case s.Proof:
 			given = append(given, out.Head)

@@ -58,7 +58,8 @@ func (f *facts) wrongScrub(op *history.Op, out s.Scrubbed) string {
 		}
 	}
 	if out.Damaged > found {
-		return fmt.Sprintf("it counts %s, and the node reported %d", judging.Count(out.Damaged, "damaged segment"), found)
+		return fmt.Sprintf("it counts %s, while the node raised %s during the scrub",
+			judging.Count(out.Damaged, "damaged segment"), judging.Count(found, "damage alarm"))
 	}
 	return ""
 }

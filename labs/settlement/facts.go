@@ -277,6 +277,14 @@ func (f *facts) show(shard string, index uint64, data []byte, op int) {
 		r := citing(byClient(&f.h.Ops[op], "read entry %d of shard %s from node %s, and it differs from the entry that node %s served at %s",
 			index, shard, f.h.Ops[op].Node, earlier.Node, judging.Seconds(earlier.Return)), earlier).
 			As(anomaly.RewrittenLog)
+		now, errNow := ledger.Decode(data)
+		before, errBefore := ledger.Decode(first.data)
+		if errNow == nil && errBefore == nil {
+			r.Keys = append(r.Keys, entryKey(now))
+			if entryText(now) != entryText(before) {
+				r.Reason += fmt.Sprintf(": it is (%s), and was (%s)", entryText(now), entryText(before))
+			}
+		}
 		f.clash = &r
 	}
 }

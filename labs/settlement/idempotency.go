@@ -132,6 +132,7 @@ func (f *facts) wrongPayment(n name, op *history.Op, body ledger.Hash) (r histor
 	case p.Accepted.Body != body:
 		r = byClient(op, "reused %s with a different body, and got payment %s instead of a conflict", n, p.ID).
 			As(anomaly.WrongPayment)
+		r.Reason += bodyDifference(op, f.request(p))
 		return citing(r, f.request(p)), true
 	}
 	return r, false

@@ -35,7 +35,8 @@ func TestAKeyHasOnePaymentWithinItsWindow(t *testing.T) {
 		{"a retry is rejected", late, pay, s.Refused{}, "the same request was accepted"},
 		{"a retry is a conflict", late, pay, s.Conflict{}, "never sent another body"},
 		{"a different body is a conflict", late, s.Pay{Client: "EU1/c1", Key: "k", Amount: 1}, s.Conflict{}, ""},
-		{"a different body gets the payment", late, s.Pay{Client: "EU1/c1", Key: "k", Amount: 1}, paid, "instead of a conflict"},
+		{"a different body gets the payment", late, s.Pay{Client: "EU1/c1", Key: "k", Amount: 1}, paid,
+			"instead of a conflict; this request has the amount 1, but that of client c1 has the amount 0"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, body, _ := bodyOf(pay)

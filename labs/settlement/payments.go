@@ -176,8 +176,8 @@ func (j *judge) windowed(f *facts) history.Result {
 				out.Window, out.Region, out.Order, e.Index), f.readOf(e)).
 				As(anomaly.WrongReply)
 		case !slices.Equal(netsOf(out.Nets), e.Nets):
-			return citing(byClient(op, closed+", with sums that differ from those in entry %d of shard %s",
-				out.Window, out.Region, e.Index, e.Shard), f.readOf(e)).As(anomaly.WrongTotal)
+			return citing(byClient(op, closed+", with sums that differ from those in entry %d of shard %s: %s, not %s",
+				out.Window, out.Region, e.Index, e.Shard, netsText(netsOf(out.Nets)), netsText(e.Nets)), f.readOf(e)).As(anomaly.WrongTotal)
 		}
 	}
 	n := len(f.book.Settled)

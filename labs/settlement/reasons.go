@@ -88,9 +88,10 @@ func (f *facts) breach(b *ledger.Breach) history.Result {
 		return r
 	}
 	read := &f.h.Ops[at.op]
-	source := fmt.Sprintf("client %s read the entry from node %s at %s", read.Client, read.Node, judging.Seconds(read.Return))
+	source := readText(read, "the entry")
 	if e := f.entry(b.Shard, b.Index); e != nil {
-		r = f.withEntries(r, e, f.conflicting(b.Anomaly, e))
+		other := f.conflicting(b.Anomaly, e)
+		r = f.withEntries(r, e, other)
 		if request := f.request(f.book.Payments[e.Payment]); request != nil {
 			_, key := named(request.In)
 			source = fmt.Sprintf("client %s first sent key %q at %s", request.Client, key, judging.Seconds(request.Call))
@@ -99,9 +100,33 @@ func (f *facts) breach(b *ledger.Breach) history.Result {
 		if b.Rule == ledger.Exchange {
 			r = judging.Against(f.h, r, f.quoted[e.Quote.ID])
 		}
+		if b.Rule == ledger.Window {
+			r.Keys = append(r.Keys, windowKeys(e)...)
+		}
+		if other != nil && b.Anomaly == anomaly.InvalidEntry && f.readOf(other) != nil { // the reads may show two logs
+			source = readText(read, "the entry") + ", and " + readText(f.readOf(other), fmt.Sprint("entry ", other.Index))
+			r = judging.Against(f.h, r, f.readOf(other))
+		}
 	}
 	r.Reason += "; " + source
 	return citing(r, read)
+}
+
+// readText says where a client observed an entry.
+func readText(read *history.Op, entry string) string {
+	return fmt.Sprintf("client %s read %s from node %s at %s", read.Client, entry, read.Node, judging.Seconds(read.Return))
+}
+
+// windowKeys returns the names of an entry's settlement windows in the events of a trace.
+func windowKeys(e *ledger.Entry) (keys []string) {
+	windows := e.Windows
+	if e.Kind == "closed" || e.Kind == "settled" {
+		windows = []ledger.Place{{Region: e.Region, Window: e.Size}}
+	}
+	for _, w := range windows {
+		keys = append(keys, fmt.Sprintf("window %d of region %s", w.Window, w.Region))
+	}
+	return keys
 }
 
 // conflicting returns the other entry that is part of an anomaly of the entry e, or nil.
@@ -114,6 +139,12 @@ func (f *facts) conflicting(harm string, e *ledger.Entry) *ledger.Entry {
 		return cmp.Or(p.Original, &ledger.Payment{}).Accepted
 	case anomaly.AppliedTwice:
 		return f.firstApplication(p, e)
+	case anomaly.ReusedQuote:
+		return cmp.Or(f.rival(ledger.Exchange, e), &ledger.Payment{}).Accepted
+	case anomaly.InvalidEntry:
+		if previous := f.entry(e.Shard, e.Index-1); previous != nil && e.Time < previous.Time {
+			return previous
+		}
 	}
 	return nil
 }
@@ -141,8 +172,9 @@ func entryKey(e *ledger.Entry) string { return fmt.Sprint("ledger entry ", e.Ind
 // rival returns the payment that competes with the payment of an entry under a rule, or nil: the last payment to change
 // the account that is overdrawn, or the payment that used the same quote.
 func (f *facts) rival(rule ledger.Rule, e *ledger.Entry) *ledger.Payment {
-	accepted := f.book.Payments[e.Payment].Accepted
+	accepted := cmp.Or(f.book.Payments[e.Payment], &ledger.Payment{}).Accepted
 	switch {
+	case accepted == nil:
 	case rule == ledger.Exchange && accepted.Quote.ID != "":
 		for _, p := range f.book.Order {
 			if p.Accepted != accepted && p.Accepted.Quote.ID == accepted.Quote.ID {
@@ -250,28 +282,68 @@ func (f *facts) requestOf(p *ledger.Payment, cited []int) *history.Op {
 	return cmp.Or(unanswered, other)
 }
 
+// bodyDifference returns the first field in which a request differs from an earlier one, as a suffix with both values.
+// It returns "" if the earlier request is nil, or if no field that it names differs.
+func bodyDifference(op, earlier *history.Op) string {
+	if earlier == nil {
+		return ""
+	}
+	fields := func(request any) []string {
+		if in, is := request.(s.Reverse); is {
+			return []string{"reverses payment " + in.Payment}
+		}
+		in, _ := request.(s.Pay)
+		return []string{
+			"pays from " + in.From, "pays to " + in.To, fmt.Sprint("has the amount ", in.Amount),
+			fmt.Sprintf("has the memo %q", in.Memo), fmt.Sprintf("has a time limit of %d ms", in.Within),
+			fmt.Sprintf("has the quote %q", cmp.Or(in.Quote, &s.Quote{}).ID),
+		}
+	}
+	now, first := fields(op.In), fields(earlier.In)
+	for i := range min(len(now), len(first)) {
+		if now[i] != first[i] {
+			return fmt.Sprintf("; this request %s, but that of client %s %s", now[i], earlier.Client, first[i])
+		}
+	}
+	return ""
+}
+
 // entryEvidence returns entries as readable evidence. Clients read them only as canonical bytes.
 func entryEvidence(entries ...*ledger.Entry) map[string]any {
 	evidence := map[string]any{}
 	for _, e := range entries {
-		parts := []string{e.Kind}
-		for _, field := range [][2]string{{"payment", e.Payment}, {"state", e.State}, {"verdict", e.Verdict}, {"reason", e.Why}} {
-			if field[1] != "" {
-				parts = append(parts, field[0]+" "+field[1])
-			}
-		}
-		if e.Key != "" {
-			parts = append(parts, name{e.Client, e.Key}.String())
-		}
-		if e.From != "" {
-			parts = append(parts, fmt.Sprintf("%d from %s to %s", e.Amount, e.From, e.To))
-		}
-		for _, leg := range e.Legs {
-			parts = append(parts, fmt.Sprintf("%s %+d", leg.Account, leg.Amount))
-		}
-		evidence[fmt.Sprintf("entry %d of %s", e.Index, e.Shard)] = strings.Join(parts, ", ")
+		evidence[fmt.Sprintf("entry %d of %s", e.Index, e.Shard)] = entryText(e)
 	}
 	return evidence
+}
+
+func entryText(e *ledger.Entry) string {
+	parts := []string{e.Kind}
+	for _, field := range [][2]string{{"payment", e.Payment}, {"state", e.State}, {"verdict", e.Verdict}, {"reason", e.Why}} {
+		if field[1] != "" {
+			parts = append(parts, field[0]+" "+field[1])
+		}
+	}
+	if e.Key != "" {
+		parts = append(parts, name{e.Client, e.Key}.String())
+	}
+	if e.From != "" {
+		parts = append(parts, fmt.Sprintf("%d from %s to %s", e.Amount, e.From, e.To))
+	}
+	for _, leg := range e.Legs {
+		parts = append(parts, fmt.Sprintf("%s %+d", leg.Account, leg.Amount))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// netsText formats the totals of a window.
+func netsText(nets []ledger.Net) string {
+	var parts []string
+	for _, n := range nets {
+		parts = append(parts, fmt.Sprintf("%s %d out and %d in by %s",
+			n.Currency, n.Out, n.In, judging.Count(n.Count, "payment")))
+	}
+	return "(" + cmp.Or(strings.Join(parts, ", "), "no payments") + ")"
 }
 
 // byEntry returns a violation that an entry of a log shows.
