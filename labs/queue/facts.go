@@ -576,6 +576,9 @@ func (j *judge) without(group, fine, summary string, kinds ...string) checker.Ch
 				}
 				evidence[kind] = r.Evidence[kind]
 				one.Evidence = evidence
+				if kind == checker.PhantomRead {
+					one = j.facts(h).withLookalike(one, &h.Ops[one.Ops[0]])
+				}
 				return withClients(h, one)
 			}
 		}

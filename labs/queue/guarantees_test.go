@@ -659,3 +659,13 @@ func (s *story) reportedAgain(tails int) {
 	s.event("a1", q.Promoted{Home: "A", Generation: 2, Region: "A", Declared: []q.Cursor{{Shard: second, Seq: 1}}})
 	s.op("A", q.Report{Home: "A"}, q.Reported{Generation: 2, Tail: tail[:tails]}).Phase = history.Final
 }
+
+func TestPhantomRecordCitesTheSendThatItResembles(t *testing.T) {
+	s := &story{}
+	s.send(first, 0, 1, 1)
+	s.poll(plainGroup, first, 0, 1, 1).Out.(q.Records).Records[0].Producer = "other"
+	r := resultOf(t, "Q6", &s.h, nil)
+	if !slices.Equal(r.Ops, []int{0, 1}) || !slices.Equal(r.Background, []int{0}) || !slices.Contains(r.Keys, "p/1") {
+		t.Errorf("operations %v, background %v, keys %q", r.Ops, r.Background, r.Keys)
+	}
+}

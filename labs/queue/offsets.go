@@ -72,6 +72,7 @@ func (j *judge) agreement(h *history.History) history.Result {
 			case there.value != v:
 				r := refute(h, []int{there.op, i}, "shows record %s at %s, but %s shows record %s there",
 					v, place{shard, seq}, cite(&h.Ops[there.op]), there.value)
+				r.Keys = append(r.Keys, name(v.Producer, v.Number), name(there.value.Producer, there.value.Number))
 				return judging.Against(h, r, f.firstSend(v), f.firstSend(there.value))
 			default:
 				again++

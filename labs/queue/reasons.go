@@ -59,6 +59,39 @@ func (f *facts) afterFailover(r history.Result, s q.Shard) history.Result {
 	return r
 }
 
+// withLastListing adds a record that the final reports lack to a violation, with the last report that listed it.
+func (f *facts) withLastListing(r history.Result, home string, n id) history.Result {
+	r.Keys = append(r.Keys, name(n.producer, n.number))
+	i := f.lastListing(home, n)
+	if i < 0 {
+		return r
+	}
+	r.Reason += ", although " + cite(&f.h.Ops[i]) + " listed it"
+	return judging.Against(f.h, r, &f.h.Ops[i])
+}
+
+// withLookalike adds a send to the violation that a poll returned a record which no client sent. That send has the
+// record's key, number and value, but another producer.
+func (f *facts) withLookalike(r history.Result, poll *history.Op) history.Result {
+	out, _ := records(poll)
+	at := slices.IndexFunc(out.Records, func(x q.Record) bool { return f.names[id{x.Producer, x.Number}] == nil })
+	if at < 0 {
+		return r
+	}
+	phantom := out.Records[at]
+	r.Keys = append([]string{name(phantom.Producer, phantom.Number)}, r.Keys...)
+	for i := range f.h.Ops {
+		in, _ := f.h.Ops[i].In.(q.Send)
+		if k := phantom.Number - in.Number; k < uint64(len(in.Values)) && in.Key == phantom.Key && in.Values[k] == phantom.Value {
+			sent := name(in.Producer, phantom.Number)
+			r.Reason += fmt.Sprintf("; %s has the same key, number and value in record %s", cite(&f.h.Ops[i]), sent)
+			r.Keys = append(r.Keys, sent)
+			return judging.Against(f.h, r, &f.h.Ops[i])
+		}
+	}
+	return r
+}
+
 // lastCommit returns a group's last commit in a shard by the given time, or nil.
 func lastCommit(h *history.History, group string, s q.Shard, by time.Duration) *history.Op {
 	return judging.Last(h, by, func(op *history.Op) bool {

@@ -155,8 +155,9 @@ func (j *judge) fenced(h *history.History) history.Result {
 		for k := range in.Values {
 			if _, listed := tails[home][id{in.Producer, in.Number + uint64(k)}]; !listed && !f.canonical(out.Shard, out.Seq+uint64(k)) {
 				r := citing(refute(h, []int{i},
-					"got offset %d of shard %s, which a failover left out, but no report lists that record",
+					"got offset %d of shard %s, which a failover left out, but the final reports do not list that record",
 					out.Seq+uint64(k), out.Shard), f.finalReport(out.Shard))
+				r = f.withLastListing(r, home, id{in.Producer, in.Number + uint64(k)})
 				return f.afterFailover(r, out.Shard).As(anomaly.UnreportedLoss)
 			}
 		}
@@ -243,8 +244,9 @@ func (j *judge) conserved(h *history.History) history.Result {
 				}
 				if _, listed := tail[id{in.Producer, in.Number + uint64(k)}]; !listed {
 					r := citing(refute(h, []int{i},
-						"for key %s was acknowledged at offset %d of shard %s, but after recovery that record is neither in the log nor in a report",
+						"for key %s was acknowledged at offset %d of shard %s, but after recovery that record is neither in the log nor in a final report",
 						in.Key, out.Seq+uint64(k), out.Shard), f.finalReport(out.Shard))
+					r = f.withLastListing(r, home, id{in.Producer, in.Number + uint64(k)})
 					return f.afterFailover(r, out.Shard).As(anomaly.UnreportedLoss)
 				}
 			}
