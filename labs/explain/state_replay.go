@@ -46,6 +46,7 @@ func (r *replayer) readStates() error {
 		return true
 	}
 	w := newWatch(in.about(), trace.Describer(r.lab.System))
+	w.answers = s.answeringCalls()
 	until := s.Event(s.horizon).At + 2*time.Second // a cited request may end later than its operation
 	if !replay(min(until, x.Run.History.End), func(c *inspect.Cursor) {
 		w.attach(c)

@@ -52,6 +52,7 @@ type replica struct{ node, group string }
 type watch struct {
 	about    []any
 	describe func(nodes.Action) trace.Event
+	answers  map[call]bool // see [index.answeringCalls]; may be nil
 
 	groups   map[nodes.ID][]*raftlog.Group
 	last     map[replica]reading
@@ -88,7 +89,8 @@ func (w *watch) look(a nodes.Action, node nodes.Node) {
 	host, _ := node.(*replicated.Node)
 	_, _, fromClient := a.Peer.Request() // an admin request may change a replica without an entry
 	for _, g := range w.groups[a.Node] {
-		if !boot && !fromClient && g.Applied() == w.last[replica{string(a.Node), g.Name()}].to {
+		reads := g.Leading() && w.answers[call{string(a.Node), a.At}] // so may a read, once a quorum has confirmed it
+		if !boot && !fromClient && !reads && g.Applied() == w.last[replica{string(a.Node), g.Name()}].to {
 			continue
 		}
 		var facts []fact
@@ -104,6 +106,17 @@ func (w *watch) look(a nodes.Action, node nodes.Node) {
 	if host != nil {
 		w.noteUnreplicated(a, w.read(host.Beside()))
 	}
+}
+
+// answeringCalls returns the calls in which a node may have answered a request: it sent a message that is not Raft's.
+func (x *index) answeringCalls() map[call]bool {
+	calls := map[call]bool{}
+	for i := range x.Events {
+		if e := &x.Events[i]; e.Kind == nodes.ActionSend && !isRaft(e) {
+			calls[call{e.Node, e.At}] = true
+		}
+	}
+	return calls
 }
 
 func (w *watch) read(v any) (facts []fact) {

@@ -102,6 +102,16 @@ func TestRestartIsAStepOnlyIfTheStateDiffersAtTheSameEntry(t *testing.T) {
 	}
 }
 
+func TestCallThatSendsOnlyRaftMessagesAnswersNoRequest(t *testing.T) {
+	got := newIndex(&trace.Trace{Events: []trace.Event{
+		{ID: 1, At: 1, Node: "n1", Kind: nodes.ActionSend, Op: trace.NoOp, Group: "G", Type: "MsgHeartbeat"},
+		{ID: 2, At: 2, Node: "n1", Kind: nodes.ActionSend, Op: trace.NoOp, Type: "reported"},
+	}}).answeringCalls()
+	if len(got) != 1 || !got[call{"n1", 2}] {
+		t.Errorf("got %v", got)
+	}
+}
+
 type panickingState struct{}
 
 func (panickingState) DescribeState([]any, func(subject, value string)) { panic("no such account") }
