@@ -64,10 +64,12 @@ func (s *slice) addResends() {
 			if e.Type == sends[first].Type && s.onTimer(e) && (renamed || slices.Contains(op.carriers, e)) {
 				s.add(major, e)
 				s.roles[e.ID] = upsetRole
-				if renamed {
+				remark := "first sent"
+				if renamed { // the message may belong to another request
 					s.roles[e.ID] = repeatRole
+					remark = name(op.invoke.Node) + "'s request was first passed on"
 				}
-				s.remarks[e.ID] += " (first sent at " + moment(sends[first].At) + ")"
+				s.remarks[e.ID] += " (" + remark + " at " + moment(sends[first].At) + ")"
 				break
 			}
 		}
