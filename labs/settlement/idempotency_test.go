@@ -37,6 +37,8 @@ func TestAKeyHasOnePaymentWithinItsWindow(t *testing.T) {
 		{"a different body is a conflict", late, s.Pay{Client: "EU1/c1", Key: "k", Amount: 1}, s.Conflict{}, ""},
 		{"a different body gets the payment", late, s.Pay{Client: "EU1/c1", Key: "k", Amount: 1}, paid,
 			"instead of a conflict; this request has the amount 1, but that of client c1 has the amount 0"},
+		{"a different time limit gets the payment", late, s.Pay{Client: "EU1/c1", Key: "k", Within: 5}, paid,
+			"has a time limit of 5 ms, but that of client c1 has the default time limit"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, body, _ := bodyOf(pay)

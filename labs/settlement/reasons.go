@@ -293,10 +293,17 @@ func bodyDifference(op, earlier *history.Op) string {
 			return []string{"reverses payment " + in.Payment}
 		}
 		in, _ := request.(s.Pay)
+		limit := "has the default time limit"
+		if in.Within != 0 {
+			limit = fmt.Sprintf("has a time limit of %d ms", in.Within)
+		}
+		quote := "has no quote"
+		if in.Quote != nil {
+			quote = fmt.Sprintf("has the quote %q", in.Quote.ID)
+		}
 		return []string{
 			"pays from " + in.From, "pays to " + in.To, fmt.Sprint("has the amount ", in.Amount),
-			fmt.Sprintf("has the memo %q", in.Memo), fmt.Sprintf("has a time limit of %d ms", in.Within),
-			fmt.Sprintf("has the quote %q", cmp.Or(in.Quote, &s.Quote{}).ID),
+			fmt.Sprintf("has the memo %q", in.Memo), limit, quote,
 		}
 	}
 	now, first := fields(op.In), fields(earlier.In)
