@@ -59,6 +59,18 @@ func (f *facts) vain(home, region string) bool {
 	return asked >= muteTimes
 }
 
+// unanswered returns the violation that a region gave no final report. It cites the last request.
+func (f *facts) unanswered(home, region string) history.Result {
+	r := history.Refuted(nil, "after recovery, region %s answered no request to list the records of "+
+		"keyspace %s that a failover left out", region, home).As(anomaly.NoReply)
+	for i := range slices.Backward(f.h.Ops) {
+		if op := &f.h.Ops[i]; op.Region == region && op.In == any(q.Report{Home: home}) {
+			return judging.Against(f.h, r, op)
+		}
+	}
+	return r
+}
+
 // reported returns the records of a keyspace that any region lists in its tail, and whether each is marked as resent. If a
 // region gave no final report, it returns that region as missing.
 func (j *judge) reported(f *facts, home string) (tail map[id]bool, missing string) {
@@ -143,8 +155,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 		if tails[home] == nil {
 			tail, missing := j.reported(f, home)
 			if missing != "" && f.vain(home, missing) {
-				return history.Refuted(nil, "after recovery, region %s answered no request to list the records of "+
-					"keyspace %s that a failover left out", missing, home).As(anomaly.NoReply)
+				return f.unanswered(home, missing)
 			}
 			if missing != "" {
 				return history.Doubted("at the end of the run, region %s did not list the records of keyspace %s that "+
@@ -201,8 +212,7 @@ func (j *judge) conserved(h *history.History) history.Result {
 					home, region).As(anomaly.WrongReply)
 			}
 			if last == nil && f.vain(home, region) {
-				return history.Refuted(nil, "after recovery, region %s answered no request to list the records of "+
-					"keyspace %s that a failover left out", region, home).As(anomaly.NoReply)
+				return f.unanswered(home, region)
 			}
 			if other == nil {
 				return history.Doubted("at the end of the run, region %s answered fewer than two requests to list the "+
