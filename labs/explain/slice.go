@@ -110,9 +110,15 @@ func (s *slice) findHorizon(in incident) {
 	if len(s.ops) != 1 { // the fate of a single operation may show only later
 		s.horizon = s.evident
 	}
-	for _, f := range in.faults { // a later fault may have destroyed the cited data
-		if f.Kept && f.Need.mayBeNeeded() && f.Window.Start > s.Event(s.horizon).At {
-			s.horizon = min(s.lastAt(max(f.Window.Start, f.Window.End))+1, trace.ID(len(s.Events)))
+	for _, f := range in.faults {
+		w, at := f.Window, s.Event(s.horizon).At
+		switch {
+		case !f.Kept || !f.Need.mayBeNeeded():
+		case w.Start > at: // it may have destroyed the cited data
+			s.horizon = min(s.lastAt(max(w.Start, w.End))+1, trace.ID(len(s.Events)))
+		case w.End > at && len(s.ops) == 0 && in.broken == nil: // the violation names only the start of its cause
+			s.horizon = s.lastAt(w.End + aftermath)
+			s.evident = s.horizon
 		}
 	}
 }

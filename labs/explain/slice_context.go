@@ -164,7 +164,10 @@ func (s *slice) addUncommon(alike, core []*trace.Event) {
 		}
 	}
 	weight := 0.8 * major * nearness(core, best.At, best.At) / math.Pow(occasions, 0.2)
-	atStart := len(s.index.ops) > 0 && alike[0].At < s.index.ops[0].last().At && alike[0].At < time.Second
+	atStart := alike[0].At < time.Second && (len(s.index.ops) == 0 || alike[0].At < s.index.ops[0].last().At)
+	if atStart && best.At < time.Second && s.exactCauses() && s.focusStart() > best.At+aftermath {
+		return // the cluster was founded long before
+	}
 	if atStart || best.ID > s.evident || best.Kind == nodes.ActionSend || isOpen(best) {
 		weight *= 0.6
 	}
@@ -173,6 +176,15 @@ func (s *slice) addUncommon(alike, core []*trace.Event) {
 			s.add(weight, e)
 		}
 	}
+}
+
+// focusStart returns the time of the first followed request. Without one, it returns the time of the violation.
+func (s *slice) focusStart() time.Duration {
+	start := s.Event(s.evident).At
+	for _, op := range s.ops {
+		start = min(start, op.invoke.At)
+	}
+	return start
 }
 
 // addFaults adds the faults and admin actions before the horizon. tested has the results of the replays without them.

@@ -19,6 +19,7 @@ import (
 	"faultlab/labs/settlement"
 	"faultlab/labs/trace"
 	"faultlab/nemesis"
+	"faultlab/nodes"
 )
 
 var (
@@ -231,4 +232,21 @@ func TestMessagesOfTheMainDesignsHaveWords(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestStoryWithoutOperationsFollowsItsFaultAndOmitsTheStart(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.write("n1", "log", `{"type":"founded"}`, true)
+	s.now = 7 * time.Second
+	s.do(nodes.ActionCrash, "n1", nodes.Action{Detail: "killed"})
+	wipe := history.Window{Kind: "wipe", Nodes: []string{"n1"}, Start: s.now, End: 8 * time.Second, Took: true}
+	s.now = wipe.End
+	s.do(nodes.ActionBoot, "n1", nodes.Action{Detail: nodes.Replaced.String()})
+	s.write("n1", "log", `{"type":"vote"}`, true)
+
+	story := tellIncident(s.trace(), incident{
+		times: []time.Duration{wipe.Start}, faults: []Fault{{Window: wipe, Kept: true, Need: Necessary}},
+	})
+	wantSteps(t, story, "goes down", "restarts with an empty disk", "vote")
+	wantNoStep(t, story, "founded")
 }
