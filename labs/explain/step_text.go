@@ -46,7 +46,7 @@ func (s *slice) step(d *draft) Step {
 		st.Text = fmt.Sprintf("%s a write to %s (%s): %s", does("loses", "lose"), fileName(h.Name),
 			cmp.Or(h.Detail, nodes.NotSynced), cmp.Or(s.excerpt(s.Content(h)), s.Content(h).Detail))
 	case nodes.ActionFile:
-		st.Kind, st.Label = DiskStep, strings.TrimSpace(fileName(h.Name)+": "+h.Detail)
+		st.Kind, st.Label = DiskStep, strings.Trim(fileName(h.Name)+": "+h.Detail, ": ")
 		st.Text = "On " + who + ": " + st.Label
 	case nodes.ActionCrash:
 		st.Kind, st.Label = FaultStep, cmp.Or(h.Detail, "down")

@@ -191,16 +191,22 @@ func (p *printer) needs(x *explain.Explanation, d detail) {
 func needsSummary(faults []explain.Fault) string {
 	var parts []string
 	for _, need := range []explain.Need{explain.Necessary, explain.Unclear, explain.Untested, explain.Unnecessary} {
-		var names []string
+		var names, actions []string
 		for _, f := range faults {
 			switch {
 			case !f.Kept || f.Need != need:
 			case f.Window.Kind == trace.AdminAction && need == explain.Unnecessary: // the story need not show it
 			case f.Window.Kind == trace.AdminAction:
-				names = append(names, "the admin action "+f.Window.Form)
+				actions = append(actions, f.Window.Form)
 			default:
 				names = append(names, page.FaultText(f.Window)+" at "+page.Clock(f.Window.Start))
 			}
+		}
+		count := len(names) + len(actions)
+		if len(actions) == 1 {
+			names = append(names, "the admin action "+actions[0])
+		} else if actions != nil {
+			names = append(names, "the admin actions "+strings.Join(actions, ", "))
 		}
 		switch list := strings.Join(names, " and "); {
 		case names == nil:
@@ -214,8 +220,8 @@ func needsSummary(faults []explain.Fault) string {
 			parts = append(parts, fmt.Sprintf("%d other faults can each be left out.", len(names)))
 		case need == explain.Unnecessary:
 			parts = append(parts, "The run also fails without "+list+".")
-		case len(names) > 2:
-			parts = append(parts, fmt.Sprintf("%d faults or admin actions were not tested.", len(names)))
+		case count > 2:
+			parts = append(parts, fmt.Sprintf("%d faults or admin actions were not tested.", count))
 		default:
 			parts = append(parts, "Not tested: "+list+".")
 		}

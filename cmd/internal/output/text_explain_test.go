@@ -139,6 +139,17 @@ func TestSummaryNamesNoUnnecessaryAdminAction(t *testing.T) {
 	}
 }
 
+func TestSummaryListsNeededAdminActionsTogether(t *testing.T) {
+	var faults []explain.Fault
+	for _, kind := range []string{"split", "move"} {
+		w := history.Window{Kind: trace.AdminAction, Form: kind}
+		faults = append(faults, explain.Fault{Window: w, Kept: true, Need: explain.Necessary})
+	}
+	if got := needsSummary(faults); got != "The failure needs the admin actions split, move." {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestLongLineIsCutBetweenWords(t *testing.T) {
 	got := wrapIndented("the tree has the root #c7828a55 and more", 24, 1)
 	if len(got) != 1 || got[0] != "the tree has the ..." {

@@ -160,7 +160,7 @@ func FaultText(w history.Window) string {
 	if len(w.Nodes) == 0 || len(w.Nodes) == 1 && w.Nodes[0] == w.Form {
 		return trace.FaultName(w)
 	}
-	if w.Kind == "client" { // its window names clients
+	if w.Kind == "client" || w.Kind == "client-crash" { // its window names clients
 		return trace.FaultName(w) + " on " + spelling.Clients(w.Nodes)
 	}
 	return trace.FaultName(w) + " on " + laneNames(w.Nodes)
