@@ -53,7 +53,7 @@ var arrows = []struct {
 	{"internal/*", nil},
 	{"cmd", []string{"labs", "labs/inspect", "labs/explain", "labs/explain/page", "labs/trace", "labs/report", "labs/serve", "labs/grade", "labs/course", "labs/campaign", "labs/compose", "labs/examples", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/coverage", "nodes/wire", "nodes/host", "nodes/guest", "nodes/powerfs", "nodes/server", "nodes/cluster/*", "nodes/cluster/docker/holder"}},
 	{"labs/trace", []string{"checker/history", "nodes", "nodes/wire"}},
-	{"labs/explain", []string{"labs", "labs/inspect", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/wire"}},
+	{"labs/explain", []string{"labs", "labs/inspect", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/wire", "nodes/raftlog", "nodes/replicated"}},
 	{"labs/explain/page", []string{"labs", "labs/explain", "labs/trace", "labs/report", "checker/history", "nodes"}},
 	{"labs/report", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/raftlog"}},
 	{"labs/serve", []string{"labs", "labs/inspect", "labs/trace", "labs/report", "labs/campaign", "checker/history", "nemesis", "nodes"}},
