@@ -131,7 +131,8 @@ func Clauses[T any](items []T, text func(T) string) string {
 	size := 0
 	for _, item := range items {
 		parts = append(parts, text(item))
-		if size += len(parts[len(parts)-1]) + len(", "); size > maxBytes {
+		size += len(parts[len(parts)-1]) + len(", ")
+		if size > maxBytes {
 			return Join(items, ", ", text)
 		}
 	}
