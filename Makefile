@@ -103,7 +103,8 @@ ORDINARY = ^Test(Ordinary|Guest|Images|AServiceRunsItsImage)
 RULES = RepositoryRules|IfHeaders|ReleasedGoName
 # except lists the packages $1 without the packages $2.
 except = $(filter-out $(patsubst ./%,faultlab/%,$2),$(shell go list $1))
-TEST = go test -vet=off -timeout 10m $(EXEC)
+TIMEOUT = 10m
+TEST = go test -vet=off -timeout $(TIMEOUT) $(EXEC)
 
 format-check:
 	@unformatted=$$(gofmt -l .); test -z "$$unformatted" || { echo "not formatted by gofmt:" $$unformatted; exit 1; }
