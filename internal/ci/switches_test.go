@@ -22,6 +22,7 @@ var notSwitches = map[string]string{
 	"-hour":                "sets the size of a benchmark",
 	"-measure-hits":        "measures",
 	"-medians":             "measures",
+	"-watched-time":        "lengthens a test that always runs",
 	"LAB_CLASS":            "measures",
 	"LAB_OTHER":            "names the peer of a benchmark",
 	"LAB_SUBJECT":          "names the subject of a benchmark",
