@@ -55,7 +55,8 @@ var (
 		Name: "can-release", Unit: "lock",
 		Text: "The possible leaders of the lock's group, of its region's groups and of the status groups have healthy " +
 			"links to each other, and no failover, flapping partition or rolling upgrade is in progress. Only such " +
-			"time counts towards the limit. While 12 fsyncs of a slow disk exceed the limit, they are added to it.",
+			"time counts towards the limit. While 12 fsyncs of a slow disk exceed the part of the limit that follows " +
+			"txn-resolve-timeout, they are added to the limit.",
 	}
 	singleRange = history.Assumption{
 		Name: "single-range",

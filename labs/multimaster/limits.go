@@ -15,6 +15,7 @@ type limits struct {
 	settle   time.Duration // from the last heal until single requests must be fast
 	admin    time.Duration // for an admin request to complete without faults
 	lock     time.Duration // for a lock to be released while its coordinator is reachable
+	release  time.Duration // the part of lock that remains after a participant's timeout
 	stale    time.Duration // for an acknowledged write to reach the analytics replicas
 
 	hotRate      int           // requests per second that definitely make a range hot
@@ -34,11 +35,13 @@ func newLimits(t nodes.Topology) limits {
 	}
 	resend, pull := knob("txn-resend-interval").Duration(t), knob("analytics-pull-interval").Duration(t)
 	hotFor := time.Duration(knob("split-hot-seconds").Int(t)) * time.Second
+	release := max(time.Second, 3*resend)
 	return limits{
 		failover: judging.Failover(t),
 		settle:   judging.Elections(t, restBefore),
 		admin:    judging.Elections(t, 3*time.Second),
-		lock:     knob("txn-resolve-timeout").Duration(t) + max(time.Second, 3*resend),
+		lock:     knob("txn-resolve-timeout").Duration(t) + release,
+		release:  release,
 		stale:    max(3*time.Second, 12*pull),
 
 		hotRate:      knob("split-threshold").Int(t) * 11 / 10,

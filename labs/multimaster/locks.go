@@ -81,16 +81,17 @@ func (j *judge) locks(h *history.History) (result history.Result) {
 		}
 		return checker.Lock{}, false
 	}}
-	// While a disk is very slow, the limit is extended by its fsyncs. At other times the usual limit holds.
+	// While a disk's fsyncs do not fit into the time for a release, they extend the limit. At other times the usual
+	// limit holds.
 	var diskTime time.Duration
 	for _, w := range h.Windows {
 		diskTime = max(diskTime, releaseFsyncs*w.FsyncDelay)
 	}
-	if diskTime > j.lock {
+	if diskTime > j.release {
 		extended := check
 		extended.Bound += diskTime
 		result = extended.Check(h)
-		check.Steady = func(w history.Window) bool { return steady(w) && releaseFsyncs*w.FsyncDelay <= j.lock }
+		check.Steady = func(w history.Window) bool { return steady(w) && releaseFsyncs*w.FsyncDelay <= j.release }
 	}
 	if result.Verdict != history.Fail {
 		result = check.Check(h)
