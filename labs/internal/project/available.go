@@ -2,6 +2,8 @@ package project
 
 import (
 	"fmt"
+	"math"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +20,8 @@ import (
 const (
 	observed       = 2 * time.Second                   // for how long A1 must see requests served
 	shortestOutage = failover + observed + time.Second // how long a fault must last for that, with one client timeout
+
+	typesSince = 2 // the first edition in which A1 also judges each type of request
 )
 
 // faults returns the fault specs that --nemesis all picks from. Most random faults end before the availability
@@ -43,7 +47,7 @@ func (s Stage) available() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "A1", Name: "available", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("Starting %s after a crash or partition begins, %s of %s are served. "+
-			"A request counts only if its client can reach its node, "+
+			"That share also applies to each type of request. A request counts only if its client can reach its node, "+
 			"and that node can reach a majority of each replica group that the request needs.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
 		Exercised: labs.Lacks("no crash or steady partition of this run lasts at least "+judging.Limit(shortestOutage),
@@ -67,9 +71,49 @@ func (s Stage) available() labs.Guarantee {
 			if r := few.Check(h); r.Verdict == history.Fail {
 				return r
 			}
-			return a.Check(h)
+			result := a.Check(h)
+			if result.Verdict == history.Fail || h.Edition < typesSince {
+				return result
+			}
+			if r, found := s.unavailableType(a, h); found {
+				return r
+			}
+			return result
 		}},
 	}
+}
+
+// unavailableType looks for a type of request whose served share is significantly too low, during one fault or during
+// all of them together. Four requests can show that. A type with too few requests does not prevent a pass.
+func (s Stage) unavailableType(all checker.Availability, h *history.History) (_ history.Result, found bool) {
+	excused := func(*history.Op) bool { return false }
+	if s.Pending != nil {
+		excused = s.Pending(h)
+	}
+	checked := map[reflect.Type]bool{}
+	for i := range h.Ops {
+		t := reflect.TypeOf(h.Ops[i].In)
+		if t == nil || checked[t] {
+			continue
+		}
+		checked[t] = true
+		a := all
+		a.Class = fmt.Sprintf("%q requests at nodes that reach a majority", judging.RequestType(&h.Ops[i]))
+		a.Of = func(op *history.Op, f checker.Faults) bool {
+			return reflect.TypeOf(op.In) == t && !excused(op) && all.Of(op, f)
+		}
+		a.Gap = math.MaxInt64 // two failures in a row of a rare type can be seconds apart
+		a.AtLeast, a.Least, a.During = 1, 1, nil
+		r := a.Check(h)
+		if total, _ := r.Evidence["asked"].(int); r.Verdict == history.Pass && r.Evidence["served"] != total {
+			a.AtLeast = total // no interval has more, so the intervals are tested together
+			r = a.Check(h)
+		}
+		if r.Verdict == history.Fail {
+			return r, true
+		}
+	}
+	return history.Result{}, false
 }
 
 // isUnsteady reports whether a fault does anything else than keep nodes down or links cut for its whole duration.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 )
 
 func TestAnOutageWithFewRequestsViolatesA1(t *testing.T) {
@@ -61,6 +62,71 @@ func TestA1IgnoresRequestsThatCannotReachTheirNode(t *testing.T) {
 		}
 		if r := s.available().Checker.Check(h); r.Verdict != c.want {
 			t.Errorf("%s: %v (%s), want %v", name, r.Verdict, r.Reason, c.want)
+		}
+	}
+}
+
+type (
+	commonRequest struct{}
+	rareRequest   struct{}
+)
+
+func TestA1JudgesEachTypeOfRequest(t *testing.T) {
+	for name, c := range map[string]struct {
+		rare    [2]string // by fault: the rare requests, of which + is served and - is not
+		edition int
+		pending bool
+		want    history.Verdict
+	}{
+		"too few to judge":   {[2]string{"---"}, typesSince, false, history.Pass},
+		"sporadic failures":  {[2]string{"--++++", "+++++-"}, typesSince, false, history.Pass},
+		"during one fault":   {[2]string{"----", "+++++++++"}, typesSince, false, history.Fail},
+		"during all faults":  {[2]string{"--", "--"}, typesSince, false, history.Fail},
+		"an earlier edition": {[2]string{"--", "--"}, typesSince - 1, false, history.Pass},
+		"pending work":       {[2]string{"--", "--"}, typesSince, true, history.Pass},
+	} {
+		s := Stage{Cluster: Groups("east"), Available: func(*history.Op) []string { return []string{"A"} }}
+		s.Pending = func(*history.History) func(*history.Op) bool {
+			return func(*history.Op) bool { return c.pending }
+		}
+		h := &history.History{Edition: c.edition, Healed: time.Minute, End: time.Minute, Windows: []history.Window{
+			{Kind: "kill", Down: []string{"n1"}, End: 29 * time.Second, Took: true},
+			{Kind: "kill", Down: []string{"n2"}, Start: 30 * time.Second, End: time.Minute, Took: true},
+		}}
+		for i := range 600 {
+			at := time.Duration(i) * 100 * time.Millisecond
+			op := history.Op{
+				Index: i, Node: "n3", In: commonRequest{}, Call: at, Return: at + time.Millisecond,
+				Outcome: history.OK, Phase: history.Safety,
+			}
+			// The rare requests start 5 s into a fault, and are 2.5 s apart.
+			if rare, n := c.rare[i/300], i%300/25-2; i%25 == 0 && n >= 0 && n < len(rare) {
+				op.In = rareRequest{}
+				if rare[n] == '-' {
+					op.Outcome = history.Failed
+				}
+			}
+			h.Ops = append(h.Ops, op)
+		}
+		r := s.available().Checker.Check(h)
+		if r.Verdict != c.want || r.Verdict == history.Fail && !strings.Contains(r.Reason, `"rare_request"`) {
+			t.Errorf("%s: %v (%s), want %v", name, r.Verdict, r.Reason, c.want)
+		}
+	}
+}
+
+func TestARareRequestIsRepeatedOnlyWhileItsNodeServesOtherTypes(t *testing.T) {
+	for serving, want := range map[bool]int{true: 4, false: 1} {
+		r := Repeater{Attempts: 4}
+		c := &labs.Client{}
+		r.Done(c, &history.Op{Node: "n1", In: commonRequest{}}, false, serving)
+		sent := 0
+		for body := any(rareRequest{}); body != nil && sent <= want; body = r.Next(c, history.Safety) {
+			r.Done(c, &history.Op{Node: "n1", In: body}, true, false)
+			sent++
+		}
+		if sent != want {
+			t.Errorf("serving %v: the request was sent %d times, want %d", serving, sent, want)
 		}
 	}
 }

@@ -58,6 +58,9 @@ type Stage struct {
 	Available func(*history.Op) []string
 	// AvailableIn replaces Available if the groups that an operation needs depend on the other operations of the history.
 	AvailableIn func(*history.History) func(*history.Op) []string
+	// Pending returns a test for the operations that may fail because the protocol gives their work more time. A1 counts
+	// them in the share of all requests, but not in the share of their type. Pending may be nil.
+	Pending func(*history.History) func(*history.Op) bool
 	// Covered names the operations that the availability guarantee A1 covers, for use in its statement: "requests", or
 	// "transactions on one range".
 	Covered string
@@ -123,6 +126,7 @@ func (s Stage) lab(name string) labs.Lab {
 	}
 	return labs.Lab{
 		Name: name, About: s.About, System: system, Protocol: protocol,
+		Edition: typesSince,
 		Topology: func(n int) (nodes.Topology, error) {
 			switch t, least, most := s.Cluster.topology(), s.Cluster.size(), large.Cluster.size(); {
 			case n == 0 || n == least:

@@ -10,7 +10,7 @@ import (
 )
 
 // This file finds kinds of request that a node never serves, such as unbalanced payments. A1 and R1 tolerate 10% of
-// unserved requests, and R1 tells requests apart only by their type. The guarantee about a kind would only lack samples.
+// unserved requests, and tell requests apart only by their type. The guarantee about a kind would only lack samples.
 
 // The number of requests of one kind that must go unserved in fault-free periods for a violation. One node of several often
 // gets only a few requests of a kind in the whole run, and those may all be among the failures that A1 and R1 tolerate.

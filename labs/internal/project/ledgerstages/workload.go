@@ -30,6 +30,7 @@ type workload struct {
 	balances map[string]int // the last balance read, by account
 	readers  map[nodes.ID]*reader
 	awaited  map[string]Pay // the repeatable payments between regions that have no outcome yet, by key
+	repeater project.Repeater
 }
 
 // A groupView holds the knowledge that the clients of one replica group share.
@@ -54,6 +55,9 @@ type reader struct {
 
 func newWorkload(s stage) *workload {
 	w := &workload{stage: s, groups: map[string]*groupView{}, balances: map[string]int{}, readers: map[nodes.ID]*reader{}, awaited: map[string]Pay{}}
+	if s.cluster.Replicated() {
+		w.repeater.Attempts = 4
+	}
 	for _, g := range s.cluster {
 		w.groups[g.Name] = &groupView{name: g.Name}
 	}
@@ -71,6 +75,10 @@ func (w *workload) Roles() (n int) {
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	node := project.Home(c)
 	request := labs.Request{To: []nodes.ID{node}}
+	if body := w.repeater.Next(c, phase); body != nil {
+		request.Body = body
+		return request, true
+	}
 	if phase != history.Final {
 		request.Body = w.pick(c.Contender().Rand, w.groups[w.cluster.GroupOf(node).Name])
 		return request, true
@@ -92,6 +100,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	node := project.Home(c)
 	g := w.groups[w.cluster.GroupOf(node).Name]
+	_, rare := op.In.(GetEntries)
+	w.repeater.Done(c, op, rare, op.Outcome == history.OK || rejected(op.In, op.Out))
 	if pay, ok := op.In.(Pay); ok {
 		if first, ok := w.awaited[pay.Key]; ok && op.Outcome != history.OK && len(g.unanswered) < maxUnanswered {
 			g.unanswered = append(g.unanswered, first)
@@ -121,12 +131,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 
 // pick returns a random request for a node of the group.
 func (w *workload) pick(r *rand.Rand, g *groupView) any {
-	holdPercent := 8
-	if len(g.unanswered) > 0 {
-		// Reserves are probably open. If they block set_hold, its share must exceed the share that A1 lets a node refuse.
-		holdPercent = 24
-	}
-	if w.holds && r.IntN(100) < holdPercent {
+	if w.holds && r.IntN(100) < 8 {
 		return w.hold(r, g)
 	}
 	if w.proofs && r.IntN(100) < 30/len(w.cluster) {

@@ -23,7 +23,7 @@ const (
 )
 
 // cutGuarantee returns guarantee A2, which covers availability during a partition between regions. Unlike the general
-// availability guarantee A1, it judges reads and sends separately, and allows no time for an election.
+// availability guarantee A1, it allows no time for an election.
 func (s setup) cutGuarantee() labs.Guarantee {
 	statement := fmt.Sprintf("During a partition between the regions, each region serves %s of the reads of "+
 		"its mirrors, and the same share of the sends to its own keyspace. "+
@@ -72,6 +72,18 @@ func (x *index) survivesCut() history.Result {
 		}
 	}
 	return result
+}
+
+// takingOver returns a test for the promote requests of the time that a region has for its takeover. The operator
+// repeats them until one succeeds.
+func takingOver(h *history.History) func(*history.Op) bool {
+	first := slices.IndexFunc(h.Ops, func(op history.Op) bool { return isPromote(&op) })
+	return func(op *history.Op) bool { return isPromote(op) && op.Call <= h.Ops[first].Call+takeoverMost }
+}
+
+func isPromote(op *history.Op) bool {
+	_, is := op.In.(Promote)
+	return is
 }
 
 // isLocalSend reports whether an operation is a send that its region must serve by itself during a cut.

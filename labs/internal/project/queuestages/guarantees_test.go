@@ -502,3 +502,18 @@ func TestRepliesWithoutOwedWorkAreUnearned(t *testing.T) {
 		}
 	}
 }
+
+func TestPromotionIsPendingOnlyDuringTheTakeover(t *testing.T) {
+	h := &history.History{Ops: []history.Op{
+		{In: Report{}},
+		{In: Promote{}, Call: time.Second},
+		{In: Promote{}, Call: time.Second + takeoverMost},
+		{In: Promote{}, Call: 2*time.Second + takeoverMost},
+	}}
+	pending := Project().Stages[4].Pending(h)
+	for i, want := range []bool{false, true, true, false} {
+		if got := pending(&h.Ops[i]); got != want {
+			t.Errorf("operation %d: got %v, want %v", i, got, want)
+		}
+	}
+}

@@ -75,6 +75,7 @@ func (s setup) stage(about string, clients, rate int) project.Stage {
 	}
 	if s.promotion {
 		stage.Guarantees = append(stage.Guarantees, s.promotionGuarantees()...)
+		stage.Pending = takingOver
 	}
 	return stage
 }

@@ -40,6 +40,7 @@ type workload struct {
 	operator *operator       // nil before stage 5
 	visitors visitors
 	long     longValue
+	repeater project.Repeater
 }
 
 func newWorkload(s setup, r *rand.Rand) *workload {
@@ -47,6 +48,8 @@ func newWorkload(s setup, r *rand.Rand) *workload {
 		setup: s, roles: map[nodes.ID]role{}, members: map[string][]*consumer{}, unserved: map[nodes.ID]time.Duration{},
 		sent: map[string]int{}, audited: map[nodes.ID]bool{}, silenced: map[string]bool{},
 		ends: map[string]int{}, latest: map[string]msg.Send{}, long: newLongValue(r),
+		// Leaves are so rare that their attempts must outlast the first 4 s of a fault, which A1 does not judge.
+		repeater: project.Repeater{Attempts: 20},
 	}
 	if s.promotion {
 		w.operator = newOperator(r)
@@ -66,6 +69,9 @@ func (w *workload) Roles() int {
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if w.roles[c.ID] == nil {
 		w.roles[c.ID] = w.newRole(c)
+	}
+	if body := w.repeater.Next(c, phase); body != nil {
+		return atHome(c, body), true
 	}
 	if phase == history.Final {
 		if since, waits := w.unserved[c.ID]; waits && w.now >= since+finalTimeout {
@@ -89,6 +95,8 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 // Done implements labs.Workload.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
 	w.now = op.Return
+	_, rare := op.In.(msg.Leave)
+	w.repeater.Done(c, op, rare, served(op))
 	if served(op) {
 		delete(w.unserved, c.ID)
 	} else if op.Phase == history.Final {

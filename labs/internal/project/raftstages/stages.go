@@ -32,7 +32,6 @@ func Lab() labs.Lab {
 	for i := range lab.Stages {
 		stage := &lab.Stages[i]
 		stage.ProtocolIntro = monitorProtocol
-		stage.Edition = 1 // in 0, lab measured neither messages nor disks
 		stage.Tap, stage.MeasuresDisks = newMeter, i == len(lab.Stages)-1
 		stage.System.Bodies = append(stage.System.Bodies, State{}, Applied{}, Restored{}, Stored{}, Traffic{})
 		stage.System.Services = map[string]func() nodes.Node{monitorName: func() nodes.Node { return monitor{} }}

@@ -129,6 +129,19 @@ rules:
       - file: state.go
         from: "g.joins++"
         to: "g.joins++\nif g.cursors[member] > 0 { return Body{\"type\": \"assigned\", \"generation\": g.generation} }"
+  each-type:
+    about: leave needs every node.
+    edits:
+      - file: main.go
+        from: 'Handle(c, "leave", func(_ string, r Consumer) (Body, error) {'
+        to: |-
+          Handle(c, "ping", func(string, struct{}) (Body, error) { return Body{"type": "ping_ok"}, nil })
+          Handle(c, "leave", func(_ string, r Consumer) (Body, error) {
+            for _, peer := range c.Groups[c.Group] {
+              if _, err := c.Call(peer, Body{"type": "ping"}, wait/3); err != nil {
+                return nil, &Error{Unavailable, peer + " does not answer"}
+              }
+            };
 correct:
   short-renewed-sessions:
     about: >-

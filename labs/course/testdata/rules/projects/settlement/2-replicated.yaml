@@ -38,6 +38,25 @@ rules:
   available:
     about: An election starts only after 7 s.
     edits: [{file: consensus.go, from: "raftElection  = 6 ", to: "raftElection  = 70 "}]
+  each-type:
+    about: get_entries needs every node.
+    edits:
+      - file: main.go
+        from: 'handleRead(c, replica, "get_entries", ledger.page)'
+        to: |-
+          Handle(c, "ping", func(string, struct{}) (Body, error) { return Body{"type": "ping_ok"}, nil })
+          Handle(c, "get_entries", func(_ string, request GetEntries) (reply Body, err error) {
+            for _, peer := range c.Groups[c.Group] {
+              if _, err := c.Call(peer, Body{"type": "ping"}, wait/3); err != nil {
+                return nil, &Error{Unavailable, peer + " does not answer"}
+              }
+            }
+            if _, err := replica.Submit(Command{}, wait); err != nil {
+              return nil, err
+            }
+            replica.View(func() { reply, err = ledger.page(request) })
+            return reply, err
+          })
   indefinite-error: {wrong: timeout-as-failure}
   only-unbalanced:
     about: A payment to a customer account from the bank gets error 12 if it exceeds 90.
