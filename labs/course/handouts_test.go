@@ -55,6 +55,14 @@ func TestProjectHandoutStatesDependenciesInWords(t *testing.T) {
 	}
 }
 
+func TestAssignmentsThatAServiceWouldSolveOfferNone(t *testing.T) {
+	for _, name := range []string{"2-unique-ids", "6-store", "7-replicated-store"} {
+		if g := wholeAssignment(t, name); len(g.Restricted(g.Lab).System.Services) > 0 {
+			t.Errorf("%s offers services", name)
+		}
+	}
+}
+
 func TestGuideIntroducesEveryServiceBeforeAHandoutMentionsOne(t *testing.T) {
 	files := courseFiles()
 	services := slices.Sorted(maps.Keys(maelstrom.BroadcastLab().System.Services))

@@ -2,6 +2,7 @@ format: 1
 name: unique-ids
 title: 2. Unique ids
 lab: unique-ids
+services: none
 disk-model: strict
 seeds: {public: [1, 2]}
 same-seeds: true
