@@ -88,6 +88,22 @@ faults:
 	}
 }
 
+func TestSetOfAFaultHasTheFormsOfAFlag(t *testing.T) {
+	read := func(set string) (Schedule, error) {
+		return ReadPlan(strings.NewReader("format: &one 1\nfaults: [{kind: kill, set: " + set + "}]"))
+	}
+	for _, set := range []string{"[a=1, b=2s]", "{a: 1, b: 2s}", `"a=1,b=2s"`, `["a=1,b=2s,"]`} {
+		if s, err := read(set); err != nil || !reflect.DeepEqual(s[0].Set, []string{"a=1", "b=2s"}) {
+			t.Errorf("set: %s gives %v, %v", set, s, err)
+		}
+	}
+	for _, set := range []string{"[a: 1]", "{a: [1]}", "{a: *one}", "*one"} {
+		if _, err := read(set); err == nil {
+			t.Errorf("set: %s was accepted", set)
+		}
+	}
+}
+
 func TestPlanOmitsLinksImpliedByNodes(t *testing.T) {
 	g, r := nine(), rand.New(rand.NewPCG(1, 1))
 	var listed []string

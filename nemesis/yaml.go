@@ -13,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"faultlab/internal/flagtext"
 	"faultlab/nodes"
 )
 
@@ -87,7 +88,11 @@ var faultFields = []field[Fault]{
 	text("bin", func(f *Fault) *string { return &f.Bin }),
 	text("image", func(f *Fault) *string { return &f.Image }),
 	{"set", func(f *Fault, n *yaml.Node) error {
-		return eachText(&f.Set, n, "expected a knob and its value, such as raft-election-timeout=1s")
+		if !flagtext.Flat(n) {
+			return errorAt(n, "expected knobs and their values, such as {raft-election-timeout: 1s}")
+		}
+		f.Set = slices.DeleteFunc(flagtext.Split(flagtext.Of(n)), func(s string) bool { return strings.TrimSpace(s) == "" })
+		return nil
 	}, func(f *Fault) any { return orNil(f.Set) }},
 	{"starvation", func(f *Fault, n *yaml.Node) error {
 		return readFields(f.starvation(), n, "a starvation", starvationFields)

@@ -70,6 +70,13 @@ func (r Rules) Weakest(t nodes.Topology, all []nodes.Knob, changed map[string]in
 	return t
 }
 
+// Cut splits a word such as "Raft_Heartbeat = 50ms" into the knob's name as typed, its standard name, and its value.
+func Cut(word string) (typed, name, value string) {
+	typed, value, _ = strings.Cut(word, "=")
+	typed = strings.TrimSpace(typed)
+	return typed, strings.ToLower(strings.NewReplacer("_", "-", " ", "-").Replace(typed)), strings.TrimSpace(value)
+}
+
 // Parse returns the values of words such as "raft-election-timeout=1s", by name. Each word must name one of the knobs.
 func Parse(knobs []nodes.Knob, words []string) (map[string]int64, error) {
 	var names []string
@@ -78,7 +85,7 @@ func Parse(knobs []nodes.Knob, words []string) (map[string]int64, error) {
 	}
 	values := map[string]int64{}
 	for _, word := range words {
-		name, text, _ := strings.Cut(word, "=")
+		_, name, text := Cut(word)
 		i := slices.Index(names, name)
 		if i < 0 {
 			return nil, fmt.Errorf("%q is no knob that can change during a run: use one of %s", name, strings.Join(names, ", "))

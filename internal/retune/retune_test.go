@@ -37,6 +37,7 @@ func TestWeakestKeepsTheWeakerEndOfEachKnob(t *testing.T) {
 func TestParseRefusesInvalidWords(t *testing.T) {
 	for words, want := range map[string]string{
 		"timeout=2s window=3": "<nil>",
+		"Timeout=2s":          "<nil>",
 		"layout=1":            "use one of timeout, window",
 		"window=0":            "from 1 to 100",
 		"window":              "from 1 to 100",

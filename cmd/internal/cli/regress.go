@@ -17,9 +17,9 @@ import (
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
-	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/flagtext"
 	"faultlab/labs"
 )
 
@@ -222,7 +222,7 @@ func withoutEmpty(flags map[string]string) map[string]string {
 func (f *regressFlags) overridesFor(r *regressionRun, overrides map[string]string) map[string]string {
 	if len(r.Compose) > 0 && len(f.set) > 0 {
 		overrides = maps.Clone(overrides)
-		overrides["set"] = runspec.Join(f.set)
+		overrides["set"] = flagtext.Join(f.set)
 	}
 	return overrides
 }

@@ -22,6 +22,7 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/flagtext"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
@@ -429,7 +430,7 @@ func TestValuesOfSetMayHaveCommasAndQuotes(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	want["peers"] = "a=1,b=2"
-	if got := read(runspec.Join(labs.NewSettings(want).Words())); !maps.Equal(got, want) {
+	if got := read(flagtext.Join(labs.NewSettings(want).Words())); !maps.Equal(got, want) {
 		t.Errorf("after joining: %q", got)
 	}
 }

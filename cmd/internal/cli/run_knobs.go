@@ -9,6 +9,7 @@ import (
 
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/retune"
 	"faultlab/labs"
 	"faultlab/nodes"
 )
@@ -66,9 +67,7 @@ func (f runFlags) knobValues(lab labs.Lab) (labs.Settings, error) {
 		if f.Bin != "" {
 			return labs.Settings{}, usage.Errorf("--set %s: %s", word, noKnobsForPrograms)
 		}
-		typed, text, _ := strings.Cut(word, "=")
-		typed, text = strings.TrimSpace(typed), strings.TrimSpace(text)
-		name := strings.ToLower(strings.NewReplacer("_", "-", " ", "-").Replace(typed))
+		typed, name, text := retune.Cut(word)
 		i := slices.Index(names, name)
 		if i < 0 {
 			return labs.Settings{}, usage.Errorf("--set: %s", unknownKnob(lab, typed, name))

@@ -11,6 +11,7 @@ import (
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/flagtext"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -74,7 +75,7 @@ func (s localSubject) encode(r *regression.File, comment []string) (string, erro
 		if !s.isLocal(flag) {
 			sent.AddFlag(flag, value)
 		} else if knobs, _ := s.splitKnobs(value); flag == "set" && knobs != nil {
-			sent.AddFlag(flag, runspec.Join(knobs))
+			sent.AddFlag(flag, flagtext.Join(knobs))
 		}
 	}
 	text, err := sent.Encode(comment)

@@ -17,8 +17,8 @@ import (
 
 	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/hitrate"
-	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/flagtext"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -156,39 +156,17 @@ func decode(name string, from io.Reader) (*File, error) {
 func (r *File) Flags() iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
 		for i := 0; i+1 < len(r.Run.Content); i += 2 {
-			if !yield(r.Run.Content[i].Value, flagText(r.Run.Content[i+1])) {
+			if !yield(r.Run.Content[i].Value, flagtext.Of(r.Run.Content[i+1])) {
 				return
 			}
 		}
 	}
 }
 
-// flagText returns a value as it is written on the command line: [a, b] is a,b, and {a: 1, b: 2} is a=1,b=2.
-func flagText(n *yaml.Node) string {
-	if n.Tag == "!!null" {
-		return ""
-	}
-	var items []string
-	switch n.Kind {
-	case yaml.MappingNode:
-		for pair := range slices.Chunk(n.Content, 2) {
-			items = append(items, pair[0].Value+"="+flagText(pair[1]))
-		}
-		return runspec.Join(items)
-	case yaml.SequenceNode: // an item may itself be a comma-separated list
-		for _, item := range n.Content {
-			items = append(items, item.Value)
-		}
-		return strings.Join(items, ",")
-	}
-	return n.Value
-}
-
-// checkFlags returns an error for a value that [flagText] cannot convert.
+// checkFlags returns an error for a value that [flagtext.Of] cannot convert.
 func (r *File) checkFlags() error {
 	for _, value := range r.Run.Content {
-		nested := slices.ContainsFunc(value.Content, func(item *yaml.Node) bool { return item.Kind != yaml.ScalarNode })
-		if nested || value.Kind == yaml.AliasNode {
+		if !flagtext.Flat(value) {
 			return fmt.Errorf("line %d: a flag cannot have YAML aliases or nested values", value.Line)
 		}
 	}

@@ -2,7 +2,6 @@ package runspec
 
 import (
 	"cmp"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"iter"
@@ -16,6 +15,7 @@ import (
 
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/flagtext"
 	"faultlab/labs"
 )
 
@@ -121,7 +121,7 @@ func (f field) String() string {
 	case time.Duration:
 		return phrase.Duration(v)
 	case []string:
-		return Join(v)
+		return flagtext.Join(v)
 	case []uint64:
 		return strings.ReplaceAll(strings.Trim(fmt.Sprint(v), "[]"), " ", ",")
 	}
@@ -156,7 +156,7 @@ func (f flag) Set(text string) (err error) {
 	case *[]string:
 		return (*List)(v).Set(text)
 	case *[]uint64:
-		for _, word := range split(text) {
+		for _, word := range flagtext.Split(text) {
 			seed, wrong := strconv.ParseUint(strings.TrimSpace(word), 10, 64)
 			*v = append(*v, seed)
 			err = cmp.Or(err, wrong)
@@ -183,28 +183,13 @@ func (s *Spec) parseSeed(text string) (err error) {
 type List []string
 
 // String returns the text from which Set parses the items.
-func (l *List) String() string { return Join(*l) }
+func (l *List) String() string { return flagtext.Join(*l) }
 
 // Type returns pflag's name for the type.
 func (*List) Type() string { return "stringSlice" }
 
 // Set appends the items of a comma-separated text.
 func (l *List) Set(text string) error {
-	*l = slices.Concat(*l, split(text))
+	*l = slices.Concat(*l, flagtext.Split(text))
 	return nil
-}
-
-func split(text string) []string {
-	items, err := csv.NewReader(strings.NewReader(text)).Read()
-	if err != nil && text != "" {
-		return strings.Split(text, ",")
-	}
-	return items
-}
-
-// Join returns the text that a [List] parses into the given items.
-func Join(items []string) string {
-	var text strings.Builder
-	csv.NewWriter(&text).WriteAll([][]string{items}) // writing to memory cannot fail
-	return strings.TrimSuffix(text.String(), "\n")
 }
