@@ -86,6 +86,7 @@ func TestExitStatuses(t *testing.T) {
 	write("plan.json", `{"format":1,"faults":[{"kind":"kill","form":"one","at_ns":1000000000,"for_ns":1000000000,"nodes":["n1"]}]}`)
 	write("plan.yaml", "format: 1\nfaults:\n  - {kind: kill, form: one, at: 1s, for: 1s, nodes: [n1]}\n")
 	write("bad.yaml", "format: 1\nfaults:\n  - {kind: kill, knees: 2}\n")
+	write("saved.yaml", "format: 1\nlab: register\nfaults: []\n")
 	write("beyond.yaml", "format: 1\nfaults:\n  - {kind: wipe, at: 1s, for: 1s, nodes: [n1, n2, n3]}\n")
 	write("late.json", `{"format":1,"faults":[{"kind":"kill","form":"one","at_ns":90000000000,"for_ns":1000000000,"nodes":["n1"]}]}`)
 	write("role.json", `{"format":1,"faults":[{"kind":"kill","form":"role","at_ns":1000000000,"for_ns":1000000000,"role":"king"}]}`)
@@ -159,6 +160,7 @@ func TestExitStatuses(t *testing.T) {
 		{name: "an option that is wrong", args: "run register --nemesis pause:for=x", want: Usage, err: "pause:for=x: for takes a duration, such as 200ms or 4s"},
 		{name: "options", args: "run register --nemesis slow:one:delay=20ms:for=2s --time 5s", want: Held},
 		{name: "a swarm", args: "run register --nemesis swarm --time 5s", want: Held},
+		{name: "a regression as a plan", args: "run register --plan saved.yaml", want: Usage, err: "lab regress saved.yaml"},
 		{name: "a plan in YAML", args: "run register --plan plan.yaml --time 5s", want: Held},
 		{name: "a plan in YAML with a mistake", args: "run register --plan bad.yaml", want: Usage, err: `bad.yaml:3:18: "knees": a fault has no such field`},
 		{name: "a fault that this system has not the means for", args: "run register --nemesis ops", want: Cannot, err: "ops: this system has no admin operations"},

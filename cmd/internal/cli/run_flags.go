@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -446,6 +447,9 @@ func readPlan(path string) (p nemesis.Plan, err error) {
 	}
 	defer file.Close()
 	p, err = nemesis.ReadWholePlan(file)
+	if err != nil && isRegressionFile(path) {
+		return p, usage.Errorf("--plan %s: this is a regression file, not a plan; run it with lab regress %[1]s", path)
+	}
 	if err != nil {
 		return p, usage.Errorf("%w", err)
 	}
@@ -453,4 +457,13 @@ func readPlan(path string) (p nemesis.Plan, err error) {
 		p.Faults = nemesis.Schedule{} // an empty plan; nil would generate faults
 	}
 	return p, nil
+}
+
+// isRegressionFile reports whether a path names a valid regression file. It does not open a pipe, which could block.
+func isRegressionFile(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	_, err := regression.Read(path)
+	return err == nil
 }
