@@ -21,6 +21,9 @@ type Warning struct {
 	Detail string // about one run; may be empty
 	Cases  int    // how often it applies in the run, if a multi-seed run should add that up; otherwise 0
 
+	// Errors counts the errors of the cases, so that a multi-seed run can quote the commonest. It may be nil.
+	Errors *ErrorCounts
+
 	// IfAllRuns means that a multi-seed run reports the warning only if each of its runs has it.
 	IfAllRuns bool
 }
@@ -98,6 +101,17 @@ func (run *Run) warningCases() map[string]int {
 	return all
 }
 
+// warningErrors returns Sum.WarningErrors for this run alone.
+func (run *Run) warningErrors() map[string]ErrorCounts {
+	all := map[string]ErrorCounts{}
+	for _, w := range run.Warnings {
+		if w.Errors != nil && !w.IfAllRuns {
+			all[w.Clause] = all[w.Clause].Plus(*w.Errors)
+		}
+	}
+	return all
+}
+
 // commonWarnings returns Sum.CommonWarnings for this run alone.
 func (run *Run) commonWarnings() (clauses []string) {
 	for _, w := range run.Warnings {
@@ -132,6 +146,17 @@ func (s *Sum) addWarningCases(more map[string]int) {
 		s.WarningCases[clause] += cases
 	}
 	maps.DeleteFunc(s.WarningCases, func(clause string, _ int) bool { return s.Warnings[clause] == 0 })
+}
+
+// addWarningErrors adds to s.WarningErrors, for the clauses that s.Warnings has kept.
+func (s *Sum) addWarningErrors(more map[string]ErrorCounts) {
+	for clause, errors := range more {
+		if s.WarningErrors == nil {
+			s.WarningErrors = map[string]ErrorCounts{}
+		}
+		s.WarningErrors[clause] = s.WarningErrors[clause].Plus(errors)
+	}
+	maps.DeleteFunc(s.WarningErrors, func(clause string, _ ErrorCounts) bool { return s.Warnings[clause] == 0 })
 }
 
 // addCommonWarnings narrows s.CommonWarnings to those of further runs. first says that s had no run before.

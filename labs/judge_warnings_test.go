@@ -31,6 +31,23 @@ func TestRunCollectsTheWarningsOfCheckersAndOfTheLab(t *testing.T) {
 	}
 }
 
+func TestSetQuotesTheCommonestErrorOfAWarningOverAllRuns(t *testing.T) {
+	var total Sum
+	for _, errors := range []ErrorCounts{
+		{{Node: "a", Text: "refused", Times: 3}, {Node: "a", Text: "stock is -1", Times: 2}},
+		{{Node: "a", Text: "timeout", Times: 3}, {Node: "b", Text: "stock is -2", Times: 2}},
+	} {
+		run := &Run{History: &history.History{}, Warnings: []Warning{{Clause: "errors", Cases: 5, Errors: &errors}}}
+		set := &Set{Runs: []Line{run.line(Lab{}, Options{}, false)}}
+		if err := total.Add(set.sum(nil, nil)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := total.WarningErrors["errors"].MostOften(); got != `, most often "stock is -1"` {
+		t.Errorf("the set says %q", got)
+	}
+}
+
 func TestSumOfWarningsIsBoundedAndDoesNotDependOnTheOrder(t *testing.T) {
 	parts := []*Sum{
 		{Runs: 1, CommonWarnings: []string{"a", "b", "c"}, Warnings: map[string]int{"000": 1}},

@@ -146,6 +146,7 @@ type Line struct {
 	skipped       []string                     // see Run.Skipped
 	warnings      map[string]int               // see Sum.Warnings
 	warningCases  map[string]int               // see Sum.WarningCases
+	warningErrors map[string]ErrorCounts       // see Sum.WarningErrors
 	common        []string                     // see Sum.CommonWarnings
 	unsupported   []string                     // see [Run.Unsupported]
 	interrupted   bool                         // see Run.Stopped
@@ -174,6 +175,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		Signatures: run.Signatures(), Faults: len(run.Schedule), interrupted: run.Stopped,
 		Doubted: run.Doubted(), unsupported: run.Unsupported(), skipped: run.Skipped,
 		warnings: run.countedWarnings(), warningCases: run.warningCases(), common: run.commonWarnings(),
+		warningErrors: run.warningErrors(),
 	}
 	line.missed = run.missedRequiredFaults(lab)
 	line.ineffective = run.Ineffective != ""

@@ -45,6 +45,8 @@ type Sum struct {
 	Warnings map[string]int `json:"warnings,omitempty"` // by clause: the number of runs that have the warning
 	// WarningCases adds up Warning.Cases of all runs, by clause.
 	WarningCases map[string]int `json:"warning_cases,omitempty"`
+	// WarningErrors adds up Warning.Errors of all runs, by clause.
+	WarningErrors map[string]ErrorCounts `json:"warning_errors,omitempty"`
 	// CommonWarnings has the sorted clauses of the warnings with IfAllRuns that all runs have.
 	CommonWarnings []string `json:"common_warnings,omitempty"`
 }
@@ -176,6 +178,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		sum.addSkipped(l.skipped)
 		sum.addWarnings(l.warnings)
 		sum.addWarningCases(l.warningCases)
+		sum.addWarningErrors(l.warningErrors)
 		sum.addCommonWarnings(l.common, i == 0)
 		sum.addSamples(l.samples)
 		sum.addExempt(l.exempt)
@@ -403,6 +406,7 @@ func (s *Sum) Add(other *Sum) error {
 	s.addSkipped(other.Skipped)
 	s.addWarnings(other.Warnings)
 	s.addWarningCases(other.WarningCases)
+	s.addWarningErrors(other.WarningErrors)
 	s.addSamples(other.Samples)
 	s.addExempt(other.Exempt)
 	s.addPorcupine(other.Porcupine)

@@ -65,6 +65,14 @@ func (t Table) Block() string {
 	return "The commonest errors were:\n    " + strings.Join(t.Lines(), "\n    ") + "\n"
 }
 
+// MostOften returns a clause such as `, most often "not the leader"`, or "" for an empty table.
+func (t Table) MostOften() string {
+	if len(t) == 0 {
+		return ""
+	}
+	return ", most often " + strconv.Quote(shorten(t.Overall()[0].Text, maxRunes))
+}
+
 // A group is a set of nodes that have the same commonest errors.
 type group struct {
 	nodes  []string

@@ -82,6 +82,8 @@ type Campaign struct {
 	Warnings       map[string]int `json:"warnings,omitempty"`        // see labs.Sum
 	WarningCases   map[string]int `json:"warning_cases,omitempty"`   // see labs.Sum
 	CommonWarnings []string       `json:"common_warnings,omitempty"` // see labs.Sum
+
+	WarningErrors map[string]labs.ErrorCounts `json:"warning_errors,omitempty"` // see labs.Sum
 }
 
 // A Worker records how many runs one worker has contributed.
@@ -104,6 +106,7 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	c.Warnings = maps.Clone(sum.Warnings)
 	c.CommonWarnings = sum.CommonWarnings
 	c.WarningCases = sum.WarningCases
+	c.WarningErrors = maps.Clone(sum.WarningErrors)
 	known := c.Groups
 	c.Groups = []labs.Group{}
 	for _, g := range sum.Groups() {

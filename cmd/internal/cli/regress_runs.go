@@ -68,7 +68,8 @@ func noteWarnings(t *regression.Result, sum *labs.Sum) {
 		return cmp.Or(cmp.Compare(sum.Warnings[b], sum.Warnings[a]), cmp.Compare(a, b))
 	})
 	for _, clause := range clauses[:min(len(clauses), most)] {
-		t.AddNote(fmt.Sprintf("warning: in %s, %s", phrase.Count(sum.Warnings[clause], "run"), clause))
+		runs := phrase.Count(sum.Warnings[clause], "run")
+		t.AddNote(fmt.Sprintf("warning: in %s, %s%s", runs, clause, sum.WarningErrors[clause].MostOften()))
 	}
 	if len(clauses) > most {
 		t.AddNote(phrase.Count(len(clauses)-most, "further warning"))

@@ -57,7 +57,7 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 	p.gaps(r.gaps())
 	if set.Sum != nil {
 		p.activity(set.Verdict, set.Sum.Activity)
-		p.setNotes(set.Sum.Skipped, setWarnings{set.Sum.Warnings, set.Sum.WarningCases, set.Sum.CommonWarnings})
+		p.setNotes(set.Sum.Skipped, warningsOf(set.Sum))
 	}
 	p.paragraph(porcupineOfSet(set))
 	p.paragraph(set.Reason)
@@ -130,7 +130,7 @@ func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 	}
 	p.gaps(r.gaps())
 	p.activity(r.Verdict, r.Activity)
-	p.setNotes(r.Skipped, setWarnings{r.Warnings, r.WarningCases, r.CommonWarnings})
+	p.setNotes(r.Skipped, setWarnings{r.Warnings, r.WarningCases, r.CommonWarnings, r.WarningErrors})
 	p.caveat(r.Unsupported, r.Failed+r.Doubted > 0)
 	if why := r.unknownReason(); why != "" {
 		p.item(history.Undetermined, "the campaign as a whole", why)

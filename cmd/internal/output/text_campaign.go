@@ -40,7 +40,7 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	}
 	p.activity(r.Verdict, r.Activity, r.verbose)
 	p.sites(r.Verdict, r.Activity, r.verbose)
-	p.setNotes(r.Skipped, setWarnings{r.Warnings, r.WarningCases, r.CommonWarnings}, r.verbose)
+	p.setNotes(r.Skipped, setWarnings{r.Warnings, r.WarningCases, r.CommonWarnings, r.WarningErrors}, r.verbose)
 	if r.Coverage != nil {
 		p.Text("code coverage: " + r.Coverage.String())
 	}

@@ -66,7 +66,7 @@ func (p *printer) set(r Set, table bool) {
 	if set.Sum != nil {
 		p.activity(set.Verdict, set.Sum.Activity, r.verbose)
 		p.sites(set.Verdict, set.Sum.Activity, r.verbose)
-		p.setNotes(set.Sum.Skipped, setWarnings{set.Sum.Warnings, set.Sum.WarningCases, set.Sum.CommonWarnings}, r.verbose)
+		p.setNotes(set.Sum.Skipped, warningsOf(set.Sum), r.verbose)
 	}
 	if set.Coverage != nil {
 		p.Text("code coverage: " + set.Coverage.String())

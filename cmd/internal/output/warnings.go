@@ -95,6 +95,12 @@ type setWarnings struct {
 	counted map[string]int // see labs.Sum.Warnings
 	cases   map[string]int // see labs.Sum.WarningCases
 	common  []string       // see labs.Sum.CommonWarnings
+
+	errors map[string]labs.ErrorCounts // see labs.Sum.WarningErrors
+}
+
+func warningsOf(s *labs.Sum) setWarnings {
+	return setWarnings{s.Warnings, s.WarningCases, s.CommonWarnings, s.WarningErrors}
 }
 
 // lines returns up to limit lines of each kind, or all lines if limit is 0. The most frequent warnings come first.
@@ -108,7 +114,7 @@ func (w setWarnings) lines(limit int) []string {
 		if w.cases[clause] > 0 {
 			line += fmt.Sprintf(" (%d in total)", w.cases[clause])
 		}
-		counted = append(counted, line)
+		counted = append(counted, line+w.errors[clause].MostOften())
 	}
 	for _, clause := range w.common {
 		common = append(common, "warning: "+clause)

@@ -37,6 +37,7 @@ func TestSetsAndCampaignsPrintTheirMostFrequentAndTheirCommonWarnings(t *testing
 	for i := 1; i <= 40; i++ {
 		sum.Warnings[fmt.Sprintf("worker%02d exited", i)] = i
 	}
+	sum.WarningErrors = map[string]labs.ErrorCounts{"worker39 exited": {{Text: "oversold", Times: 2}}}
 	set := Set{Set: &labs.Set{Verdict: history.Pass, Sum: sum}}
 	c := campaignResult{Campaign: &campaign.Campaign{}}
 	c.Fill(sum, labs.Lab{}, nil)
@@ -50,6 +51,7 @@ func TestSetsAndCampaignsPrintTheirMostFrequentAndTheirCommonWarnings(t *testing
 	for i := range pages {
 		for text, want := range map[string]bool{
 			"in 40 of the runs, worker40 exited": true, " no fault hit db": true, " more": true, "worker01": false,
+			"oversold": true,
 		} {
 			if strings.Contains(pages[i].String(), text) != want {
 				t.Errorf("want %q: %t, in\n%s", text, want, &pages[i])

@@ -60,6 +60,7 @@ func (cs Checks) ExplainedErrors(run *labs.Run) []labs.Warning {
 		Clause: "checks had errors during a fault, a recovery or a start",
 		Detail: fmt.Sprintf("%s, most often %q", judging.Count(len(all), "call"), commonest(all)),
 		Cases:  len(all),
+		Errors: new(countErrors(all)),
 	}}
 }
 
@@ -113,14 +114,19 @@ func lostConnections(h *history.History, before time.Duration) bool {
 	})
 }
 
-// commonest returns the commonest error of calls that ended with one.
-func commonest(calls []history.Event) string {
-	const maxBytes = 160
+// countErrors counts the errors of calls that ended with one.
+func countErrors(calls []history.Event) errorcount.Table {
 	var errors errorcount.Counter
 	for _, event := range calls {
 		errors.Add(event.Node, event.Event.(Evaluation).Details)
 	}
-	return cut(errors.Table().Overall()[0].Text, maxBytes)
+	return errors.Table()
+}
+
+// commonest returns the commonest error of calls that ended with one.
+func commonest(calls []history.Event) string {
+	const maxBytes = 160
+	return cut(countErrors(calls).Overall()[0].Text, maxBytes)
 }
 
 var (

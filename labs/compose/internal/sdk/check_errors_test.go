@@ -57,5 +57,8 @@ func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
 		if len(shared) != min(c.explained, 1) || len(shared) == 1 && shared[0].Cases != 3*c.explained {
 			t.Errorf("%q on %d nodes: three such checks have the warnings %+v", c.calls, c.nodes, shared)
 		}
+		if len(shared) == 1 && !strings.HasSuffix(shared[0].Detail, shared[0].Errors.MostOften()) {
+			t.Errorf("%q: a run says %s, but a set quotes %v", c.calls, shared[0], *shared[0].Errors)
+		}
 	}
 }
