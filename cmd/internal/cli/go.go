@@ -35,6 +35,7 @@ type goTestFlags struct {
 	env                     []string
 	date, save              string
 	machine, schedule       string
+	latency                 string
 	leaks, starve, switches bool
 	store                   store.Store
 	output                  output.Writer
@@ -103,7 +104,9 @@ These flags work as with go test: -run, -skip, -list, -v, -json, -short, -count,
 	flags.StringVar(&f.date, "date", "", "the simulated `date`, such as 2027-03-01 "+
 		"(default: the seed chooses a time at which the package's certificates are valid)")
 	flags.StringVar(&f.machine, "machine", gotest.SeededMachine,
-		"with the `value` fixed, each seed has one CPU and starts at the same date")
+		"with the `value` fixed, each seed has one CPU, the same date, and the latency of an idle machine")
+	flags.StringVar(&f.latency, "latency", "",
+		"the `value` seeded or fixed, for the latency of sockets and of the disk (default: as --machine)")
 	flags.StringVar(&f.schedule, "schedule", gotest.MixedSchedule,
 		"the `policy` for switches between goroutines: rare, frequent or priority; with mixed, the seed chooses")
 	flags.BoolVar(&f.leaks, "leaks", false, "fail a test that leaves a goroutine blocked for good")
@@ -135,6 +138,7 @@ func (f *goTestFlags) parse(c *cobra.Command, args []string) (o gotest.Options, 
 	o.Seed, o.Seeds, o.For, o.Env = f.Seed, f.Seeds, f.during, f.env
 	o.Leaks, o.Starve, o.Switches = f.leaks, f.starve, f.switches
 	o.Fixed = f.machine == gotest.FixedMachine
+	o.FixedLatency = cmp.Or(f.latency, f.machine) == gotest.FixedMachine
 	o.Schedule = f.schedule
 	if flags.Changed("date") {
 		if o.Date, err = gosim.ParseDate(f.date); err != nil {
@@ -151,6 +155,8 @@ func (f *goTestFlags) parse(c *cobra.Command, args []string) (o gotest.Options, 
 		return o, usage.Errorf("--seed next needs --store, which records the seeds that have run")
 	case !o.Fixed && f.machine != gotest.SeededMachine:
 		return o, usage.Errorf("--machine %s: expected seeded or fixed", f.machine)
+	case !slices.Contains([]string{"", gotest.SeededMachine, gotest.FixedMachine}, f.latency):
+		return o, usage.Errorf("--latency %s: expected seeded or fixed", f.latency)
 	case !slices.Contains([]string{gotest.MixedSchedule, gotest.RareSchedule, "frequent", "priority"}, f.schedule):
 		return o, usage.Errorf("--schedule %s: expected mixed, rare, frequent or priority", f.schedule)
 	case wrong >= 0:

@@ -8,6 +8,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -205,6 +206,25 @@ func TestBuildGoTestsWhoseLatencyDependsOnTheSeed(t *testing.T) {
 			t.Errorf("the mean %s hardly varies: %v", what, all)
 		}
 	}
+}
+
+func TestBuildGoTestThatNeedsALowLatency(t *testing.T) {
+	inGoModule(t)
+	const search, file = "go test ./_more/machine -run RoundTrip --seeds 8 ", "regress/machine-TestRoundTrip.yaml"
+	goLab(t, search+"--machine fixed", Held)
+	goLab(t, search+"--machine fixed --latency seeded --save regress --store runs", Failed, "network latency of up to")
+	if out := goLab(t, search+"--env BREAK=1", Failed); strings.Contains(out, "latency") {
+		t.Errorf("the latency is blamed for another failure:\n%s", out)
+	}
+	// Earlier versions wrote no --latency, and their --machine fixed left the latency to the seed.
+	stored, _ := filepath.Glob("runs/go-test/*-1-to-8")
+	for _, name := range []string{file, filepath.Join(stored[0], gotest.ResultsFile)} {
+		put(t, name, regexp.MustCompile(`,? --latency,? seeded`).ReplaceAllString(contents(t, name), ""))
+	}
+	goLab(t, "regress regress", Failed, "too slow", "--latency seeded")
+	goLab(t, "replay "+stored[0], Failed, "too slow")
+	goLab(t, search+"--machine fixed --env BREAK=1 --save fixed", Failed)
+	goLab(t, "regress fixed", Failed, "--latency fixed")
 }
 
 func goTestFlagsOf(t *testing.T, args ...string) *gotest.Flags {

@@ -51,7 +51,7 @@ var flagGroups = map[string][]group{
 	},
 	"go test": {
 		{"Seeds", "seed seeds for jobs"},
-		{"Simulated machine", "env date machine starve"},
+		{"Simulated machine", "env date machine latency starve"},
 		{"Goroutines", "schedule leaks switches"},
 		{"Regressions", "save known"},
 		{"Output", "store format quiet"},

@@ -143,8 +143,9 @@ func (a *app) goTestOptions(name string, r *regressionRun, hostAccess bool) (o g
 	if r.Package == "" || r.ID() == "" {
 		return o, usage.Errorf("the regression of a Go test needs the fields package and promise")
 	}
-	args := []string{
-		"--machine", gotest.FixedMachine, "--schedule", gotest.RareSchedule, "-run", "^" + regexp.QuoteMeta(r.ID()) + "$",
+	args := []string{ // the defaults repeat the runs of versions without these flags
+		"--machine", gotest.FixedMachine, "--latency", gotest.SeededMachine, "--schedule", gotest.RareSchedule,
+		"-run", "^" + regexp.QuoteMeta(r.ID()) + "$",
 	}
 	for flag, value := range r.Flags() {
 		if known := []string{"seed", "seeds"}; !slices.Contains(known, flag) {

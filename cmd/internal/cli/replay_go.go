@@ -59,7 +59,9 @@ func storedGoTest(args []string) ([]string, error) {
 		return nil, usage.Errorf("%s: the stored command is not one of lab go test", args[0])
 	}
 	machine := map[bool]string{false: gotest.FixedMachine, true: gotest.SeededMachine}[r.SeededMachines]
-	defaults := []string{"--machine", machine, "--schedule", cmp.Or(r.Schedule, gotest.RareSchedule)}
+	defaults := []string{
+		"--machine", machine, "--latency", gotest.SeededMachine, "--schedule", cmp.Or(r.Schedule, gotest.RareSchedule),
+	}
 	return append(defaults, words[slices.Index(words, "test")+1:]...), nil
 }
 

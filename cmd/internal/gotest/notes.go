@@ -73,6 +73,15 @@ func (o *outcome) addStall(length time.Duration) {
 	}
 }
 
+// addLatency names the latency of a failed run. The same seed passes with the latency of an idle machine.
+func (o *outcome) addLatency() {
+	o.reason += fmt.Sprintf("; it passes with --latency fixed, which removes the seed's network latency "+
+		"of up to %v per packet", o.exit.Latency)
+	if o.exit.SlowSync {
+		o.reason += " and its slow fsync"
+	}
+}
+
 // describeSwitches returns a line for each period in which one goroutine ran.
 func describeSwitches(switches []gosim.Switch) (lines []string) {
 	for i, s := range switches {

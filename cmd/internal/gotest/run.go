@@ -13,6 +13,7 @@ import (
 // This file executes the test binary.
 
 // run runs a job's test alone, and finishes the job. With Options.Starve, a test that passes runs again with one stall.
+// A test that fails with slow sockets runs again with fast ones, unless its run was costly.
 func (o Options) run(ctx context.Context, j *job) {
 	defer close(j.done)
 	defer labs.Recover(&j.err)
@@ -27,6 +28,13 @@ func (o Options) run(ctx context.Context, j *job) {
 		return result
 	}
 	j.outcome = alone()
+	costly := j.outcome.exit.Stopped || j.outcome.costlyHang()
+	if j.err == nil && j.outcome.verdict == history.Fail && j.outcome.exit.Latency > 0 && !costly {
+		r.FixedLatency = true
+		if alone().verdict == history.Pass && j.err == nil {
+			j.outcome.addLatency()
+		}
+	}
 	r.StallAt = j.outcome.exit.ProposedStall
 	if j.err == nil && j.outcome.verdict == history.Pass && r.StallAt != 0 {
 		if stalled := alone(); stalled.verdict > history.Pass || len(stalled.notes) > len(j.outcome.notes) {
@@ -47,6 +55,7 @@ func (o Options) execute(ctx context.Context, j *job, r gosim.TestRun,
 	}
 	r.Seed, r.Args, r.Env, r.Switches = j.seed, o.only(tests...).binaryArgs(), o.Env, o.Switches
 	r.Schedule = o.Schedule
+	r.FixedLatency = r.FixedLatency || o.FixedLatency
 	r.Limit = noTimeout
 	if o.timeout > 0 {
 		r.Limit = min(o.timeout, noTimeout) + graceTime

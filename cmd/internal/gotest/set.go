@@ -34,6 +34,8 @@ type Options struct {
 	Switches bool     // each failure has its last switches between goroutines
 	Observer Observer // may be nil
 
+	FixedLatency bool // as in gosim.TestRun
+
 	// Known returns the failures that open regressions expect of a test in a folder. It may be nil.
 	Known func(dir, test string) labs.Known
 	// Command returns the command line of lab go test with these arguments.
@@ -43,7 +45,7 @@ type Options struct {
 	Progress func(t *Test, seed uint64)
 }
 
-// The values of --machine; see Options.Fixed.
+// The values of --machine and --latency; see Options.Fixed.
 const SeededMachine, FixedMachine = "seeded", "fixed"
 
 // The defaults of --schedule: on the command line, and in files, which may be older than the flag.
@@ -276,7 +278,7 @@ func (o Options) count(j *job, result outcome, flags *Flags) {
 	if covered := j.outcome.exit.Coverage; covered != nil {
 		j.of.covered.Merge(covered)
 	}
-	if result.hung && result.exit.Events > cheapHang {
+	if result.costlyHang() {
 		j.hangCost += result.exit.Events
 	}
 	last := o.For == 0 && j.seed == o.Seed+uint64(o.Seeds)-1
@@ -289,6 +291,9 @@ func (o Options) count(j *job, result outcome, flags *Flags) {
 	}
 }
 
+// costlyHang reports whether a run hung, and polled until its timeout.
+func (o *outcome) costlyHang() bool { return o.hung && o.exit.Events > cheapHang }
+
 // ownWords returns the flags of lab that determine the runs, except for the seed.
 func (o Options) ownWords() (own []string) {
 	if !o.Date.IsZero() {
@@ -296,6 +301,12 @@ func (o Options) ownWords() (own []string) {
 	}
 	if o.Fixed {
 		own = append(own, "--machine", FixedMachine)
+	}
+	switch { // with --machine fixed, the command line and files have different defaults
+	case o.FixedLatency:
+		own = append(own, "--latency", FixedMachine)
+	case o.Fixed:
+		own = append(own, "--latency", SeededMachine)
 	}
 	if o.Schedule != MixedSchedule {
 		own = append(own, "--schedule", o.Schedule)

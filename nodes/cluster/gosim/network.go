@@ -12,6 +12,8 @@ import (
 type network interface {
 	// attach gives a machine its sockets.
 	attach(m *machine) link
+	// looped reports whether a machine has sent a packet to itself.
+	looped() bool
 }
 
 // A link is the network interface of a machine.

@@ -46,6 +46,8 @@ func (c *Cluster) newNetwork(services []Service) network {
 	return n
 }
 
+func (n *packetNetwork) looped() bool { return n.Looped }
+
 func (n *packetNetwork) attach(m *machine) link {
 	n.members[m.Address] = m.member
 	paths := sockets.Paths{ // the machine has no disk yet

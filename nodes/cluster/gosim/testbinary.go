@@ -47,6 +47,8 @@ type TestRun struct {
 	Switches bool          // fills TestExit.Switches, and does not change the run
 	Stall    time.Duration // unless it is 0, fills TestExit.ProposedStall, and does not change the run without StallAt
 	StallAt  uint32        // a TestExit.ProposedStall of the same seed; that goroutine continues only after Stall
+
+	FixedLatency bool // sockets and the disk are as fast as on an idle machine, with every seed
 }
 
 // A TestExit describes the end of a test binary.
@@ -62,6 +64,9 @@ type TestExit struct {
 	Elapsed     time.Duration     // virtual
 	Events      uint64            // a measure of the run's cost that is the same on every machine
 	Coverage    *coverage.Profile // nil without -cover
+
+	Latency  time.Duration // the most that the seed has added to the delay of a packet; 0 if the program sent none
+	SlowSync bool          // the seed has made fsync slower
 
 	Leaks         []StackGroup // the first goroutines that the tests have started and left blocked for good
 	LeakCount     int
@@ -123,6 +128,9 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 	spec := nodes.Spec{Seed: r.Seed}
 	spec.Topology.Members = []nodes.Member{{ID: testMachine, Region: "here", Zone: "here"}}
 	latency, slowSync := testLatency(r.Seed)
+	if r.FixedLatency {
+		latency, slowSync = idleLatency(), 0
+	}
 	options := Options{Date: r.Date, latency: latency, callLimit: noCallLimit, test: p.settings(r)}
 	setPolicy(options.test, r.Schedule, r.Seed)
 	if options.test.ByPriority {
@@ -163,6 +171,10 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 		return e, err
 	}
 	e.Events, e.Coverage = c.Events(), c.Coverage()
+	e.SlowSync = slowSync > 0
+	if c.network.looped() {
+		e.Latency = latency.loopback + latency.wakeUp - idleLatency().wakeUp
+	}
 	ending := process.Ending
 	if process.Ended() {
 		e.Exit = describeExit(m.service.Program, ending)

@@ -85,6 +85,9 @@ type latency struct {
 	wakeUp   time.Duration // from the arrival of input until a waiting process runs
 }
 
+// idleLatency is the latency of an idle machine, on which a round trip over loopback takes about 40 µs.
+func idleLatency() latency { return latency{wakeUp: 20 * time.Microsecond} }
+
 // testLatency returns the delays of a seed, and the time that each fsync takes longer. They range from an idle machine to
 // a busy one. Longer delays would fail tests whose timeouts suffice on any real machine.
 func testLatency(seed uint64) (l latency, slowSync time.Duration) {

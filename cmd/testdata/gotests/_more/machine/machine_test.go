@@ -3,6 +3,8 @@ package machine
 import (
 	"crypto/sha512"
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -124,3 +126,19 @@ func TestLateLeakBesideATicker(t *testing.T) {
 }
 
 func TestDeadlock(t *testing.T) { select {} }
+
+func TestRoundTrip(t *testing.T) {
+	listener, _ := net.Listen("tcp", "127.0.0.1:0")
+	client, _ := net.Dial("tcp", listener.Addr().String())
+	server, _ := listener.Accept()
+	go io.Copy(server, server)
+	defer client.Close()
+	start, data := time.Now(), []byte{1}
+	for range 20 {
+		client.Write(data)
+		client.Read(data)
+	}
+	if time.Since(start) > 20*100*time.Microsecond || os.Getenv("BREAK") != "" {
+		t.Error("too slow")
+	}
+}

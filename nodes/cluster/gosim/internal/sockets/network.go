@@ -38,6 +38,8 @@ type Network struct {
 	Sent func(from, to netip.Addr)
 	// Loopback is the longest delay of a packet from a host to itself. Such packets always stay in order.
 	Loopback time.Duration
+	// Looped becomes true when a host sends a packet to itself.
+	Looped bool
 
 	names     []Name
 	route     func(from, to netip.Addr) Route
@@ -193,6 +195,7 @@ func (h *Host) transmitTraced(to *Host, traced *tracing.Message, arrive func()) 
 	switch {
 	case h.off || to == nil:
 	case to == h:
+		h.network.Looped = true
 		h.machine.Loop.After(h.loopbackDelay(), arrive)
 	default:
 		route := h.routes[to]
