@@ -287,7 +287,7 @@ func (a *app) saveGoTests(r *gotest.Results, o gotest.Options, f *goTestFlags,
 			if f.save == "" || !g.Failed() || g.Known != "" {
 				continue
 			}
-			note, err := saveGoRegression(f.save, p, t, g, o)
+			note, err := a.saveGoRegression(f.save, p, t, g, o)
 			if err != nil {
 				return notes, err
 			}

@@ -308,6 +308,23 @@ func TestBuildGoTestWhoseOpenRegressionExcusesOnlyItsSignature(t *testing.T) {
 	goLab(t, search+" --env BREAK=panic", Held, "the file has no signature")
 }
 
+func TestBuildGoTestThatPrintsItsFailure(t *testing.T) {
+	inGoModule(t)
+	const search, file = "go test ./_more/printed --seeds 3 ", "regress/printed-TestPrints.yaml"
+	const warning = "TestPrints/error has no message, so an open file excuses every failure of that test"
+	goLab(t, search+"--save silent", Failed, warning)
+	goLab(t, search+"--env MESSAGE=slow --save regress", Failed, "seeds 1, 2, 3: ")
+	open := contents(t, file) + "open: not fixed yet\n"
+	put(t, file, open)
+	goLab(t, search+"--env MESSAGE=slow --seed 4 --known regress", Held, "1 known to fail")
+	goLab(t, search+"--env MESSAGE=lost --known regress", Failed, "new signature: TestPrints/error: lost")
+
+	signature := regexp.MustCompile(`signature: .*\nprinted: true`)
+	put(t, file, signature.ReplaceAllString(open, "signature: [TestPrints/error]")) // as earlier versions wrote it
+	goLab(t, "regress regress --measure", Held, "fail (known)", "fresh seeds hit the bug", warning)
+	goLab(t, search+"--env MESSAGE=lost --known regress", Held, warning)
+}
+
 func TestBuildGoTestsWhoseFailuresAreDoubtedOnlyForACause(t *testing.T) {
 	inGoModule(t)
 	var r gotest.Results

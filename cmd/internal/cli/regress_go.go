@@ -28,7 +28,7 @@ const goMeasuredSeeds = 200
 
 // saveGoRegression writes the regression of one failure of a test into a folder, and returns a line about it. An
 // existing file stays, since a user may have edited it.
-func saveGoRegression(folder string, p *gotest.Package, t *gotest.Test, g *gotest.Group,
+func (a *app) saveGoRegression(folder string, p *gotest.Package, t *gotest.Test, g *gotest.Group,
 	o gotest.Options) (string, error) {
 	name, exists := goRegressionName(folder, p, t, g)
 	if exists {
@@ -36,6 +36,7 @@ func saveGoRegression(folder string, p *gotest.Package, t *gotest.Test, g *gotes
 	}
 	r := &regression.File{
 		Format: labs.Format, Lab: regression.GoTestLab, Guarantee: t.Name, Broke: dateAndVersion(), Args: g.Args,
+		Printed: true,
 	}
 	r.Signature.Add(t.New(g))
 	r.Signature.Add(g.Signatures)
@@ -55,6 +56,9 @@ func saveGoRegression(folder string, p *gotest.Package, t *gotest.Test, g *gotes
 	}
 	if err != nil {
 		return "", usage.Errorf("--save %s: %w", folder, usage.Cause(err))
+	}
+	if warning := blanketWarning(r); warning != "" {
+		a.warn(name + ": " + warning)
 	}
 	return "saved:      " + name, nil
 }
@@ -98,12 +102,29 @@ func setGoRate(r *regression.File, t *gotest.Test, fewest int) (seeds int) {
 	return seeds
 }
 
-// unsignedWarning is about an open regression of a Go test that has no signature.
-const unsignedWarning = "the file has no signature, so it excuses every failure of its test; " +
-	"delete it, and save it again with lab go test --save"
+// blanketWarning returns a warning if the regression of a Go test cannot tell its failure from others, and otherwise "".
+func blanketWarning(r *regression.File) string {
+	const remedy = "delete it, and save it again with lab go test --save"
+	if len(r.Signature) == 0 {
+		return "the file has no signature, so it excuses every failure of its test; " + remedy
+	}
+	if i := slices.IndexFunc(r.Signature, gotest.Bare); i >= 0 {
+		return "the signature " + r.Signature[i] + " has no message, so an open file excuses every failure of that test " +
+			"that ends in a plain t.Fail or t.FailNow; once the failure has a message, " + remedy
+	}
+	return ""
+}
+
+// addKnown adds the failures that the regression of a Go test expects. name is the path of its file.
+func addKnown(known *gotest.Known, name string, r *regression.File) {
+	known.All = append(known.All, r.Known(name)...)
+	if !r.Printed || slices.ContainsFunc(r.Signature, gotest.Bare) {
+		known.Unprinted = append(known.Unprinted, r.Known(name)...)
+	}
+}
 
 // knownGoTests returns a gotest.Options.Known for the open regressions under paths that do not hold now.
-func (a *app) knownGoTests(ctx context.Context, paths []string) (func(dir, test string) labs.Known, error) {
+func (a *app) knownGoTests(ctx context.Context, paths []string) (func(dir, test string) gotest.Known, error) {
 	names, err := regression.Find(paths)
 	files := make([]*regression.File, len(names))
 	for i := 0; i < len(names) && err == nil; i++ {
@@ -111,15 +132,15 @@ func (a *app) knownGoTests(ctx context.Context, paths []string) (func(dir, test 
 	}
 	f := &regressFlags{}
 	f.output.Quiet = true
-	return func(dir, test string) (known labs.Known) {
+	return func(dir, test string) (known gotest.Known) {
 		for i, file := range files {
 			if file.Open == "" || !file.IsGoTest(names[i], dir, test) || a.holdsNow(ctx, names[i], nil, f) {
 				continue
 			}
-			if len(file.Signature) == 0 {
-				a.warn(names[i] + ": " + unsignedWarning)
+			if warning := blanketWarning(file); warning != "" {
+				a.warn(names[i] + ": " + warning)
 			}
-			known = append(known, file.Known(names[i])...)
+			addKnown(&known, names[i], file)
 		}
 		return known
 	}, err
@@ -132,8 +153,8 @@ func goTestWarnings(r *regressionRun, f *regressFlags) []string {
 		"--on": f.on != "", "--bug": f.bug != "", "--bin": f.bin != "", "--check": f.check != nil, "--set": len(f.set) > 0,
 		"the field faults": r.Faults != nil, "the field compose": r.Compose != nil, "the field test": r.Test != nil,
 	})...)
-	if r.Open != "" && len(r.Signature) == 0 {
-		warnings = append(warnings, unsignedWarning)
+	if warning := blanketWarning(r.File); r.Open != "" && warning != "" {
+		warnings = append(warnings, warning)
 	}
 	return warnings
 }
@@ -202,14 +223,13 @@ func (a *app) runGoRegression(ctx context.Context, name string, r *regressionRun
 		return result, fmt.Errorf("%s: %w", name, err)
 	}
 	defer suite.Close()
-	o.Known = func(_, test string) labs.Known {
-		if test == r.ID() && r.untilFailure {
-			return nil
+	o.Known = func(_, test string) (known gotest.Known) {
+		if test != r.ID() { // it only shares the process; see goFailure
+			known.All = labs.Known{{Signature: test + "/*", Source: name}}
+		} else if !r.untilFailure {
+			addKnown(&known, name, r.File)
 		}
-		if test == r.ID() {
-			return r.Known(name)
-		}
-		return labs.Known{{Signature: test + "/*", Source: name}} // it only shares the process; see goFailure
+		return known
 	}
 	var sets []*gotest.Results
 	if f.measure {
@@ -282,7 +302,7 @@ func goFailure(r *regression.File, t *gotest.Test, g *gotest.Group) *regression.
 		return slices.Contains(r.Signature, r.ID()+strings.TrimPrefix(signature, t.Name))
 	}
 	own := t.Name == r.ID()
-	if !g.Failed() || !own && !(g.Together && slices.ContainsFunc(g.Signatures, isFiles)) {
+	if !g.Failed() || !own && !(g.Together && slices.ContainsFunc(slices.Concat(g.Signatures, g.Unprinted), isFiles)) {
 		return nil
 	}
 	f := &regression.Failure{Kind: regression.Own, Seed: g.Seeds[0], Guarantee: t.Name, Reason: g.Reason}

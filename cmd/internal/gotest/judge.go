@@ -31,14 +31,27 @@ type outcome struct {
 
 	unsupported []string // see gapsOf
 	failedCalls []gosim.FailedCall
+	unprinted   []symptom // the symptoms without printed messages; see Known.Unprinted
 }
 
-// judge returns the outcome of a run.
-func judge(test string, output []byte, exit gosim.TestExit) outcome {
-	return judgeTranscript(test, readTranscript(append(output, exit.Goroutines...)), exit)
+// judge returns the outcome of a run. dir is the folder of the test's package.
+func judge(test, dir string, output []byte, exit gosim.TestExit) outcome {
+	return judgeTranscript(test, readTranscript(dir, append(output, exit.Goroutines...)), exit)
 }
 
 func judgeTranscript(test string, t *transcript, exit gosim.TestExit) outcome {
+	old := t.unprinted()
+	if exit.Crashed && !exit.Stopped { // a panic fails its test too, after any output
+		t.errors = slices.DeleteFunc(t.errors, func(m message) bool { return m.guessed })
+	}
+	o := judgeMessages(test, t, exit)
+	if o.verdict == history.Fail {
+		o.unprinted = judgeMessages(test, old, exit).symptoms
+	}
+	return o
+}
+
+func judgeMessages(test string, t *transcript, exit gosim.TestExit) outcome {
 	unsupported, failed := gapsOf(t, exit)
 	t.errors = certainFirst(t.errors, failed)
 	o := describe(test, t, exit)
@@ -131,7 +144,7 @@ func (o *outcome) describeExit(test string, t *transcript, exit gosim.TestExit) 
 }
 
 func exitSymptom(test string, t *transcript, exit gosim.TestExit) symptom {
-	return newSymptom(test, fmt.Sprint("exit ", exit.Status), t.lastOutput(), "")
+	return newSymptom(test, fmt.Sprint("exit ", exit.Status), t.lastWords(), "")
 }
 
 // describeHang describes a run by the place at which the goroutine of its test waits.
@@ -160,7 +173,11 @@ func (o *outcome) addErrors(test string, errors []message) {
 		if !strings.HasPrefix(name, test+"/") {
 			name = test
 		}
-		o.symptoms = append(o.symptoms, newSymptom(name, "error", m.text(), m.place))
+		s := newSymptom(name, "error", m.text(), m.place)
+		if m.printed {
+			s.text = "error" + phrase.Colon(m.gist)
+		}
+		o.symptoms = append(o.symptoms, s)
 	}
 	if len(errors) > 0 {
 		o.message = errors[0].text()
@@ -193,10 +210,14 @@ func (o *outcome) addSilentFailures(test string, t *transcript) {
 func (o *outcome) describeErrors(test string, errors []message) {
 	const most = 5
 	first := errors[0]
-	o.cause, o.reason, o.excerpt = first.test+" "+first.place, oneLine(first.text()), ""
+	o.cause, o.reason = first.test+" "+first.place+first.gist, oneLine(first.text())
 	if first.test != test {
 		o.reason = first.test + ": " + o.reason
 	}
+	if first.printed {
+		return // the excerpt keeps the end of the output, which may have a stack
+	}
+	o.excerpt = ""
 	if len(errors) == 1 && len(first.lines) == 1 && len(first.lines[0]) < maxReason {
 		return // the reason says it all
 	}

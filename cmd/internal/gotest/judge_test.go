@@ -36,7 +36,7 @@ func TestJudgeReadsTheOutputAndTheExit(t *testing.T) {
 		{"a test that prints a result", start + "--- PASS: TestA (0.00s)\n", status(0), history.Fail, "during the test"},
 		{"a limit", start, gosim.TestExit{Exit: gosim.Exit{Why: "spinning"}, Stopped: true}, history.Undetermined, "spinning"},
 	} {
-		if o := judge("TestA", []byte(c.output), c.exit); o.verdict != c.verdict || !strings.Contains(o.reason, c.reason) {
+		if o := judge("TestA", "", []byte(c.output), c.exit); o.verdict != c.verdict || !strings.Contains(o.reason, c.reason) {
 			t.Errorf("%s: %s (%s), want %s (%s)", c.name, o.verdict, o.reason, c.verdict, c.reason)
 		}
 	}
@@ -65,7 +65,7 @@ func TestErrorDoesNotHideAnotherFailureOfItsRun(t *testing.T) {
 		{start + loud + silent + end, failed, []string{"TestA/loud/error: wrong", "TestA/silent/error"}},
 		{start + loud, stopped, []string{"TestA/loud/error: wrong", "TestA/limit"}},
 	} {
-		got := signatures(judge("TestA", []byte(c.output), c.exit).symptoms, t.TempDir())
+		got := signatures(judge("TestA", "", []byte(c.output), c.exit).symptoms, t.TempDir())
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%q has the signatures %q, want %q", c.output, got, c.want)
 		}

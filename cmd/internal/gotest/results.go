@@ -66,7 +66,7 @@ type Test struct {
 	Lines []Line `json:"-"` // the output of its first run
 
 	dir      string // of its package
-	expected labs.Known
+	expected Known
 	hits     map[string]int  // the number of runs with each signature
 	survived map[string]bool // the unsupported calls with which it has passed
 }
@@ -89,6 +89,8 @@ type Group struct {
 	Args     []string `json:"-"` // the flags of Command, without the package and the seed
 	Together bool     `json:"-"` // the test shared its process
 	cause    string
+
+	Unprinted []string `json:"-"` // the signatures of the first run without its printed messages; see Known
 }
 
 // Failed reports whether the runs have a failure, doubted or not.
@@ -140,6 +142,11 @@ func (t *Test) add(seed uint64, o outcome, repeat func() (command string, args [
 	for _, signature := range g.Signatures {
 		t.hits[signature]++
 	}
+	for _, signature := range g.Unprinted {
+		if !slices.Contains(g.Signatures, signature) {
+			t.hits[signature]++
+		}
+	}
 	t.Known = cmp.Or(t.Known, g.Known)
 	if t.Reason = ""; t.Verdict == history.NotJudged {
 		t.Reason = o.reason
@@ -159,15 +166,26 @@ func (t *Test) newGroup(seed uint64, o outcome) *Group {
 		return g
 	}
 	g.Signatures = signatures(o.symptoms, t.dir)
+	g.Unprinted = signatures(o.unprinted, t.dir)
 	if call := o.doubt(func(call string) bool { return t.survived[call] }); call != "" {
 		g.Verdict, g.Doubted = history.Undetermined, true
 		g.Reason += "; this failure is doubted, because the test used " + call + ", which the simulator does not support"
 	}
-	if t.expected.Covers(g.Signatures) {
-		covers := func(f labs.KnownFailure) bool { return labs.Known{f}.Covers(g.Signatures[:1]) }
-		g.Known = t.expected[slices.IndexFunc(t.expected, covers)].Source
+	g.Known = source(t.expected.All, g.Signatures)
+	if blind := source(t.expected.Unprinted, g.Unprinted); g.Known == "" && blind != "" {
+		g.Known = blind
+		g.Reason += "; the open file lacks the printed message, so it excuses every failure that this test prints"
 	}
 	return g
+}
+
+// source returns the regression that expects the first signature, or "" unless all signatures are known.
+func source(known labs.Known, signatures []string) string {
+	if !known.Covers(signatures) {
+		return ""
+	}
+	covers := func(f labs.KnownFailure) bool { return labs.Known{f}.Covers(signatures[:1]) }
+	return known[slices.IndexFunc(known, covers)].Source
 }
 
 // merge adds the group of one run to the groups of the test.
@@ -205,10 +223,10 @@ func (g *Group) addSignatures(more []string) {
 func (t *Test) Hits(signature string) int { return t.hits[signature] }
 
 // HasOpenRegression reports whether an open regression expects some failure of the test.
-func (t *Test) HasOpenRegression() bool { return len(t.expected) > 0 }
+func (t *Test) HasOpenRegression() bool { return len(t.expected.All) > 0 }
 
 // New returns the signatures of a group that no open regression expects.
-func (t *Test) New(g *Group) []string { return t.expected.New(g.Signatures) }
+func (t *Test) New(g *Group) []string { return t.expected.All.New(g.Signatures) }
 
 // Counted returns the test's verdict, except that a known failure passes.
 func (t *Test) Counted() history.Verdict {

@@ -23,7 +23,7 @@ func (o Options) run(ctx context.Context, j *job) {
 	}
 	alone := func() (result outcome) {
 		output, exit, err := o.execute(ctx, j, r, j.Name)
-		result, j.err = judge(j.Name, output, exit), err
+		result, j.err = judge(j.Name, j.dir, output, exit), err
 		result.addObservations(j.Name, o.Leaks)
 		return result
 	}

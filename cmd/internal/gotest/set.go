@@ -37,7 +37,7 @@ type Options struct {
 	FixedLatency bool // as in gosim.TestRun
 
 	// Known returns the failures that open regressions expect of a test in a folder. It may be nil.
-	Known func(dir, test string) labs.Known
+	Known func(dir, test string) Known
 	// Command returns the command line of lab go test with these arguments.
 	Command func(args []string) string
 	// Progress is called with the oldest unfinished run, before each wait for a run. t is nil for a run of several tests in

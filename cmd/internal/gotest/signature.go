@@ -11,6 +11,7 @@ import (
 
 	"faultlab/cmd/internal/phrase"
 	"faultlab/internal/excerpt"
+	"faultlab/labs"
 )
 
 // This file derives the signatures of a failed run. As with labs.Run.Signatures, they depend neither on the seed nor on
@@ -18,6 +19,17 @@ import (
 
 // signatureWords is the number of a message's words that a signature keeps.
 const signatureWords = 16
+
+// Known lists the failures that open regressions expect of a test.
+type Known struct {
+	All labs.Known
+	// Unprinted is the part of All that excuses a run whatever messages it has printed. It comes from the files that
+	// version 1.4.0 saved, and from those with a [Bare] signature.
+	Unprinted labs.Known
+}
+
+// Bare reports whether a signature is that of a test that has failed without a message.
+func Bare(signature string) bool { return strings.HasSuffix(signature, "/error") }
 
 // A symptom is one failure of a run.
 type symptom struct {

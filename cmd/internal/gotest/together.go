@@ -129,7 +129,7 @@ func (o Options) await(ctx context.Context, done <-chan struct{}, t *Test, seed 
 // judgeTogether returns the outcomes of the tests that failed in one process. If the process failed and no test did, it blames
 // the tests that were running, or else the last test.
 func judgeTogether(members []*job, output []byte, exit gosim.TestExit) map[*job]outcome {
-	t := readTranscript(append(output, exit.Goroutines...))
+	t := readTranscript(members[0].dir, append(output, exit.Goroutines...))
 	actions := map[string]string{}
 	for _, l := range t.lines {
 		if l.Action != "" && actions[l.Test] != "fail" {
@@ -159,6 +159,7 @@ func judgeTogether(members []*job, output []byte, exit gosim.TestExit) map[*job]
 func (t *transcript) only(test string) *transcript {
 	other := func(name string) bool { return name != test && !strings.HasPrefix(name, test+"/") }
 	part := &transcript{lines: slices.Clone(t.lines), last: t.last, missing: t.missing}
+	part.printed = t.printed[t.reported:]
 	part.errors = slices.DeleteFunc(slices.Clone(t.errors), func(m message) bool { return other(m.test) })
 	for i, l := range part.lines {
 		if other(l.Test) {

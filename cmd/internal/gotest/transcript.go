@@ -39,12 +39,24 @@ type transcript struct {
 	errors  []message
 	last    map[string]message // by test
 	missing []string           // the first programs that package os/exec did not find
+
+	dir      string          // of the package
+	printed  []string        // the lines that are not from package testing
+	reported int             // the part of printed before the last failure, or the last start or end of a test
+	hasError map[string]bool // by test: it has called Error or a similar method
+	logs     map[string]bool // the results of isLog
 }
 
-// A message is what a test has passed to Log, Error or a similar method.
+// A message is what a test has passed to Log, Error or a similar method, or has printed before it failed.
 type message struct {
 	test, place string // the place is FILE:LINE
 	lines       []string
+	after       int // the number of printed lines before it
+
+	printed bool     // the fields below are only for such a message
+	guessed bool     // it has no label such as "Fatal:", so it may be other output
+	gist    string   // for its signature
+	logged  *message // the test's last log before it; may be nil
 }
 
 func (m message) text() string { return strings.Join(m.lines, "\n") }
@@ -55,8 +67,9 @@ var (
 	messageInLine = regexp.MustCompile(`    \S+\.go:\d+: `)
 )
 
-func readTranscript(output []byte) *transcript {
-	t := &transcript{last: map[string]message{}}
+// readTranscript reads the output of the package in the folder dir.
+func readTranscript(dir string, output []byte) *transcript {
+	t := &transcript{last: map[string]message{}, dir: dir, hasError: map[string]bool{}, logs: map[string]bool{}}
 	// A frame may interrupt a line. Since Go 1.27, the characters ^O and ^N enclose an error.
 	text := strings.NewReplacer("\n"+frame, "\n"+frame, frame, "\n"+frame, "\x0f", "", "\x0e", "").
 		Replace(string(bytes.ToValidUTF8(output, []byte("\uFFFD"))))
@@ -70,9 +83,8 @@ func readTranscript(output []byte) *transcript {
 		}
 		if name, failed := strings.CutPrefix(line, gosim.FailureMark); failed {
 			// A test also marks its parents, whose last messages are no errors.
-			if m, ok := t.last[name]; ok && !strings.HasPrefix(marked, name+"/") {
-				t.errors = append(t.errors, m)
-				delete(t.last, name)
+			if !strings.HasPrefix(marked, name+"/") {
+				t.addFailure(name)
 			}
 			marked = name
 			continue
@@ -84,14 +96,18 @@ func readTranscript(output []byte) *transcript {
 		}
 		if at := messageInLine.FindStringIndex(line); at != nil && !strings.HasPrefix(line, "    ") {
 			t.lines = append(t.lines, Line{Text: line[:at[0]], Test: test}) // output without a final newline
+			t.printed = append(t.printed, line[:at[0]])
 			line = line[at[0]:]
 		}
 		if match := messageStart.FindStringSubmatch(line); match != nil {
-			t.last[test], inMessage = message{test, match[1], []string{line}}, true
+			t.last[test] = message{test: test, place: match[1], lines: []string{line}, after: len(t.printed)}
+			inMessage = true
 		} else if inMessage = inMessage && strings.HasPrefix(line, "        "); inMessage {
 			m := t.last[test]
 			m.lines = append(m.lines, line)
 			t.last[test] = m
+		} else {
+			t.printed = append(t.printed, line)
 		}
 		t.lines = append(t.lines, Line{Text: line, Test: test})
 	}
@@ -120,6 +136,7 @@ func (t *transcript) addProgress(text, test string) string {
 	l := Line{Text: text, Test: match[2] + match[4], Action: strings.ToLower(match[1] + match[3])}
 	l.Elapsed, _ = time.ParseDuration(match[5]) // 0 for a test that has not ended
 	t.lines = append(t.lines, l)
+	t.reported = len(t.printed)
 	return l.Test
 }
 

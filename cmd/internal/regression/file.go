@@ -41,6 +41,7 @@ type File struct {
 	Open      string `yaml:"open,omitempty"`    // why it is known to fail still; a failure is then expected
 
 	Signature Signatures   `yaml:"signature,omitempty,flow"`
+	Printed   bool         `yaml:"printed,omitempty"` // the signatures of a Go test cover the messages that it prints
 	Measured  *Measurement `yaml:"measured,omitempty,flow"`
 
 	Compose []string `yaml:"compose,omitempty,flow"` // the compose files, relative to the regression's file
@@ -67,6 +68,7 @@ func Fields() []nemesis.Member {
 		{Name: "open",
 			About: "why the regression is still expected to fail; its own failure then does not affect the exit status"},
 		{Name: "signature", About: "the signatures of the bug's failures, the main one first; `open` excuses only these"},
+		{Name: "printed", About: "the signatures of a Go test include its [printed messages](#go-tests)"},
 		{Name: "measured", About: "how many `runs` with fresh seeds were `hits` of the bug; " +
 			"`plan` is a hash of the faults and the load that were measured"},
 		{Name: "compose", About: "the compose file and its overrides; " +
