@@ -57,7 +57,7 @@ func TestInvalidFaultsAreRefusedBeforeAnythingStarts(t *testing.T) {
 		{"", "kill:at=rare", `there is no event "rare"`},
 		{"", "kill:call=unlink:[", "not a valid glob"},
 		{"  events: {e: {log: x, path: y}}", "none", `"path" applies only to an event with "call"`},
-		{"  tolerates: [fire]", "none", "use clock or corruption"},
+		{"  tolerates: [fire]", "none", "use clock, corruption or wipe"},
 		{"  preemption: 0", "none", "must be off, random, or a number"},
 		{"  nemesis: [kill, 'pause:leader']", "all", "compose.yaml:7: x-lab.nemesis"},
 		{"  faults:\n    depose: [{fault: kill, on: leader}]", "all", "defines leader(node)"},
@@ -87,12 +87,12 @@ func TestDefaultFaultsDependOnServiceCount(t *testing.T) {
 }
 
 func TestToleratedFaultsJoinDefaultsWithoutDuplicates(t *testing.T) {
-	settings := "  nemesis: [kill, 'disk:torn']\n  tolerates: [Clock, corruption]"
+	settings := "  nemesis: [kill, 'disk:torn']\n  tolerates: [Clock, corruption, wipe]"
 	s, err := loadWithoutClient(t, map[string]string{"compose.yaml": threeServices + settings})
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "kill disk:torn clock disk:bit-flip disk:truncate disk:misdirect"
+	const want = "kill disk:torn clock disk:bit-flip disk:truncate disk:misdirect wipe"
 	if got := strings.Join(s.about.defaultFaults(), " "); got != want {
 		t.Errorf("got %s; want %s", got, want)
 	}

@@ -210,7 +210,7 @@ func goCompose(packages []string) string {
 
 const optionalSettings = `  failover_within: 10s # with quorums, a healthy majority must serve requests within this time
   # quorums: [n1, n2, n3] # the services of which the system needs a majority
-  # tolerates: [clock, corruption] # further faults for --nemesis all
+  # tolerates: [clock, corruption, wipe] # further faults for --nemesis all
   # dependencies: [payments] # APIs and databases whose callers must survive a 5xx, a 429 or no answer
   # drains: [api]    # HTTP services that must answer their accepted requests after SIGTERM
   # nodes: [n1, n2]  # the services that receive operations; default: all

@@ -57,8 +57,9 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		}
 		config := d.Config
 		if !config.EveryNode { // otherwise they are saved
-			config.Destructive = destructive(d.Settings.Faults)
+			config.Destructive = d.destructive()
 		}
+		config.Rejoins = d.rejoins()
 		config.ClockFaults = d.clockFaults()
 		config.PermanentFaults = d.faultsWith(func(a nemesis.Action) bool { return a.Permanent })
 		w.Complete(&lab, config)

@@ -156,7 +156,7 @@ func (s *System) describe(h *harnessSetup, hint string) error {
 		},
 	}
 	if d.Config.EveryNode = settings.EveryNode; settings.EveryNode {
-		d.Config.Destructive = destructive(settings.Faults)
+		d.Config.Destructive = d.destructive()
 	}
 	var err error
 	if d.Dir, err = os.Getwd(); err != nil {
@@ -184,16 +184,20 @@ func (s *System) describe(h *harnessSetup, hint string) error {
 	return s.chooseWorkload(hint)
 }
 
-// destructive returns the sorted names of the user's faults with a step that may remove or change stored data.
-func destructive(faults map[string][]file.Step) (names []string) {
-	for name, steps := range faults {
+// rejoins reports whether the file declares that a wiped service rejoins.
+func (d description) rejoins() bool { return slices.Contains(d.Settings.Tolerated, "wipe") }
+
+// destructive returns the sorted names of the user's faults with a step that may remove or change stored data. A wipe
+// does not count if wiped services rejoin.
+func (d description) destructive() (names []string) {
+	for name, steps := range d.Settings.Faults {
 		if slices.ContainsFunc(steps, func(s file.Step) bool {
 			words := strings.Split(s.Fault, ":")
 			intact := slices.ContainsFunc(words[1:], func(word string) bool {
 				form := nodes.DamageForm(word)
 				return form == nodes.SlowFsync || form == nodes.Full || form == nodes.FailedFsync
 			})
-			return words[0] == "wipe" || words[0] == "disk" && !intact
+			return words[0] == "wipe" && !d.rejoins() || words[0] == "disk" && !intact
 		}) {
 			names = append(names, name)
 		}

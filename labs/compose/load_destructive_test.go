@@ -12,7 +12,12 @@ func TestOnlyFaultsThatDamageDataAreDestructive(t *testing.T) {
 	for _, fault := range []string{"wipe", "disk", "disk:bit-flip", "disk:slow:delay=1s", "disk:full", "disk:failed-fsync", "kill"} {
 		faults[fault] = []file.Step{{Fault: fault}}
 	}
-	if got, want := destructive(faults), []string{"disk", "disk:bit-flip", "wipe"}; !slices.Equal(got, want) {
+	d := description{Settings: file.Settings{Faults: faults}}
+	if got, want := d.destructive(), []string{"disk", "disk:bit-flip", "wipe"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+	d.Settings.Tolerated = []string{"wipe"}
+	if got, want := d.destructive(), []string{"disk", "disk:bit-flip"}; !slices.Equal(got, want) {
+		t.Errorf("if wiped services rejoin: got %q, want %q", got, want)
 	}
 }

@@ -333,8 +333,10 @@ func readTolerated(v value) (specs []string) {
 			specs = append(specs, "clock")
 		case "corruption":
 			specs = append(specs, "disk:bit-flip", "disk:torn", "disk:truncate", "disk:misdirect")
+		case "wipe":
+			specs = append(specs, "wipe")
 		default:
-			v.rejectf("%q is not a class of fault: use clock or corruption", word)
+			v.rejectf("%q is not a class of fault: use clock, corruption or wipe", word)
 		}
 	}
 	return specs

@@ -107,6 +107,7 @@ func (d definition) completeEveryNode(lab *labs.Lab, s settings) {
 	masked := &labs.Facts[*history.History]{Of: func(h *history.History) *history.History { return maskStates(h, d.probe(s)) }}
 	surveys := &labs.Facts[*verdicts]{Of: func(h *history.History) *verdicts { return newVerdicts(d, s, h) }}
 
+	lab.Edition = max(lab.Edition, recoveredSince)
 	lab.AsCall = func(op *history.Op) (string, json.RawMessage, json.RawMessage) {
 		if !isState(op) {
 			return asCall(op)

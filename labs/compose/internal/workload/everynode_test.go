@@ -221,6 +221,44 @@ func TestEveryNodeFailsOnlyForUnexplainedDowntime(t *testing.T) {
 	}
 }
 
+func TestEveryNodeJudgesWipedNodes(t *testing.T) {
+	const pass, fail, unknown = history.Pass, history.Fail, history.Undetermined
+	correct := replicaSet{}.trial("set", true, 1)
+	run := correct.run(t)
+	stuck := replicaSet{lags: onN3(time.Hour)}.trial("set", true, 1).run(t)
+	diverged := replicaSet{skipsAt: 5 * time.Second}.trial("set", true, 1).run(t)
+	for name, c := range map[string]struct {
+		run          *labs.Run
+		wiped        string
+		rejoins, old bool
+		r2, a1       history.Verdict
+	}{
+		"all rejoin":               {run: run, wiped: "n1 n2 n3", r2: pass, a1: pass},
+		"all rejoin, in edition 0": {run: run, wiped: "n1 n2 n3", old: true, r2: unknown, a1: unknown},
+		"two of three rejoin":      {run: stuck, wiped: "n1 n2 n3", r2: pass, a1: pass},
+		"the intact node is stuck": {run: stuck, wiped: "n1 n2", r2: fail, a1: unknown},
+		"one diverges":             {run: diverged, wiped: "n1 n2 n3", r2: pass, a1: unknown},
+		"declared, all rejoin":     {run: run, wiped: "n1 n2 n3", rejoins: true, r2: pass, a1: pass},
+		"declared, one is stuck":   {run: stuck, wiped: "n3", rejoins: true, r2: fail, a1: unknown},
+		"declared, one diverges":   {run: diverged, wiped: "n3", rejoins: true, r2: pass, a1: fail},
+	} {
+		h := *c.run.History
+		h.Windows = []history.Window{{Kind: "wipe", Took: true, Nodes: strings.Fields(c.wiped)}}
+		h.Edition = c.run.Edition
+		if c.old {
+			h.Edition = 0
+		}
+		w, _ := Named("set")
+		v := newVerdicts(*w.definition, w.definition.settings(Config{
+			Nodes: []nodes.ID{"n1", "n2", "n3"}, Defined: correct.config.Defined, RecoverWithin: 10 * time.Second,
+			Rejoins: c.rejoins,
+		}), &h)
+		if r2, a1 := v.liveness(), v.agreement(); r2.Verdict != c.r2 || a1.Verdict != c.a1 {
+			t.Errorf("%s: R2 is %s (%s), and A1 is %s (%s)", name, r2.Verdict, r2.Reason, a1.Verdict, a1.Reason)
+		}
+	}
+}
+
 func TestParseState(t *testing.T) {
 	for text, want := range map[string]any{
 		`[7, "ab"]`:                              stateAt{7, "ab"},

@@ -20,14 +20,39 @@ type verdicts struct {
 	settings   settings
 	h          *history.History
 	excused    string // a clause about the nodes that are not in the survey
+	lenient    bool   // the survey has exempt nodes, so a disagreement is no violation
 }
 
+// recoveredSince is the first edition in which exempt nodes may be compared.
+const recoveredSince = 1
+
+// newVerdicts surveys the nodes that are not exempt. If those are fewer than two, it adds the nodes that lost their data
+// and have recovered.
 func newVerdicts(d definition, s settings, h *history.History) *verdicts {
+	v := verdictsWith(d, s, h, nil)
+	if len(v.nodes) >= 2 || h.Edition < recoveredSince {
+		return v
+	}
+	var recovered []string
+	all := verdictsWith(d, s, h, s.names())
+	for _, n := range all.nodes {
+		if all.livenessOf(n).Verdict == history.Pass {
+			recovered = append(recovered, n.name)
+		}
+	}
+	v = verdictsWith(d, s, h, recovered)
+	v.lenient = true
+	return v
+}
+
+// verdictsWith surveys the nodes that are not exempt. A loss of data does not exempt the included nodes.
+func verdictsWith(d definition, s settings, h *history.History, included []string) *verdicts {
 	v := &verdicts{definition: d, settings: s, h: h}
 	var names []string
 	for _, name := range s.names() {
 		i := slices.IndexFunc(h.Windows, func(w history.Window) bool {
-			return slices.Contains(w.Permanent, name) || s.destroysData(w) && slices.Contains(w.Nodes, name)
+			lostData := s.destroysData(w) && slices.Contains(w.Nodes, name)
+			return slices.Contains(w.Permanent, name) || lostData && !slices.Contains(included, name)
 		})
 		if i < 0 {
 			names = append(names, name)
@@ -50,14 +75,17 @@ func newVerdicts(d definition, s settings, h *history.History) *verdicts {
 }
 
 // destroysData reports whether a fault may have removed or changed synced data. A correct node may then refuse to start.
+// A wipe does not count if the file declares that wiped nodes rejoin.
 func (s settings) destroysData(w history.Window) bool {
 	switch form := nodes.DamageForm(w.Form); {
 	case !w.Took:
 		return false
 	case w.Kind == "disk":
 		return w.FsyncDelay == 0 && form != nodes.Full && form != nodes.FailedFsync && form != nodes.SlowFsync
+	case w.Kind == "wipe":
+		return !s.Rejoins
 	}
-	return w.Kind == "wipe" || w.Kind == nemesis.Custom && slices.Contains(s.Destructive, w.Form)
+	return w.Kind == nemesis.Custom && slices.Contains(s.Destructive, w.Form)
 }
 
 // liveness judges guarantee R2: after the last fault is healed, every node serves requests again.
@@ -207,6 +235,15 @@ func (v *verdicts) exits(n *surveyed) (all []docker.Exited) {
 
 // agreement judges guarantee A1: the replicas agree on their state.
 func (v *verdicts) agreement() history.Result {
+	r := v.compare()
+	if v.lenient && r.Verdict == history.Fail {
+		return history.Doubted("%s; a node that lost its data is exempt, unless it was wiped and x-lab.tolerates has wipe",
+			r.Reason)
+	}
+	return r
+}
+
+func (v *verdicts) compare() history.Result {
 	if len(v.nodes) < 2 {
 		return history.Doubted("fewer than two nodes are left to compare%s", v.excused)
 	}

@@ -76,6 +76,7 @@ type Config struct {
 	Destructive []string `json:"destructive,omitempty"`
 
 	Simulated       bool     `json:"-"` // time is virtual, so a long wait is cheap
+	Rejoins         bool     `json:"-"` // a wiped node must rejoin, so a wipe exempts it from no guarantee
 	ClockFaults     []string `json:"-"` // the user-defined faults that skew a clock
 	PermanentFaults []string `json:"-"` // the user-defined faults with a step that is never healed
 }
