@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"faultlab/nodes"
 )
 
 const (
@@ -228,6 +230,9 @@ type deck struct {
 	round   []*source
 	last    *source
 	debts   debts
+
+	cuts     []*source  // of the partitions that may isolate a wiped service
+	isolated []nodes.ID // the services that were wiped and isolated, since all last had their turn
 }
 
 // A source generates the faults of one spec, with its own random number generators.

@@ -66,7 +66,7 @@ func (s Schedule) Excess(g Ground) string { return s.excess(g, false) }
 // overdrawn is a stricter form of [Schedule.Excess], for a schedule that is being generated. It also counts a node as
 // lost if a membership change removed it, and it may not yet have rejoined as a voter when another node loses its data.
 // The group might then never regain a majority.
-// In a compose file without quorums, it applies [Schedule.rushesAfterCorruption].
+// In a compose file, it applies [Schedule.delayIsolated], or [Schedule.rushesAfterCorruption] if there are no quorums.
 func (s Schedule) overdrawn(g Ground) bool {
 	return !g.Beyond && s.excess(g, true) != "" || !g.mayRush && s.rushesAfterCorruption(g)
 }
@@ -95,6 +95,9 @@ func (s Schedule) excess(g Ground, reseats bool) string {
 		return ""
 	}
 	rebuilt := s.rebuilt(loses)
+	if reseats && g.policy().DeclaredQuorums {
+		s.delayIsolated(rebuilt)
+	}
 	var met []Fault
 	for i, f := range s {
 		met = met[:0]

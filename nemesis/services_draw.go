@@ -31,6 +31,9 @@ type slot struct {
 	fault         Fault
 	lasts, least  time.Duration
 	gap, leastGap time.Duration
+
+	cut  Fault         // a partition that outlasts the fault, which is then a wipe; see [deck.isolate]
+	tail time.Duration // by how much it does so, before the gap starts; 0 if there is no such partition
 }
 
 // drawSourced draws faults one after another. Every source has its turn before any has a second turn, and faults that
@@ -55,11 +58,12 @@ func (d *deck) drawSourced(specs []string, over time.Duration) (s Schedule, skip
 			d.sources = append(d.sources, x)
 		}
 	}
+	d.cuts = append(d.cuts, only(d.sources, isPartition)...)
 	start := min(lead, over/5)
 	room := over - start
 	if d.exact {
 		for range d.sources {
-			first = append(first, d.slot(d.next()))
+			first = append(first, d.timedSlot(d.next()))
 		}
 		if least := leastLength(slices.Concat(first, last)); least > over {
 			return nil, nil, tooLong(specs, least, over)
@@ -72,7 +76,7 @@ func (d *deck) drawSourced(specs []string, over time.Duration) (s Schedule, skip
 			last, skipped = last[:len(last)-1], append(skipped, spec+": the fault phase is too short; raise --time")
 		}
 		for _, x := range d.sources {
-			opening := d.slot(x)
+			opening := d.timedSlot(x)
 			if x.kind.set.has(nameFor) && opening.fault.Kind != Custom {
 				opening.least = shortestHarm // for= is only a preference here
 			}
@@ -83,7 +87,7 @@ func (d *deck) drawSourced(specs []string, over time.Duration) (s Schedule, skip
 		}
 	}
 	for misses := 0; misses < 2*len(d.sources); {
-		if more := append(slices.Clip(first), d.slot(d.next())); usualSpanOf(slices.Concat(more, last)) <= room {
+		if more := append(slices.Clip(first), d.timedSlot(d.next())); usualSpanOf(slices.Concat(more, last)) <= room {
 			first, misses = more, 0
 		} else {
 			misses++
@@ -117,7 +121,7 @@ func tooLong(specs []string, least, over time.Duration) error {
 
 // usualSpanOf returns the time from the start of the first fault to the end of the last, at their usual lengths.
 func usualSpanOf(slots []slot) time.Duration {
-	return span(slots, func(s slot) (time.Duration, time.Duration) { return s.lasts, s.gap })
+	return span(slots, func(s slot) (time.Duration, time.Duration) { return s.lasts + s.tail, s.gap })
 }
 
 // leastLength is like [usualSpanOf], but uses the minimum durations of the faults and gaps.
@@ -148,10 +152,14 @@ func layOut(slots []slot, at, room time.Duration) (s Schedule) {
 	scaled := func(least, usual time.Duration) time.Duration {
 		return least + ((usual - least) / 1000 * perMille).Truncate(time.Millisecond)
 	}
-	for _, x := range slots {
+	for i, x := range slots {
 		f := x.fault
 		f.At, f.For = at+spare, scaled(x.least, x.lasts)
-		s, at = append(s, f), f.At+f.For+scaled(x.leastGap, x.gap)
+		tail, gap := scaled(0, x.tail), scaled(x.leastGap, x.gap)
+		s, at = append(s, f), f.At+f.For+tail+gap
+		if cut, ok := x.cutAfter(f, tail); ok && (gap >= replacedWithin || i == len(slots)-1) {
+			s = append(s, cut)
+		}
 	}
 	return s
 }

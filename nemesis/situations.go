@@ -98,6 +98,7 @@ func table() map[string][]situation {
 			{name: "corruption", round: a.corrupt, when: a.hasCorruptions},
 			{name: "corruption among tactics", round: a.corrupt, when: a.hasCorruptions, mixes: 2, weight: 2},
 		},
+		situations.Wipes: {{name: "isolated wipes", schedule: a.isolatedWipes, when: a.canIsolateWiped}},
 		situations.Dependencies: {
 			{name: "HTTP faults", round: a.misbehave, when: a.hasHTTP},
 			{name: "restart during requests", round: a.redeployNamed, when: a.hasRollouts},

@@ -38,7 +38,7 @@ type withSites struct {
 func TestEveryRowWritesValidPlansForAnyNumberOfNodes(t *testing.T) {
 	_, specs := simulated()
 	specs = slices.Concat(specs, corruptionSpecs, []string{"clog", "stall", "reset", "disk:full", "compact", "clock"})
-	specs = append(specs, "http:a", "half-open", "half-open:a:outlast=true", "rolling-restart", "rolling-restart:a")
+	specs = append(specs, "http:a", "half-open", "half-open:a:outlast=true", "rolling-restart", "rolling-restart:a", "wipe")
 	const over = 20 * time.Second
 	for seed, names := range []string{"a", "a b", "a b c", "a b c d e"} {
 		g := services(names)

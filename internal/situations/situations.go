@@ -15,6 +15,7 @@ const (
 	Sweep      = "sweep"
 	Operations = "operations"
 	Corruption = "corruption"
+	Wipes      = "wipes"
 	Long       = "long"
 	Noise      = "noise"
 	RareSteps  = "rare steps"
@@ -49,6 +50,7 @@ func Families() []Family {
 		{Sweep, "at the least tried call sites", "sweep", 0, 3, 4},
 		{Operations, "around administrative operations", "adversary", 0, 0, 12},
 		{Corruption, "damaged files on one node", "adversary", 0, 0, 7},
+		{Wipes, "wiped nodes that start while they are cut off", "all", 0, 0, 7},
 		{Dependencies, "HTTP faults, and restarts of services that must drain", "adversary", 0, 0, 9},
 		{Silence, "connections to dependencies that stay silent", "adversary", 0, 0, 2},
 		{Connections, "rolling restarts and half-open connections", "adversary", 0, 0, 2},
