@@ -20,6 +20,7 @@ var notSwitches = map[string]string{
 	"-rewrite":             "regenerates a file",
 	"-save":                "writes a page to look at",
 	"-hour":                "sets the size of a benchmark",
+	"-measure-deductions":  "measures",
 	"-measure-hits":        "measures",
 	"-medians":             "measures",
 	"-watched-time":        "lengthens a test that always runs",

@@ -18,6 +18,7 @@ type page struct {
 	language
 	Consensus  string
 	Replicated bool // the stage has a consensus file
+	NoOutages  bool // see SearchWithoutOutages
 
 	stage      stage
 	assignment *grade.Assignment // nil while assignment.yaml itself is rendered
@@ -64,6 +65,13 @@ func (p page) Title() string { return p.assignment.Title }
 // Search returns the fields of the search that follow from the stage's cluster and faults.
 func (p page) Search() string {
 	return strings.TrimSuffix(string(render("projects/kit/search.yaml", p)), "\n")
+}
+
+// SearchWithoutOutages is like Search, but Go's search lacks the variant with long outages. A variant gets at least
+// three runs, and those of this one cost most and find least. The stage has a task with one such run instead.
+func (p page) SearchWithoutOutages() string {
+	p.NoOutages = p.Go
+	return p.Search()
 }
 
 // Crashes reports whether the stage's nodes must survive crashes.

@@ -1,10 +1,10 @@
   faults: [{{.Faults}}]
   work:
-    public: {{if and .Replicated (not .Raft)}}11s{{else}}10s{{end}}
+    public: {{if .NoOutages}}8250ms{{else if and .Replicated (not .Raft)}}11s{{else}}10s{{end}}
 {{- if and .Go .OwnConsensus}}{{/* The tasks for the consensus take the rest of the CPU time. */}}
-    secret: {{if .Regions}}54s{{else}}60s{{end}}
+    secret: {{if .NoOutages}}40s{{else if .Regions}}54s{{else}}60s{{end}}
 {{- else if .Go}}
-    secret: {{if .Raft}}86s{{else if .Regions}}61s{{else if .Replicated}}72s{{else}}33s{{end}}
+    secret: {{if .Raft}}81s{{else if .NoOutages}}46s{{else if .Regions}}61s{{else if .Replicated}}72s{{else}}33s{{end}}
 {{- else}}
     secret: {{if .Raft}}170s{{else if and .Replicated (not .Regions)}}190s{{else}}115s{{end}}
 {{- end}}
@@ -13,9 +13,11 @@
 {{- if .Regions}}
     - {time: 20s, rate: 12, share: 3}
     - {preset: noise, time: 15s, rate: 18, share: 3}
+{{- if not .NoOutages}}
     - {preset: outages, faults: [partition, kill], {{if .Go}}time: 20s, {{end}}rate: 20, share: 3}
+{{- end}}
 {{- else if .Replicated}}
-    - {time: 20s, rate: 12, share: 3}
+    - {time: 20s, rate: 12, share: {{if and .Raft .Go}}2{{else}}3{{end}}}
     - {preset: adversary, faults: [partition, clog, slow{{$crash}}], nodes: 5, time: 20s, rate: 10, share: {{if .Raft}}4{{else}}2{{end}}}
 {{- if .Raft}}
     - {preset: noise, time: 8s, calm: 2s, rate: 40, clients: 18, share: 4,

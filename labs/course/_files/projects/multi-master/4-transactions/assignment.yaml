@@ -28,11 +28,12 @@ tasks:
     requires: F2
     points: {F2: 15, A1: 10}
 {{- if .Go}}
-  # The search seldom gets to this situation. A violation in it costs the points of the search.
-  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
+  # The search seldom gets to these situations. A violation in them costs the points of the search.
+  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {secret: 5}, points: {R1: 0}}
+  - {name: long outages, nemesis: [outages, partition, kill], time: 20s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
 {{- end}}
 search:
   points: 35
   guarantees: [S1, S2, S3, S4, S5, S6, M1, R1]
   requires: [F1, F2]
-{{.Search}}
+{{.SearchWithoutOutages}}

@@ -22,6 +22,11 @@ tasks:
     needs: F1
     requires: F2
     points: {F2: 20, A1: 15}
+{{- if .Go}}
+  # The search seldom gets to this situation. A violation in it costs its points.
+  - {name: racing votes, nemesis: [noise, clog, duplicate, starve:kill=false], time: 8s, calm: 2s,
+     seeds: {secret: 18}, points: {S2: 0}}
+{{- end}}
 search:
   points: 35
   guarantees: [S1, S2, R1]

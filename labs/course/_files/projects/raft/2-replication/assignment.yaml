@@ -27,9 +27,13 @@ tasks:
 {{- if not .Go}}
      fallback: {nemesis: [scenarios, partition, clog, slow]},
 {{- end}}
-     seeds: {public: [4]}, points: {S7: 0}}
+     seeds: {public: [4]{{if .Go}}, secret: 5{{end}}}, points: {S7: 0}}
   - {name: bursts under load, plan: bursts.yaml, time: 7s, calm: 2s, clients: 12, rate: {{if .Go}}50{{else}}25{{end}},
      seeds: {public: [1, 2]{{if .Go}}, secret: 4{{end}}}, points: {S3: 0}}
+{{- if .Go}}
+  - {name: racing commits, plan: racing-commits.yaml, time: 4s, calm: 2s, clients: 24, rate: 100,
+     seeds: {secret: 2}, points: {S3: 0}}
+{{- end}}
 search:
   points: 35
   guarantees: [S1, S2, S3, S4, S5, S6, S7, R1]

@@ -35,6 +35,10 @@ tasks:
      seeds: {public: [4]}, points: {S7: 0}}
   - {name: bursts under load, plan: bursts.yaml, time: 7s, calm: 2s, clients: 12, rate: {{if .Go}}50{{else}}25{{end}},
      seeds: {public: [1, 2]{{if .Go}}, secret: 4{{end}}}, points: {S3: 0}}
+{{- if .Go}}
+  - {name: racing commits, plan: racing-commits.yaml, time: 4s, calm: 2s, clients: 24, rate: 100,
+     seeds: {secret: 5}, points: {S3: 0}}
+{{- end}}
 search:
   points: 35
   guarantees: [S1, S2, S3, S4, S5, S6, S7, R1]

@@ -23,8 +23,9 @@ tasks:
     requires: F2
     points: {F1: 20, A1: 15}
   # The search seldom gets to what follows. A violation in it costs the points of the search.
-  - {name: unreliable links, plan: unreliable.yaml, seeds: {public: [1]{{if .Go}}, secret: 1{{end}}}, points: {L13: 0}}
+  - {name: unreliable links, plan: unreliable.yaml, seeds: {public: [1]{{if .Go}}, secret: 10{{end}}}, points: {L13: 0}}
 {{- if .Go}}
+  - {name: long outages, nemesis: [outages, partition, kill], time: 20s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
   # L17 notices if payments keep expiring after the cuts. They are too few of the requests to violate R1.
   - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {public: [1], secret: 1}, needs: F1, points: {R1: 0, L17: 5}}
 {{- end}}
@@ -32,4 +33,4 @@ search:
   points: 35
   guarantees: [L1, L2, L3, L7, L8, L9, L13, M1, R1]
   requires: [F1, F2]
-{{.Search}}
+{{.SearchWithoutOutages}}

@@ -19,6 +19,11 @@ tasks:
     plan: partitions.yaml
     needs: F1
     points: {F1: 35}
+{{- if and .Go (not .OwnConsensus)}}{{/* Otherwise the tasks for the consensus include this one. */}}
+  # The search seldom gets to this situation. A violation in it costs the points of the search.
+  - {name: racing commits, plan: racing-commits.yaml, time: 4s, calm: 2s, clients: 24, rate: 100,
+     seeds: {secret: 10}, points: {R1: 0}}
+{{- end}}
 search:
   points: 35
   guarantees: [L1, L3, L4, L5, L7, L8, L9, M1, R1]
