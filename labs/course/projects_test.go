@@ -357,6 +357,7 @@ func TestProjectsOfTheReleasedCourseKeepTheirPoints(t *testing.T) {
 		{"3eb5619b", "projects.tar.xz", 9, false},
 		{"34870a8f", "projects.tar.xz", 5, false},
 		{"67d66eb8", "projects.tar.xz", 10, false},
+		{"ef4720aa", "projects.tar.xz", 5, false},
 	} {
 		dir, archive := t.TempDir(), filepath.Join(released, course.commit, course.archive)
 		if out, err := exec.Command("tar", "-xf", archive, "-C", dir).CombinedOutput(); err != nil {
