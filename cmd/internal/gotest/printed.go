@@ -22,6 +22,10 @@ var (
 	callLine = regexp.MustCompile(`^\s*([\w/-]+\.[^\s(]*(\(\*\S+\)\.[^\s(]+)?|panic)(\([^()]*\))?$|^created by `)
 	// sequel matches a line that may only add to the previous one: progress, a file's name, or a value of a comparison.
 	sequel = regexp.MustCompile(`\.\.\.$|(\B/\S+|\.(html|log|txt|json))\W*$|(?i)^\s*(exp|expected|want|got|actual):`)
+	// verdictLine matches a line that reports a failure without its cause.
+	verdictLine = regexp.MustCompile(`(?i)^\W*(fatal:\W*)?(test )?fail(ed|ure)?\W*$`)
+	// failLabel starts a message that is no log.
+	failLabel = regexp.MustCompile(`^\W*FAIL`)
 
 	position   = regexp.MustCompile(`([\w.-]+\.go:\d+):`)
 	colour     = regexp.MustCompile(`\x1b\[[0-9;]*m`)
@@ -71,8 +75,10 @@ func printedMessage(test string, output []string) message {
 	m := message{test: test, printed: true, guessed: lines == nil}
 	if m.guessed && len(all) > 0 {
 		lines = finalLines(all)
-		if !slices.ContainsFunc(lines, func(l printedLine) bool { return !strings.HasSuffix(l.text, "...") }) {
-			return m // they only report progress
+		m.guessed = !slices.ContainsFunc(lines, func(l printedLine) bool { return failLabel.MatchString(l.text) })
+		hasCause := func(l printedLine) bool { return !strings.HasSuffix(l.text, "...") && !verdictLine.MatchString(l.text) }
+		if !slices.ContainsFunc(lines, hasCause) {
+			return m // they only report progress or the verdict
 		}
 	}
 	var gists []string
@@ -89,10 +95,17 @@ func printedMessage(test string, output []string) message {
 	return m
 }
 
-// fatalLines returns the last line with a label such as "Fatal:", and the lines that continue it. It may return nil.
+// fatalLines returns the last line with a label such as "Fatal:" and a cause, and the lines that continue it. It returns
+// nil if there is no such line, or if a line with the label "FAIL" and a cause follows it.
 func fatalLines(all []printedLine) []printedLine {
 	for i, first := range slices.Backward(all) {
+		if verdictLine.MatchString(first.text) {
+			continue
+		}
 		if !fatalLabel.MatchString(first.text) {
+			if failLabel.MatchString(first.text) {
+				return nil
+			}
 			continue
 		}
 		end := i + 1
@@ -104,13 +117,14 @@ func fatalLines(all []printedLine) []printedLine {
 	return nil
 }
 
-// finalLines returns the last line, after the lines that it may only continue: the one before a stack or a file's name,
-// the heading of an indented line, and a recent line with a label such as "FAIL".
+// finalLines returns the last line, after the lines that it may only continue: the one before a stack, a file's name or a
+// verdict, the heading of an indented line, and a recent line with a label such as "FAIL".
 func finalLines(all []printedLine) []printedLine {
 	const mostSequels, recent = 3, 10
 	start := len(all) - 1
 	continues := func(l printedLine) bool {
-		return !errorLabel.MatchString(l.text) && (l.afterStack || sequel.MatchString(l.text))
+		adds := l.afterStack || sequel.MatchString(l.text)
+		return verdictLine.MatchString(l.text) || adds && !errorLabel.MatchString(l.text)
 	}
 	for start > max(0, len(all)-1-mostSequels) && continues(all[start]) {
 		start--

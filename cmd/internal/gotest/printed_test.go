@@ -50,6 +50,10 @@ func TestPrintedMessageIsTheReasonAndTheSignature(t *testing.T) {
 		{"step 1\nkv.Get(a): MSG (want 3)\n" + dump + fails, "kv.Get MSG"},
 		{"step 1\nMSG, with 3/5\n" + fails, "MSG with"},
 		{"step 1\nMSG...\n" + fails, "step MSG"},
+		{"Fatal: MSG\nFatal: test failed\n" + fails, "MSG"},
+		{"node 2: fatal: connection closed\nFAIL: MSG\n" + fails, "FAIL MSG"},
+		{"step 1\nMSG\n--- FAILED ---\n" + fails, "MSG FAILED"},
+		{"    a_test.go:3: started\nFAIL: MSG\n" + fails, "FAIL MSG"},
 		{logs + "MSG\n" + fails, "MSG"},
 		{"Fatal: MSG\n" + logs + fails, "MSG"},
 		{"    harness.go:8: started\nFatal: MSG\n" + fails, "MSG"},
@@ -71,8 +75,10 @@ func TestPrintedMessagesKeepTheOtherSignaturesOfTheirRun(t *testing.T) {
 		want, earlier string // the signatures now, and in version 1.4.0
 	}{
 		{"electing...\n" + fails + failed, status, "TestA/error", "TestA/error"},
+		{"FAILED\n" + fails + failed, status, "TestA/error", "TestA/error"},
 		{"noise\n" + errs + "noise\n" + fails + "noise\n" + fails + failed, status, wrong, wrong},
 		{errs + fails + "Fatal: lost\n" + fails + failed, status, wrong + "|TestA/error: lost", wrong},
+		{errs + fails + "FAIL: lost\n" + fails + failed, status, wrong + "|TestA/error: FAIL lost", wrong},
 		{"slow\n" + fails + "lost\n" + fails + failed, status, "TestA/error: slow|TestA/error: lost", "TestA/error"},
 		{logs + "lost\n" + fails + failed, status, "TestA/error: lost", "TestA/error: started, at t.Log(x)"},
 		{"noise\n" + fails + failed + "panic: x\n", crash, "TestA/crash", "TestA/crash"},
