@@ -38,7 +38,7 @@ func (d description) addAssertions(lab *labs.Lab) {
 		more = append(more, sdk.Reported())
 	}
 	if d.runsTestCommands() { // otherwise all services are simulated Go programs, whose crashes fail a run anyway
-		more = append(more, harness.Guarantees(d.Harness.Commands)...)
+		more = append(more, harness.Guarantees(d.Harness.Commands, d.rejoins())...)
 	}
 	own := lab.Guarantees
 	lab.Guarantees = func(t nodes.Topology) []labs.Guarantee {

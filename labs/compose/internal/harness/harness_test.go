@@ -275,8 +275,20 @@ func TestACrashFailsUnlessTheServiceRestartsOrItsDiskWasDamaged(t *testing.T) {
 		"a panic and a restart":   {docker.Exited{Status: 2, Restarts: true}, history.Window{}, history.Fail},
 	} {
 		h := &history.History{Events: []history.Event{{At: time.Second, Node: "db", Event: c.exit}}, Windows: []history.Window{c.fault}}
-		if got := judgeCrashes(h); got.Verdict != c.want {
+		if got := judgeCrashes(h, false); got.Verdict != c.want {
 			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+func TestACrashAfterAWipeFailsOnlyIfWipedServicesRejoin(t *testing.T) {
+	h := &history.History{
+		Events:  []history.Event{{At: time.Second, Node: "db", Event: docker.Exited{Status: 2}}},
+		Windows: []history.Window{{Kind: "wipe", Nodes: []string{"db"}}},
+	}
+	for rejoins, want := range map[bool]history.Verdict{false: history.Pass, true: history.Fail} {
+		if got := judgeCrashes(h, rejoins); got.Verdict != want {
+			t.Errorf("with rejoins=%t: %+v", rejoins, got)
 		}
 	}
 }

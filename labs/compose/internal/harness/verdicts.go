@@ -61,10 +61,12 @@ type CommandFound struct {
 // Events returns a value of each type of event.
 func Events() []any { return []any{CommandEnd{}, CommandSkipped{}, CommandFound{}} }
 
-// Guarantees returns one guarantee for each command, and the guarantee that no service crashes.
-func Guarantees(commands []Command) []labs.Guarantee {
+// Guarantees returns one guarantee for each command, and the guarantee that no service crashes. If rejoins is true, a
+// wiped service must not crash either.
+func Guarantees(commands []Command, rejoins bool) []labs.Guarantee {
+	crashes := func(h *history.History) history.Result { return judgeCrashes(h, rejoins) }
 	all := []labs.Guarantee{{
-		ID: "H2", Name: "no-crashes", Under: sdk.AllFaults(), Checker: checker.Func(judgeCrashes),
+		ID: "H2", Name: "no-crashes", Under: sdk.AllFaults(), Checker: checker.Func(crashes),
 		Statement: "No service panics, and no service stays down after it exits with an error. " +
 			"A service is exempt if a fault damaged its disk.",
 	}}
@@ -140,11 +142,11 @@ func (c Command) judge(h *history.History) history.Result {
 // panics are the exit statuses of a panic in Go and in Rust, of SIGABRT and of SIGSEGV.
 var panics = []int{2, 101, 128 + 6, 128 + 11}
 
-func judgeCrashes(h *history.History) history.Result {
+func judgeCrashes(h *history.History, rejoins bool) history.Result {
 	for _, e := range h.Events {
 		exit, is := e.Event.(docker.Exited)
 		damaged := func(w history.Window) bool {
-			harmful := w.Kind == "wipe" || w.Kind == "disk" && w.Form != string(nodes.SlowFsync)
+			harmful := w.Kind == "wipe" && !rejoins || w.Kind == "disk" && w.Form != string(nodes.SlowFsync)
 			return harmful && w.Start <= e.At && slices.Contains(w.Nodes, e.Node)
 		}
 		crashed := slices.Contains(panics, exit.Status) && !exit.Expected
