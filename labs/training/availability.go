@@ -27,10 +27,8 @@ func availability(known *labs.Facts[*facts]) []labs.Guarantee {
 		"99% of prediction requests. At most 2 s pass between answers."
 	letters.Scope = func(_ *history.History, f checker.Faults) (string, bool) { return "", storesServe(f.All()) }
 	letters.Unless = nil
-	letters.Covers = func(_ *history.History, op *history.Op, _ string, f checker.Faults) bool {
-		// A store that is cut off may lack the job's first checkpoint.
-		return !slices.ContainsFunc(judging.Cuts.Windows(f.All()),
-			func(w history.Window) bool { return slices.Contains(w.Nodes, op.Node) })
+	letters.Covers = func(h *history.History, op *history.Op, _ string, f checker.Faults) bool {
+		return !isCutOff(h.Members, op.Node, f.All())
 	}
 	kills := func(role byte, name string) func(nemesis.Schedule) string {
 		why := "no fault of this run kills all " + name + " for " + judging.Limit(2*pace)
@@ -59,6 +57,22 @@ func availability(known *labs.Facts[*facts]) []labs.Guarantee {
 			},
 		}.Guarantee(),
 	}
+}
+
+// isCutOff reports whether a store may lack a job's first checkpoint during the given faults. That is so if it cannot
+// reach a coordinator that may lead, or if it can reach no other store.
+func isCutOff(members []history.Member, id string, windows []history.Window) bool {
+	cut := func(a, b string) bool {
+		return slices.ContainsFunc(windows, func(w history.Window) bool {
+			return slices.Contains(w.Cuts, history.Link{From: a, To: b}) || slices.Contains(w.Cuts, history.Link{From: b, To: a})
+		})
+	}
+	hasPeer := func(a string) bool {
+		return slices.ContainsFunc(members, func(m history.Member) bool { return m.ID[0] == a[0] && m.ID != a && !cut(a, m.ID) })
+	}
+	return !hasPeer(id) || slices.ContainsFunc(members, func(m history.Member) bool {
+		return m.ID[0] == coordinator && cut(id, m.ID) && hasPeer(m.ID)
+	})
 }
 
 func isNext(op *history.Op) bool {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/training"
@@ -32,9 +33,30 @@ func resumesWithin(t nodes.Topology) time.Duration {
 // resume after one failure.
 func preemptsWithin(t nodes.Topology) time.Duration { return interval + resumesWithin(t) }
 
+// recoveries returns the intervals of [facts.waits], divided into one for each failure. A fault is a new failure only if
+// the coordinators have formed a generation since the previous one, so a stuck job gets no more time.
+func (f *facts) recoveries() (all []span) {
+	var starts []time.Duration
+	for _, w := range labs.Harmful(f.h.Windows) {
+		starts = append(starts, w.Start)
+	}
+	slices.Sort(starts)
+	for _, s := range f.waits() {
+		for _, at := range starts {
+			formed := func(g *generation) bool { return s.from < g.at && g.at < at }
+			if s.from < at && at < s.to && slices.ContainsFunc(f.generations, formed) {
+				all = append(all, span{s.from, at})
+				s.from = at
+			}
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
 func littleRedone(f *facts) history.Result {
 	connected := f.connected()
-	for _, w := range f.waits() {
+	for _, w := range f.recoveries() {
 		for _, s := range connected {
 			if w.meet(s) > f.resumes {
 				return history.Refuted(nil,

@@ -115,6 +115,33 @@ func (s *story) tell(in, out any) *story {
 	return s
 }
 
+func TestAFailureGivesMoreTimeOnlyAfterAnAttemptToResume(t *testing.T) {
+	o := &oracle{jobs: map[task]*process{}}
+	for _, reformed := range []bool{true, false} {
+		s := newStory(o).form(0, 12).do(1, 60).gone(time.Second, "z4").wait(2 * time.Second)
+		if reformed {
+			s.form(60, 11)
+		}
+		s.wait(time.Second).gone(time.Second, "z3").wait(3*time.Second).form(60, 10).do(61, 62)
+		s.End = s.now
+		if r := littleRedone(factsOf(nodes.Topology{})(&s.History)); (r.Verdict == history.Pass) != reformed {
+			t.Errorf("with a generation between the failures (%t): %s: %s", reformed, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestAStoreIsCutOffWhicheverSideAPartitionNames(t *testing.T) {
+	members, partition := newStory(nil).Members, history.Window{Kind: "partition", Nodes: []string{"kx", "ky", "sy", "sz"}}
+	for _, from := range partition.Nodes {
+		partition.Cuts = append(partition.Cuts, history.Link{From: from, To: "sx"}, history.Link{From: from, To: "kz"})
+	}
+	for id, want := range map[string]bool{"sx": true, "sy": false, "sz": false} {
+		if got := isCutOff(members, id, []history.Window{partition}); got != want {
+			t.Errorf("%s: cut off is %t, want %t", id, got, want)
+		}
+	}
+}
+
 // Steps are lost when a job is interrupted, so the faults of that time decide the verdict, not those of its resumption.
 func TestLostStepsAreJudgedWhenTheJobIsInterrupted(t *testing.T) {
 	o := &oracle{jobs: map[task]*process{}}
