@@ -218,6 +218,11 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 	}
 	tallies := slices.Repeat([]tally{{pooled: t.Credit == Pooled}}, len(r.Earned))
 	var busy []*labs.Run
+	done := func(ran int) bool {
+		// After a violation, a task without points can only find another. A public one would give better feedback.
+		needless := ran > 0 && t.Points.Sum() == 0 && all.violations.lost && g.settled(all)
+		return ran == len(seeds) || needless && seeds[ran].secret || t.decided(tallies, len(seeds), g.settled(all))
+	}
 	do := func(ctx context.Context, s seed) (*labs.Run, error) { return g.run(ctx, p, t, s) }
 	ran, err := runEach(ctx, p.Real, seeds, do, func(i int, run *labs.Run) (enough bool) {
 		if g.Tick != nil {
@@ -231,7 +236,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 		for k := range tallies {
 			tallies[k].add(g.find(t, run, r.Earned[k].ID), seeds[i], run)
 		}
-		return t.decided(tallies, len(seeds), g.settled(all))
+		return done(i + 1)
 	})
 	if why, rejected := optionsError(err); rejected && p.Real { // a fault that only the simulator supports, such as power-loss
 		advice := "compile the program to WebAssembly"
@@ -247,7 +252,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 	if err != nil {
 		return err
 	}
-	r.Done = ran == len(seeds) || t.decided(tallies, len(seeds), g.settled(all))
+	r.Done = done(ran)
 	planned := len(seeds)
 	if r.Done {
 		planned = ran

@@ -84,3 +84,28 @@ func TestProcessesThatMissPointsOnABusyMachineGetNoGrade(t *testing.T) {
 		}
 	}
 }
+
+func TestATaskWithoutPointsSkipsItsSecretRunsAfterAViolation(t *testing.T) {
+	for _, c := range []struct {
+		program string
+		runs    int
+	}{{"wrong stores nothing", 2}, {"solutions broadcast", 4}} {
+		g := grader(t, "broadcast", "none", "{B1: 1, B2: 1}")
+		g.Show, g.Clean = Show{Public: ShowPoints, Secret: ShowPoints}, &Clean{Points: 1, Guarantees: List{"B1", "B2"}}
+		free := &g.Tasks[1]
+		free.Points, free.Seeds = Points{{Name: "M1"}}, &Seeds{Public: []uint64{1, 2}, Secret: 2}
+		runs := 0
+		g.Tick = func(task string, done, _ int) {
+			if task == free.Name {
+				runs = done
+			}
+		}
+		got, err := g.Grade(t.Context(), program(strings.SplitN(c.program, " ", 2)...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if runs != c.runs || !got.Tasks[1].Done {
+			t.Errorf("%s: %d runs, want %d; the task is %+v", c.program, runs, c.runs, got.Tasks[1])
+		}
+	}
+}
