@@ -8,6 +8,7 @@ const significance = 1000
 // BelowShare reports whether an observed success ratio of good/total is evidence that the true success rate is below
 // perMille/1000. It is the exact one-sided binomial test at the 0.1% level: it returns true if a system with exactly
 // that rate would fail at least as often with a probability below 0.001. If perMille is 1000, one failure is enough.
+// A share of 99% is rejected from 5 misses in 56, 9 in 216, or 22 in 1,000.
 func BelowShare(good, total, perMille int) bool {
 	n, misses := int64(total), int64(total-good)
 	hit, miss := int64(perMille), int64(1000-perMille)

@@ -11,7 +11,7 @@ import (
 
 func TestAShareIsRejectedFromTheCriticalNumberOfMisses(t *testing.T) {
 	for _, c := range []struct{ total, perMille, critical int }{
-		{56, 990, 5}, {216, 990, 9}, {1000, 990, 22}, // the examples in docs/develop/verdicts.md
+		{56, 990, 5}, {216, 990, 9}, {1000, 990, 22}, // the examples in the comment of BelowShare
 		{1, 1000, 1}, {1_000_000, 1000, 1}, {10, 500, 10}, {1_000_000, 500, 501_546},
 	} {
 		good := c.total - c.critical

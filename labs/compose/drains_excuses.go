@@ -87,7 +87,10 @@ func (d drop) relation(node string) relation {
 	return r
 }
 
-// excuse returns the latest fault that could have caused the drop.
+// excuse returns the latest fault that could have caused the drop. There are three cases:
+//   - The fault killed the service before its grace period ended.
+//   - The fault paused or starved the service during both the request and the stop.
+//   - The drop came at least 1 s after the stop signal, and the fault could have delayed the request.
 func (d drop) excuse(windows []history.Window, recoverWithin time.Duration) (fault history.Window, found bool) {
 	for _, w := range slices.Backward(windows) {
 		if !w.Took || w.Start > d.at {
@@ -105,7 +108,12 @@ func (d drop) killedBy(w history.Window) bool {
 	return d.at <= w.End && judging.Crashes.Has(w.Kind) && slices.Contains(w.Nodes, d.service)
 }
 
-// delayedBy reports whether a fault that has started could have kept the service from replying.
+// delayedBy reports whether a fault that has started could have kept the service from replying. If the service waited
+// for at least 1 s, these faults could:
+//   - A fault hit the service or a connected one, and ended at most its own length plus 1 s before the request or the
+//     stop. The service's own restarts do not count.
+//   - A fault that [needsRecovery] hit an upstream service, and ended at most recoverWithin earlier.
+//   - A fault hit the link to a client, and the service read the request after the signal or had started its reply.
 func (d drop) delayedBy(w history.Window, recoverWithin time.Duration) bool {
 	signaled, read := d.at-d.After, d.at-d.Open
 	if d.Open == 0 { // the run did not record when the request was read

@@ -80,6 +80,7 @@ func (d description) faultBefore(h *history.History, service string, started, ex
 
 // missedDependencies warns of each declared dependency whose callers no fault has tested. Under a preset, only a fault
 // that hit a request or a connection counts, because other faults also take effect on a service that nothing calls.
+// Another fault that the user named or defined counts too, unless an http or half-open fault missed the service.
 func (d description) missedDependencies(run *labs.Run) (all []labs.Warning) {
 	preset, _, _ := nemesis.SplitPreset(run.Options.Nemesis) // a plan may leave the list empty
 	if preset == "none" {

@@ -13,7 +13,10 @@ import (
 )
 
 // This file has the sequential models with which Porcupine checks Q2, Q4 and Q8. They read only requests and replies,
-// and use no other file of this package, so that they cannot share a bug with its checkers. They leave out mirrors.
+// and use no other file of this package, so that they cannot share a bug with its checkers. They claim nothing about
+// mirrors, duplicates, refusals, late replies, or the end of a shard that a read reports. They also reject violations of
+// other guarantees, such as a record that no client sent (Q6), so a rejection is a disagreement only if the run has no
+// failure.
 
 // A modelled is a checker with a model for Porcupine.
 type modelled[S comparable] struct {

@@ -70,6 +70,9 @@ const NoOp = -1
 
 // An Event is a recorded [nodes.Action] with its body in readable form. Its texts come from nodes, and must be
 // escaped for display.
+//
+// At is on the clock of the history, and Peer is the other end of a message. Cause and Ref are ids of earlier events.
+// Detail says why a message was dropped or late, how a node crashed, or how an operation ended.
 type Event struct {
 	ID   ID            `json:"id"`
 	At   time.Duration `json:"at_ns"`

@@ -38,8 +38,10 @@ type replica struct {
 // audit decides which acknowledged writes are lost.
 //
 // Nodes may disagree at the end of a run: a replica lags, or a deposed primary keeps its old state. The verdict rests
-// on the current node that lacks the fewest writes. If no node is current, a loss is certain only if every node was
-// read.
+// on the current node that lacks the fewest writes. A node is current if it has a write from after the last heal. If no
+// node is current, a loss is certain only if every node was read. If a node's reads alternate between replicas, as behind
+// a proxy, its most complete replica counts. The verdict is unknown if the node was still catching up; see
+// [settings.lostAfter].
 func (d definition) audit(s settings, h *history.History) audit {
 	if d.drains {
 		return auditQueue(s, h)

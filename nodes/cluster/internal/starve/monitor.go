@@ -95,8 +95,8 @@ func (m *Monitor) record(from, to time.Duration, sample map[int]map[int]usage) {
 }
 
 // delay returns the longest delay of one thread between two samples. Threads wait at the same time, so their delays do
-// not add up. The usual waits count only for a thread that hardly slept, because its work then piles up. Linux reports
-// a wait when it ends, so the delay can exceed the elapsed time.
+// not add up. The usual waits count only for a thread that slept for at most 20% of the time, because its work then
+// piles up. Linux reports a wait when it ends, so the delay can exceed the elapsed time.
 func delay(before, after map[int]usage, elapsed time.Duration) (longest time.Duration) {
 	for id, u := range after {
 		waited := u.waited - before[id].waited
