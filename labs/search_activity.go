@@ -14,6 +14,7 @@ import (
 )
 
 // Activity counts the events that show how hard some runs tested a system. A nil figure was not observable in any run.
+// Counting leader changes needs a design or the client's function "leader". Counting discarded data needs the simulator.
 type Activity struct {
 	LeaderChanges *int `json:"leader_changes,omitempty"` // without the first leader of each group
 	Restarts      int  `json:"restarts,omitempty"`       // of single nodes, at the end of built-in faults
