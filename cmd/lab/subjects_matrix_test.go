@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// This file reads and writes the matrix of subjects and commands at the end of subjectsPage.
+// This file reads and writes the matrix of subjects and commands in subjectsPage. The page says whether a command
+// works, and this file has the reasons why it does not.
 
 const (
 	subjectsPage = "docs/reference/subjects.md"
@@ -19,11 +20,11 @@ const (
 	tableColumns = 4 // the commands of a table, which must fit into pageWidth
 )
 
-// The headings of the matrix's parts.
+// The headings of the matrix's parts, and of the section that follows the matrix.
 const (
-	generalHeading = "### Commands for nearly every subject"
-	tablesHeading  = "### Other commands"
-	reasonsHeading = "### Reasons"
+	generalHeading = "## Commands for nearly every subject"
+	tablesHeading  = "## Other commands"
+	nextHeading    = "## Fingerprints"
 )
 
 // The result of a command is works, or one of the two prefixes followed by a reason.
@@ -35,16 +36,67 @@ const (
 
 type cell struct{ subject, command string }
 
-// A matrix has the result of each command on each kind of subject.
+const workersRun = "workers run a compose file, a --bin program, or built-in nodes in the simulator; " +
+	"split the seeds with --part instead"
+
+// reasons has the results of the commands that do not work. The first entry whose patterns match a cell applies.
+var reasons = []struct{ command, subject, result string }{
+	{"", "Go test", notApplicable + "a Go test has no history and no faults; " +
+		"`lab go test` prints the command that repeats a failure"},
+	{"worker", "processes", refused + "--workers cannot be used with --on process: " + workersRun},
+	{"worker", "", refused + "--workers cannot be used with --on docker: " + workersRun},
+	{"--stop-at", "", refused + "--stop-at and --trace apply only to Linux programs in the simulator"},
+	{"--on docker", "native", refused + "--on docker: use --on process to replay RUN on a real kernel"},
+	{"--on docker", "", refused + "--on docker: the program of RUN was built for the simulator; " +
+		"build a native program, and use lab run --on process"},
+	{"serve", "", refused + "a run of a compose file starts that file's programs, so repeat it from the command line"},
+	{"grade|test", "", notApplicable + "these commands take the program of one node"},
+	{"up", "", notApplicable + "it takes a design, a simulated lab, or the containers of a compose file"},
+	{"at=fsync", "", refused + "kill:at=fsync: this runtime cannot observe the event: use the simulator, or a compose file"},
+	{"steps", "compose|harness|command", refused + "--nemesis steps needs the simulator; " +
+		"on containers, let a fault wait for an event, as in power-loss:at=rename"},
+	{"steps", "", refused + "steps: this runtime cannot observe protocol steps"},
+}
+
+// reason returns the result that the cell must have if its command does not work, or "" if reasons has no entry for it.
+func (c cell) reason() string {
+	for _, r := range reasons {
+		if regexp.MustCompile(r.command).MatchString(c.command) && regexp.MustCompile(r.subject).MatchString(c.subject) {
+			return r.result
+		}
+	}
+	return ""
+}
+
+// checkReason returns an error if the command does not work, for another reason than the expected one.
+func (c cell) checkReason(result string) error {
+	if result == works || result == "" || result == c.reason() {
+		return nil
+	}
+	return fmt.Errorf("%s: %q, but the list of reasons has %q", c.command, result, c.reason())
+}
+
+// withoutReason returns the manual's word for a result.
+func withoutReason(result string) string {
+	switch {
+	case strings.HasPrefix(result, refused):
+		return "no"
+	case strings.HasPrefix(result, notApplicable):
+		return "n/a"
+	}
+	return result
+}
+
+// A matrix has the result of each command on each kind of subject, without its reason.
 type matrix map[cell]string
 
 // update stores a result, and returns an error if the cell had another one. An empty result is not stored.
 func (m matrix) update(c cell, result string) error {
 	documented := m[c]
 	if result != "" {
-		m[c] = result
+		m[c] = withoutReason(result)
 	}
-	if result != documented {
+	if withoutReason(result) != documented {
 		return fmt.Errorf("%s: %q, but the manual says %q", c.command, result, documented)
 	}
 	return nil
@@ -71,22 +123,8 @@ func (m matrix) columns() (all []column) {
 }
 
 // String returns the matrix as Markdown. A command that works for all subjects but one is in a list, and the others are in
-// tables. Results refer to a numbered list of reasons.
+// tables.
 func (m matrix) String() string {
-	var reasons []string
-	mark := func(result string) string {
-		if result == works || result == "" {
-			return result
-		}
-		if !slices.Contains(reasons, result) {
-			reasons = append(reasons, result)
-		}
-		word := "no"
-		if strings.HasPrefix(result, notApplicable) {
-			word = "n/a"
-		}
-		return fmt.Sprintf("%s (%d)", word, slices.Index(reasons, result)+1)
-	}
 	subjects := []string{"subject"}
 	for _, kind := range subjectKinds {
 		subjects = append(subjects, kind.name)
@@ -97,25 +135,21 @@ func (m matrix) String() string {
 		cells := []string{strings.Join(c.commands, ", ")}
 		var exceptions []string
 		for i, result := range c.results {
-			cells = append(cells, mark(result))
+			cells = append(cells, result)
 			if result != works {
-				exceptions = append(exceptions, fmt.Sprintf("; %s: %s", subjectKinds[i].name, mark(result)))
+				exceptions = append(exceptions, fmt.Sprintf("; %s: %s", subjectKinds[i].name, result))
 			}
 		}
 		if len(exceptions) > 1 {
 			others = append(others, cells)
 			continue
 		}
-		general.WriteString(listItem("-", cells[0]+": "+works+strings.Join(exceptions, "")))
+		general.WriteString(listItem(cells[0] + ": " + works + strings.Join(exceptions, "")))
 	}
 	for part := range slices.Chunk(others, tableColumns) {
 		tables.WriteString(alignedTable(slices.Insert(part, 0, subjects)) + "\n")
 	}
-	page := fmt.Sprintf("%s\n\n%s\n%s\n\n%s%s\n\n", generalHeading, &general, tablesHeading, &tables, reasonsHeading)
-	for i, reason := range reasons {
-		page += listItem(fmt.Sprintf("%d.", i+1), reason)
-	}
-	return page
+	return fmt.Sprintf("%s\n\n%s\n%s\n\n%s", generalHeading, &general, tablesHeading, &tables)
 }
 
 // alignedTable returns a Markdown table. Each column starts with its header.
@@ -133,36 +167,24 @@ func alignedTable(columns [][]string) string {
 }
 
 // listItem returns an item of a list, wrapped at pageWidth.
-func listItem(marker, text string) (item string) {
-	line := marker
-	indent := strings.Repeat(" ", len(line))
+func listItem(text string) (item string) {
+	line := "-"
 	for _, word := range strings.Fields(text) {
 		if len(line)+1+len(word) > pageWidth {
 			item += line + "\n"
-			line = indent
+			line = " "
 		}
 		line += " " + word
 	}
 	return item + line + "\n"
 }
 
-var (
-	numberedItem = regexp.MustCompile(`(?m)^(\d+)\. (.*(?:\n +.*)*)`)
-	generalItem  = regexp.MustCompile(`(?m)^- (.*(?:\n +.*)*)`)
-	reasonNumber = regexp.MustCompile(`\((\d+)\)$`)
-)
+var generalItem = regexp.MustCompile(`(?m)^- (.*(?:\n +.*)*)`)
 
 // parseMatrix is the inverse of [matrix.String].
 func parseMatrix(text string) matrix {
-	reasons := map[string]string{}
-	for _, item := range numberedItem.FindAllStringSubmatch(text, -1) {
-		reasons[item[1]] = strings.Join(strings.Fields(item[2]), " ")
-	}
 	m := matrix{}
 	set := func(subject, commands, result string) {
-		if number := reasonNumber.FindStringSubmatch(result); number != nil {
-			result = reasons[number[1]]
-		}
 		for _, command := range quotedWord.FindAllStringSubmatch(commands, -1) {
 			m[cell{subject, command[1]}] = result
 		}
@@ -194,22 +216,41 @@ func parseMatrix(text string) matrix {
 	return m
 }
 
-// readMatrix returns the text of subjectsPage before the matrix, and the matrix.
-func readMatrix(t *testing.T) (intro string, m matrix) {
+// splitSubjectsPage returns the text of subjectsPage before the matrix, that of the matrix, and the text after it.
+func splitSubjectsPage(t *testing.T) (before, tables, after string) {
 	t.Helper()
-	intro, tables, found := strings.Cut(read(t, subjectsPage), generalHeading)
-	if !found {
-		t.Fatalf("%s lacks the heading %q", subjectsPage, generalHeading)
+	text := read(t, subjectsPage)
+	start, end := strings.Index(text, generalHeading), strings.Index(text, nextHeading)
+	if start < 0 || end < start {
+		t.Fatalf("%s must have the heading %q, and then %q", subjectsPage, generalHeading, nextHeading)
 	}
-	return intro, parseMatrix(tables)
+	return text[:start], text[start:end], text[end:]
+}
+
+func readMatrix(t *testing.T) matrix {
+	t.Helper()
+	_, tables, _ := splitSubjectsPage(t)
+	return parseMatrix(tables)
+}
+
+// page returns the text of subjectsPage with m as its matrix.
+func (m matrix) page(t *testing.T) string {
+	t.Helper()
+	before, _, after := splitSubjectsPage(t)
+	return before + m.String() + after
 }
 
 func TestSubjectTableIsCompleteAndFormatted(t *testing.T) {
-	intro, results := readMatrix(t)
+	results := readMatrix(t)
 	if want := len(subjectKinds) * len(subjectCommands); len(results) != want {
 		t.Errorf("the matrix has %d results, want %d: make test-subjects REWRITE=1", len(results), want)
 	}
-	if read(t, subjectsPage) != intro+results.String() {
+	for c, result := range results {
+		if result != works && result != withoutReason(c.reason()) {
+			t.Errorf("%s on %s: the manual says %q, but the list of reasons has %q", c.command, c.subject, result, c.reason())
+		}
+	}
+	if read(t, subjectsPage) != results.page(t) {
 		t.Errorf("the matrix should be:\n%s", results)
 	}
 	for line := range strings.SplitSeq(results.String(), "\n") {
@@ -220,7 +261,7 @@ func TestSubjectTableIsCompleteAndFormatted(t *testing.T) {
 }
 
 func TestSubjectTableReportsAndRewritesAChangedResult(t *testing.T) {
-	_, documented := readMatrix(t)
+	documented := readMatrix(t)
 	results := maps.Clone(documented)
 	for c, result := range documented {
 		if err := results.update(c, result); err != nil {
@@ -231,12 +272,22 @@ func TestSubjectTableReportsAndRewritesAChangedResult(t *testing.T) {
 	if err := results.update(c, ""); err == nil || !maps.Equal(results, documented) {
 		t.Errorf("a failed script gives the error %v, and the result %q", err, results[c])
 	}
-	for _, result := range []string{refused + strings.Repeat("a long reason ", 20) + "(1)", refused + "another", works} {
+	for _, result := range []string{refused + "a reason", notApplicable + "a reason", works} {
 		if results.update(c, result) == nil {
 			t.Errorf("%q is not reported", result)
 		}
-		if got := parseMatrix(results.String()); got[c] != result || !maps.Equal(got, results) {
+		if got := parseMatrix(results.String()); got[c] != withoutReason(result) || !maps.Equal(got, results) {
 			t.Errorf("the rewritten matrix has other results:\n%s", results)
 		}
+	}
+}
+
+func TestSubjectTableReportsAChangedReason(t *testing.T) {
+	c := cell{"image", "worker"}
+	if err := c.checkReason(c.reason()); err != nil {
+		t.Errorf("an unchanged reason: %v", err)
+	}
+	if c.checkReason(refused+"another reason") == nil {
+		t.Error("another reason is not reported")
 	}
 }

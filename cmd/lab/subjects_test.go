@@ -103,7 +103,7 @@ func TestEveryCommandOnEverySubject(t *testing.T) {
 		t.Skip("it compiles programs")
 	}
 	real := os.Getenv("LAB_SUBJECTS") != ""
-	intro, results := readMatrix(t)
+	results := readMatrix(t)
 	for _, kind := range subjectKinds {
 		t.Run(kind.name, func(t *testing.T) {
 			if kind.real && !real {
@@ -116,8 +116,11 @@ func TestEveryCommandOnEverySubject(t *testing.T) {
 			}
 			for _, command := range kind.dueCommands(real) {
 				began := time.Now()
-				err := results.update(cell{kind.name, command.name}, trySubject(t, dir, command.script))
-				if err != nil && !*rewrite {
+				c, result := cell{kind.name, command.name}, trySubject(t, dir, command.script)
+				if err := c.checkReason(result); err != nil {
+					t.Error(err)
+				}
+				if err := results.update(c, result); err != nil && !*rewrite {
 					t.Error(err)
 				}
 				t.Logf("%s took %s", command.name, time.Since(began).Round(time.Second))
@@ -125,7 +128,7 @@ func TestEveryCommandOnEverySubject(t *testing.T) {
 		})
 	}
 	if *rewrite {
-		updatePage(t, subjectsPage, intro+results.String())
+		updatePage(t, subjectsPage, results.page(t))
 	}
 }
 
