@@ -28,7 +28,8 @@ const (
 )
 
 // TestTheKernelAgreesWithLinux runs the conformance program on this machine and in the simulator, both from lab build
-// and as an ordinary executable. TMPDIR selects the real file system.
+// and as an ordinary executable. TMPDIR selects the real file system. The reference is Linux 6.18, with TMPDIR on ext4,
+// tmpfs and overlayfs. Only root runs the cases on changes of user.
 func TestTheKernelAgreesWithLinux(t *testing.T) {
 	executable := ordinaryConformance(t)
 	for _, topic := range strings.Fields(`files directories locks mappings fifos aio terminals descriptors tcp udp unix net
