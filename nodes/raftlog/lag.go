@@ -17,6 +17,7 @@ import (
 //
 // A member's lag is the duration of its fsyncs. Candidates and leaders allow for their own lag, and for the lag that the
 // other members report in their messages. A follower allows only for its own, so fast followers replace a slow leader.
+// On busy disks, an election and its first commit take up to 12 fsyncs.
 
 const (
 	minLag = 20 * time.Millisecond // the configured timeouts allow for shorter fsyncs

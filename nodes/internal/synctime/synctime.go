@@ -7,7 +7,8 @@ import (
 	"faultlab/nodes"
 )
 
-// memory is how long a completed fsync counts if no other follows it. An idle disk may have recovered meanwhile.
+// memory is how long a completed fsync counts if no other follows it. An idle disk may have recovered meanwhile. On a
+// real node, a pause during an fsync looks like a slow fsync, and so counts for this long after the pause.
 const memory = 3 * time.Second
 
 // A Reporter is a [nodes.Disk] that times its fsyncs with a [Meter].
