@@ -27,7 +27,8 @@ func (w Workload) RequestIn(t nodes.Topology, body any) (function string, args j
 	return function, d.arguments(function, padded(plain, longest, d.varies.grows).([]any))
 }
 
-// padded returns an argument with some of its values replaced by their digits with leading zeros.
+// padded returns an argument with some of its values replaced by their digits with leading zeros. A server that
+// compresses its data stores little of that padding.
 func padded(arg any, longest int, grows bool) any {
 	switch arg := arg.(type) {
 	case []any:

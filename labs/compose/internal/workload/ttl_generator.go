@@ -101,6 +101,7 @@ func (t *tenants) done(c *labs.Client, op *history.Op) {
 		t.granting--
 		if out, ok := op.Out.(leased); ok {
 			// Consecutive keys cycle through the ways in which a lease can end, so that even a short run covers all of them.
+			// A lease is renewed for at most eight TTLs.
 			l := &tenancy{key: in.Key, id: out.ID, renewed: op.Call, until: t.now}
 			longest := []time.Duration{8, 0, 1, 4, 8}[in.Key%5] * t.seconds("ttl")
 			l.until += time.Duration(c.Rand.Int64N(int64(longest) + 1))
