@@ -31,11 +31,14 @@ func (a *adversary) crashAfterSite() {
 	a.crashAtOnce(a.row.kind, a.chance(25))
 }
 
+// resetAtSite resets the connections of the main target, before or after it sends.
 func (a *adversary) resetAtSite() {
 	a.reachSite()
 	a.stopAfter(a.hit(reset.Name, a.group[0]), time.Millisecond)
 }
 
+// failAtSite fills the disk of the main target, or fails its fsyncs, just before a write or an fsync. A Go program's
+// buffered write still succeeds.
 func (a *adversary) failAtSite() {
 	a.reachSite()
 	f := a.slot(oneOf(a.r, a.diskErrors)).fault

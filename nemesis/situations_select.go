@@ -19,7 +19,7 @@ type Situation struct {
 	Draw func(r *rand.Rand, number uint64) (s Schedule, skipped []string)
 }
 
-// Situations returns the situations of a family that the specs, g and the cluster allow. The manual's page on presets
+// Situations returns the situations of a family that the specs, g and the cluster allow. docs/develop/search.md
 // lists the families.
 func Situations(family string, g Ground, specs []string, over time.Duration, cluster any) (all []Situation) {
 	for _, row := range newAdversary(seed{}, g, specs, over, cluster).rows(family) {
