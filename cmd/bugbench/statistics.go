@@ -57,6 +57,8 @@ type comparison struct {
 // inverse of its hits in both reports, so an easy bug counts no more than a rare one. With equal budgets, the ratio is
 // the old report's mean share of a bug's hits, divided by the new report's. Unlike a geometric mean, it needs no
 // substitute for a count of zero.
+//
+// --hits 1 biases the ratio towards 1. False hits count as hits here, because a new measurement has not been analyzed.
 func compare(before, after *report) (c comparison) {
 	var oldShares, newShares, variance float64
 	for _, now := range after.Results {

@@ -37,7 +37,8 @@ type bug struct {
 	violates      []string // the ids of the guarantees, of which a failure must violate at least one
 	other         string   // a bug of the same program with another signature; optional
 
-	// The budgets are the numbers of runs within which the bug must fail.
+	// The budgets are the numbers of runs within which the bug must fail: several times the runs that it usually needs.
+	// Bad luck can still exceed a budget, so the seeds are fixed.
 	simulatedBudget, realTimeBudget int
 }
 

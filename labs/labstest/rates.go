@@ -72,6 +72,8 @@ func (x Trial) measureRate(t *testing.T, bug nodes.Bug, hits int) {
 }
 
 // checkRate tests the lower bound of a bug's stored hit rate on fresh seeds, in a rotation in which the turn is due.
+// A stored sample of 6 of 6 usually reveals a fall to 15%, and 20 of 20 a fall to 50%. The computed probability of a false
+// alarm is below 0.1% per test.
 func (x Trial) checkRate(t *testing.T, bug nodes.Bug, turn int) error {
 	if rotation.Full() || !rotation.Due(turn, rotation.Cycle) {
 		return nil
