@@ -52,6 +52,7 @@ SCRIPTED = ./labs/maelstrom $(addprefix ./nodes/,controlplane multicloud multima
 generate:
 	$(TEST) ./nodes/graph -run Communities -renew
 	go generate ./labs/examples ./labs/explain/internal/places
+	$(TEST) ./nodes/cluster/gosim -run ListOfSystemCalls -rewrite
 	$(TEST) $(SCRIPTED) -run Script -rewrite
 	$(TEST) ./labs -v -run SameAsBefore -renew
 	$(TEST) ./cmd/lab -run IfHeaders -rewrite
@@ -59,7 +60,6 @@ generate:
 
 docs: lab
 	$(TEST) ./labs/maelstrom -run Guide -rewrite
-	$(TEST) ./nodes/cluster/gosim -run ListOfSystemCalls -rewrite
 	$(TEST) ./cmd/bugbench -run PagesHave -rewrite
 	./lab tables README.md docs/*/*.md labs/*/*.md
 	$(TEST) ./cmd/lab -run Manual -rewrite

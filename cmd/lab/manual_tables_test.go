@@ -223,7 +223,6 @@ var explained = []string{
 	"area | contents",
 	"operation | from `lab build` | ordinary executable",
 	"support | meaning",
-	"calls | support | note", // TestManualsListOfSystemCallsIsCurrent generates it
 }
 
 var quotedWord = regexp.MustCompile("`([^`]+)`")

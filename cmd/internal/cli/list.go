@@ -108,6 +108,19 @@ var lists = []struct {
 		p.Entries(rows)
 		p.Paragraph("Every fault also takes for=, its duration, and hard=, " +
 			"its intensity as a percentage of the randomly chosen one. Example: pause:one:for=4s")
+		p.Line("")
+		p.Paragraph("Options, with their values and the faults that take them:")
+		rows = nil
+		for _, o := range faultOptions() {
+			rows = append(rows, terminal.Entry{Name: o.name + "=", About: o.takes + " (" + o.faults + ")"})
+		}
+		p.Entries(rows)
+	}},
+	{"plans", func(_ *app, p *terminal.Printer) {
+		p.Paragraph("A plan for --plan is a YAML or JSON file with format: 1 and a list faults, sorted by start time. " +
+			"The optional field actions restricts the admin actions of a design, as --actions does.")
+		listFields(p, "Fields of a fault:", nemesis.FaultMembers())
+		listFields(p, "Fields of a step:", nemesis.StepMembers())
 	}},
 	{"checkers", func(_ *app, p *terminal.Printer) {
 		p.Entries(checkers)
@@ -124,6 +137,43 @@ var lists = []struct {
 			"order of each process; causal-cerone and prefix-cerone do not.")
 	}},
 	{"bugs", (*app).listBugs},
+	{"system-calls", (*app).listSystemCalls},
+}
+
+// listFields prints an empty line, a heading and the fields of a YAML mapping.
+func listFields(p *terminal.Printer, heading string, fields []nemesis.Member) {
+	p.Line("")
+	p.Line(heading)
+	var rows []terminal.Entry
+	for _, f := range fields {
+		rows = append(rows, terminal.Entry{Name: "  " + f.Name, About: f.About})
+	}
+	p.Entries(rows)
+}
+
+// A faultOption is an option with its accepted values, and the comma-separated names of the faults that take it.
+type faultOption struct{ name, takes, faults string }
+
+// faultOptions returns the options of all faults. A name occurs once for each set of values that it accepts.
+func faultOptions() (all []faultOption) {
+	add := func(o nemesis.Option, fault string) {
+		for i, seen := range all {
+			if seen.name == o.Name && seen.takes == o.Takes {
+				all[i].faults += ", " + fault
+				return
+			}
+		}
+		all = append(all, faultOption{o.Name, o.Takes, fault})
+	}
+	for _, o := range nemesis.Common() {
+		add(o, "all")
+	}
+	for _, k := range nemesis.Kinds {
+		for _, o := range k.Options {
+			add(o, k.Name)
+		}
+	}
+	return all
 }
 
 // listLabs prints each lab with its guarantees and messages.

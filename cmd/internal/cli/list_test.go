@@ -8,10 +8,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
+	"faultlab/nemesis"
 )
 
 func TestListCanBeRestrictedToOneLab(t *testing.T) {
@@ -85,6 +87,80 @@ func TestLongDescriptionOfALabOpensWithASummary(t *testing.T) {
 		summary, _, hasDetails := strings.Cut(out.String(), "Known bugs:")
 		if !strings.Contains(summary, "lab list register --verbose") || hasDetails != piped {
 			t.Errorf("piped %v:\n%s", piped, &out)
+		}
+	}
+}
+
+// listedEntries runs lab list on a screen of 80 columns. It returns one line for each entry, with single spaces.
+func listedEntries(t *testing.T, list string) []string {
+	t.Helper()
+	var out bytes.Buffer
+	a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &out, err: &out, screen: terminal.Screen{Width: 80}}
+	if status := a.run(context.Background(), []string{"list", list}); status != Held {
+		t.Fatalf("status %d: %s", status, &out)
+	}
+	var entries []string
+	for line := range strings.SplitSeq(out.String(), "\n") {
+		if utf8.RuneCountInString(line) > 80 {
+			t.Errorf("a line is wider than 80 columns: %s", line)
+		}
+		text := strings.Join(strings.Fields(line), " ")
+		if strings.HasPrefix(line, "    ") {
+			entries[len(entries)-1] += " " + text
+		} else {
+			entries = append(entries, text)
+		}
+	}
+	return entries
+}
+
+func TestListOfFaultsHasEveryFormAndOption(t *testing.T) {
+	entries := listedEntries(t, "faults")
+	// expect fails unless an entry starts with head, and has all the words after it.
+	expect := func(head string, words ...string) {
+		t.Helper()
+		for _, entry := range entries {
+			rest, found := strings.CutPrefix(entry, head)
+			listed := regexp.MustCompile(`[\w=-]+`).FindAllString(rest, -1)
+			if found && !slices.ContainsFunc(words, func(w string) bool { return !slices.Contains(listed, w) }) {
+				return
+			}
+		}
+		t.Errorf("no entry has %q with %q", head, words)
+	}
+	for _, o := range nemesis.Common() {
+		expect(o.Name+"= "+o.Takes, "all")
+	}
+	for _, k := range nemesis.Kinds {
+		expect(k.Name+" "+k.About, k.Forms...)
+		for _, o := range k.Options {
+			expect(k.Name+" "+k.About, o.Name+"=")
+			expect(o.Name+"= "+o.Takes, k.Name)
+		}
+	}
+}
+
+func TestListOfPlansHasEveryField(t *testing.T) {
+	entries := listedEntries(t, "plans")
+	for _, f := range slices.Concat(nemesis.FaultMembers(), nemesis.StepMembers()) {
+		if f.About == "" || !slices.Contains(entries, f.Name+" "+f.About) {
+			t.Errorf("no entry describes the field %s", f.Name)
+		}
+	}
+}
+
+// TestListOfSystemCallsIsCurrent in package gosim compares systemCalls with the simulator's table.
+func TestListOfSystemCallsHasEveryCall(t *testing.T) {
+	entries := listedEntries(t, "system-calls")
+	want := []string{"fsync full", "sigaltstack partial: No SS_AUTODISARM.", "mlock ignored", "bpf refused", "mount unsupported"}
+	for line := range strings.Lines(systemCalls) {
+		if strings.Contains(line, "\t") {
+			want = append(want, strings.Join(strings.Fields(line), " "))
+		}
+	}
+	for _, entry := range want {
+		if !slices.Contains(entries, entry) {
+			t.Errorf("there is no entry %q", entry)
 		}
 	}
 }

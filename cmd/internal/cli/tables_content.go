@@ -168,22 +168,8 @@ func faultTable(*app, string) (mdtable.Table, error) {
 
 func optionTable(*app, string) (mdtable.Table, error) {
 	t := mdtable.Table{Head: []string{"option", "value", "faults"}}
-	add := func(o nemesis.Option, of string) {
-		for i, row := range t.Rows {
-			if row[0] == o.Name && row[1] == o.Takes {
-				t.Rows[i][2] += ", " + of
-				return
-			}
-		}
-		t.Add(o.Name, o.Takes, of)
-	}
-	for _, o := range nemesis.Common() {
-		add(o, "all")
-	}
-	for _, k := range nemesis.Kinds {
-		for _, o := range k.Options {
-			add(o, k.Name)
-		}
+	for _, o := range faultOptions() {
+		t.Add(o.name, o.takes, o.faults)
 	}
 	return t, nil
 }

@@ -42,12 +42,16 @@ func TestTablesAreRegeneratedAndKeepHandWrittenColumns(t *testing.T) {
 }
 
 // No page of the manual has these tables, so its tests do not cover them.
-func TestTablesOfFlagsCommandsCheckersAndModels(t *testing.T) {
+func TestTablesThatTheManualDoesNotUse(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for table, rows := range map[string][]string{
 		"flags grade": {"\n| **Submissions** |", "\n| --to folder | ", " | grades |\n"},
 		"commands":    {"\n| **Investigate a run** |", "\n| lab replay | Repeat a saved run |\n"},
 		"checkers":    {"\n| unique | no id is issued twice |\n"},
+		"faults":      {"\n| pause | processes are suspended ", " | jump, drift, strobe | offset, drift, every |\n"},
+		"options":     {"\n| every | a duration of 10ms or more | partition, clock |\n"},
+		"plan":        {"\n| for | how long the fault lasts |\n"},
+		"step":        {"\n| after | the delay between the step and the injection |\n"},
 		"models":      {"\n| register | a register is linearizable | `read v, write v` |\n"},
 	} {
 		if err := os.WriteFile("page.md", []byte("<!-- table "+table+" -->\n<!-- /table -->\n"), 0o666); err != nil {

@@ -28,7 +28,7 @@ func (l Level) String() string { return [...]string{"full", "partial", "ignored"
 type Row struct {
 	Names string // separated by spaces
 	Level Level
-	Note  string // in Markdown
+	Note  string // how a partial call differs from Linux
 
 	handler handler // nil if the machine answers the calls, as it does for a program from lab build
 	direct  bool    // the calls never reach a handler
@@ -59,7 +59,7 @@ type Topic struct {
 	Rows []Row
 }
 
-// Table returns the table of system calls. It selects their handlers, and generates docs/reference/system-calls.md.
+// Table returns the table of system calls. It selects their handlers, and is the source of lab list system-calls.
 func Table() []Topic {
 	return []Topic{
 		{"Processes and threads", processRows()},
@@ -106,9 +106,9 @@ func processRows() []Row {
 		full("getsid", (*thread).getsid),
 		full("setsid", (*thread).setsid),
 		partial("prctl", (*thread).prctl,
-			"Names, capabilities, subreapers, `PR_GET_AUXV` and the parent-death signal work. A few other options are only stored."),
+			"Names, capabilities, subreapers, PR_GET_AUXV and the parent-death signal work. A few other options are only stored."),
 		partial("arch_prctl", (*thread).archPrctl, "Only the bases of FS and GS."),
-		partial("personality", (*thread).personality, "Only `PER_LINUX`."),
+		partial("personality", (*thread).personality, "Only PER_LINUX."),
 		refused("clone3 execveat pidfd_open pidfd_send_signal pidfd_getfd rseq kcmp perf_event_open bpf", absent),
 		refused("seccomp landlock_create_ruleset keyctl add_key request_key", absent),
 	}
@@ -120,7 +120,7 @@ func attributeRows() []Row {
 		partial("setuid setreuid setresuid setgid setregid setresgid setgroups capset", nil,
 			"The change applies to all threads. Root has the default capabilities of Docker."),
 		partial("setfsuid setfsgid", nil, "Only the effective ID can be set."),
-		partial("getrlimit setrlimit prlimit64", nil, "Only `RLIMIT_NOFILE` is enforced."),
+		partial("getrlimit setrlimit prlimit64", nil, "Only RLIMIT_NOFILE is enforced."),
 		partial("getrusage times sysinfo", nil, "The figures follow fixed rules."),
 		full("sched_yield sched_getaffinity sched_setaffinity getcpu sched_getscheduler sched_getparam sched_setparam", nil),
 		full("sched_get_priority_min sched_get_priority_max sched_rr_get_interval", nil),
@@ -139,7 +139,7 @@ func signalRows() []Row {
 		full("rt_sigtimedwait", (*thread).sigtimedwait),
 		full("pause", nil),
 		partial("rt_sigreturn", (*thread).sigreturn, "A handler cannot read or change the saved vector registers."),
-		partial("sigaltstack", (*thread).sigaltstack, "No `SS_AUTODISARM`."),
+		partial("sigaltstack", (*thread).sigaltstack, "No SS_AUTODISARM."),
 		full("kill", (*thread).kill),
 		full("tkill", (*thread).tkill),
 		full("tgkill", (*thread).tgkill),
@@ -153,7 +153,7 @@ func timeRows() []Row {
 	return []Row{
 		full("clock_gettime clock_getres gettimeofday time nanosleep timerfd_create timerfd_gettime", nil),
 		partial("clock_nanosleep", nil, "No sleeping on a CPU-time clock."),
-		partial("timerfd_settime", nil, "No `TFD_TIMER_CANCEL_ON_SET`."),
+		partial("timerfd_settime", nil, "No TFD_TIMER_CANCEL_ON_SET."),
 		partial("adjtimex", nil, "It only reads the state of the clock, which is always synchronized."),
 		full("alarm", (*thread).alarm),
 		full("getitimer", (*thread).getitimer),
@@ -168,12 +168,12 @@ func timeRows() []Row {
 
 func memoryRows() []Row {
 	return []Row{
-		partial("mmap", (*thread).mmap, "No huge pages. An access beyond the end of a file may not raise `SIGBUS`."),
+		partial("mmap", (*thread).mmap, "No huge pages. An access beyond the end of a file may not raise SIGBUS."),
 		full("munmap", (*thread).munmap),
 		full("mprotect", (*thread).mprotect),
 		full("brk", (*thread).brk),
-		partial("mremap", (*thread).mremap, "No `MREMAP_DONTUNMAP`."),
-		partial("madvise", (*thread).madvise, "Hints have no effect. No `MADV_REMOVE`."),
+		partial("mremap", (*thread).mremap, "No MREMAP_DONTUNMAP."),
+		partial("madvise", (*thread).madvise, "Hints have no effect. No MADV_REMOVE."),
 		partial("mincore", (*thread).mincore, "All pages are resident."),
 		full("msync", (*thread).msync),
 		ignored("mlock mlock2 munlock mlockall munlockall", nil),
@@ -189,7 +189,7 @@ func synchronizationRows() []Row {
 		partial("get_robust_list", (*thread).getRobustList, "Only for threads of the same process."),
 		refused("futex_waitv futex_wait futex_wake futex_requeue", absent),
 		full("shmget", (*thread).shmget),
-		partial("shmat", (*thread).shmat, "No `SHM_EXEC`."),
+		partial("shmat", (*thread).shmat, "No SHM_EXEC."),
 		full("shmdt", (*thread).shmdt),
 		partial("shmctl", (*thread).shmctl, "No commands that list objects or limits."),
 		partial("semget", (*thread).semget, "A service has at most 32,000 semaphores."),
@@ -201,9 +201,9 @@ func synchronizationRows() []Row {
 func descriptorRows() []Row {
 	return []Row{
 		full("read write readv writev close dup dup2 dup3 pipe eventfd eventfd2", nil),
-		partial("pipe2", nil, "No `O_DIRECT`."),
-		partial("close_range", nil, "No `CLOSE_RANGE_UNSHARE` in a process with several threads."),
-		partial("fcntl", nil, "No leases, and no `F_SETSIG`."),
+		partial("pipe2", nil, "No O_DIRECT."),
+		partial("close_range", nil, "No CLOSE_RANGE_UNSHARE in a process with several threads."),
+		partial("fcntl", nil, "No leases, and no F_SETSIG."),
 		partial("ioctl", nil, "Pipes, sockets, network interfaces and pseudoterminals have their common requests."),
 		full("poll select epoll_create epoll_create1 epoll_ctl epoll_wait", nil),
 		full("ppoll", (*thread).ppoll),
@@ -240,10 +240,10 @@ func socketRows() []Row {
 	return []Row{
 		partial("socket", nil, "TCP, UDP, Unix sockets and netlink queries for interfaces, addresses and routes."),
 		full("socketpair listen accept accept4 shutdown getsockname getpeername", nil),
-		partial("bind", nil, "No address of another machine, even with `IP_FREEBIND`."),
-		partial("connect", nil, "No disconnecting of a TCP socket with `AF_UNSPEC`."),
+		partial("bind", nil, "No address of another machine, even with IP_FREEBIND."),
+		partial("connect", nil, "No disconnecting of a TCP socket with AF_UNSPEC."),
 		partial("sendto recvfrom sendmsg recvmsg sendmmsg recvmmsg", nil,
-			"No urgent data, TCP Fast Open or `SCM_CREDENTIALS`. A blocking `recvmmsg` needs `MSG_WAITFORONE`."),
+			"No urgent data, TCP Fast Open or SCM_CREDENTIALS. A blocking recvmmsg needs MSG_WAITFORONE."),
 		partial("getsockopt setsockopt", nil, "Only common options. Options that only tune performance have no effect."),
 	}
 }
