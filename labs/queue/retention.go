@@ -180,6 +180,42 @@ func (f *facts) leaders(group string, since time.Duration) int {
 	return len(times) - sort.Search(len(times), func(i int) bool { return times[i] > since })
 }
 
+// drops holds the first offsets with which the serving region described one shard.
+type drops struct {
+	descriptions int
+	rises        map[uint64][]ack // by generation: each description with a higher first offset than the earlier ones
+}
+
+// with adds a description. Descriptions must be added in the order of their times.
+func (d drops) with(generation uint64, first ack) drops {
+	if d.rises == nil {
+		d.rises = map[uint64][]ack{}
+	}
+	d.descriptions++
+	if list := d.rises[generation]; len(list) == 0 || list[len(list)-1].seq < first.seq {
+		d.rises[generation] = append(list, first)
+	}
+	return d
+}
+
+// find reports whether a description before the given time showed the offset as dropped, in the same generation and in
+// another one. It returns the time of the first such description in the same generation. A mirror follows only the region
+// that serves in its own generation.
+func (d drops) find(offset, generation uint64, before time.Duration) (at time.Duration, same, other bool) {
+	for of, list := range d.rises {
+		shown := reached(list, offset+1)
+		switch {
+		case shown >= before:
+		case of == generation:
+			at = shown
+			same = true
+		default:
+			other = true
+		}
+	}
+	return at, same, other
+}
+
 // dropped judges Q29 by the ages that the replicated clock gives. That clock stands still while the group has no leader, and
 // nothing is mirrored across cut links. So these ages show in any run which records should have been dropped.
 func (j *judge) dropped(h *history.History) (result history.Result) {
@@ -188,12 +224,7 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 	f := j.facts(h)
 	acks, read := f.acks(), f.dealt()
 	var late history.Result
-	type first struct {
-		at         time.Duration
-		seq        uint64
-		generation uint64 // a mirror follows only the region that serves in its own generation
-	}
-	kept := map[q.Shard][]first{} // by shard: its first offset, as the serving region described it
+	kept := map[q.Shard]drops{}
 	looked, settled := 0, j.lossOf(h).settled
 	for _, i := range f.returns() {
 		op := &h.Ops[i]
@@ -208,25 +239,18 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 		}
 		for _, s := range out.Shards {
 			if out.Region != out.Served {
-				excused := false
-				for _, k := range kept[s.Shard] {
-					looked++
-					if k.at+j.mirroredBy() >= op.Call || k.seq <= s.First {
-						continue
-					}
-					excused = k.generation != out.Generation
-					if !excused {
-						late = late.Or(refute(h, []int{i},
-							"shows that region %s's mirror of shard %s still holds offset %d, %s after the shard had dropped it",
-							out.Region, s.Shard, s.First, op.Call-k.at).
-							As(anomaly.KeptTooLong).Late(k.at, op.Return, op.Call-max(k.at, settled+j.healthy)-j.mirroredBy()))
-						break
-					}
+				looked += kept[s.Shard].descriptions
+				at, same, other := kept[s.Shard].find(s.First, out.Generation, op.Call-j.mirroredBy())
+				if same {
+					late = late.Or(refute(h, []int{i},
+						"shows that region %s's mirror of shard %s still holds offset %d, %s after the shard had dropped it",
+						out.Region, s.Shard, s.First, op.Call-at).
+						As(anomaly.KeptTooLong).Late(at, op.Return, op.Call-max(at, settled+j.healthy)-j.mirroredBy()))
 				}
-				tally.Case(sameGeneration, excused)
+				tally.Case(sameGeneration, other && !same)
 				continue
 			}
-			kept[s.Shard] = append(kept[s.Shard], first{op.Return, s.First, out.Generation})
+			kept[s.Shard] = kept[s.Shard].with(out.Generation, ack{op.Return, s.First})
 			if !recovered {
 				continue
 			}
@@ -242,8 +266,8 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 					s.Shard, s.First, age).As(anomaly.KeptTooLong).Late(op.Call-j.droppedAfter(), op.Return, j.MirrorLag))
 			}
 			list := acks[s.Shard]
-			at := slices.IndexFunc(list, func(a ack) bool { return a.seq >= s.First })
-			if at < 0 || s.First > s.End || tally.Case(recentRecord, list[at].at < settled+j.healthy) {
+			at := sort.Search(len(list), func(i int) bool { return list[i].seq >= s.First })
+			if at == len(list) || s.First > s.End || tally.Case(recentRecord, list[at].at < settled+j.healthy) {
 				continue
 			}
 			real := op.Call - list[at].at
