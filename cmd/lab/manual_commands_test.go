@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -128,7 +129,10 @@ func TestManualsCommandsBehaveAsDocumented(t *testing.T) {
 		text := read(t, page)
 		all := blocks(text)
 		if !slices.ContainsFunc(all, func(b block) bool {
-			return b.kind == "console" || !*rewrite && (b.kind == "sh" || b.kind == "sh docker") // -rewrite only updates outputs
+			if *rewrite { // which only updates outputs
+				return b.kind == "console" || b.kind == "console docker" && docker
+			}
+			return slices.Contains([]string{"console", "console docker", "sh", "sh docker"}, b.kind)
 		}) {
 			continue
 		}
@@ -143,11 +147,11 @@ func TestManualsCommandsBehaveAsDocumented(t *testing.T) {
 			shown := map[int]string{}
 			for _, b := range all {
 				switch {
-				case b.kind == "sh docker" && !docker:
+				case strings.HasSuffix(b.kind, " docker") && !docker:
 					t.Logf("not run without LAB_DOCKER:\n%s", b.text)
 				case b.kind == "sh", b.kind == "sh docker":
 					runBlock(t, dir, home, b.text)
-				case b.kind == "console":
+				case b.kind == "console", b.kind == "console docker":
 					line, excerpt, _ := strings.Cut(b.text, "\n")
 					command, is := strings.CutPrefix(line, "$ ")
 					if !is {
@@ -155,13 +159,16 @@ func TestManualsCommandsBehaveAsDocumented(t *testing.T) {
 						continue
 					}
 					out := sameSecond.ReplaceAllString(runBlock(t, dir, home, command), "$1")
-					switch {
-					case *rewrite && strings.Count(excerpt, more) <= 1: // an author chose the lines between two gaps
-						if now := newExcerpt(excerpt, out); timestamp.ReplaceAllString(now, "") != timestamp.ReplaceAllString(excerpt, "") {
+					if *rewrite {
+						now := newExcerpt(excerpt, out)
+						if timestamp.ReplaceAllString(now, "") != timestamp.ReplaceAllString(excerpt, "") {
 							shown[b.at] = line + "\n" + now
 						}
-					case !matchesExcerpt(excerpt, out):
-						t.Errorf("%s does not print what the page shows (make docs updates blocks with at most one gap):\n%s", command, out)
+						excerpt = now
+					}
+					if !matchesExcerpt(excerpt, out) {
+						t.Errorf("%s does not print what the page shows (make docs updates the numbers, and the text "+
+							"of blocks with at most one gap):\n%s", command, out)
 					}
 				}
 			}
@@ -207,25 +214,32 @@ func updatePage(t *testing.T, page, text string) {
 // more stands for lines that a page does not show.
 const more = "...\n"
 
-// matchesExcerpt reports whether out contains the parts of the excerpt in order. It ignores numbers and line breaks, which
-// change with every change of a design.
+var figure = regexp.MustCompile(`\d[\d.]*`)
+
+// withoutNumbers returns a text without its numbers and line breaks, which change with every change of a design.
+func withoutNumbers(text string) string {
+	return strings.Join(strings.Fields(figure.ReplaceAllString(text, "0")), " ")
+}
+
+// matchesExcerpt reports whether out contains the parts of the excerpt in order, apart from numbers and line breaks.
 func matchesExcerpt(excerpt, out string) bool {
-	plain := func(text string) string {
-		return strings.Join(strings.Fields(regexp.MustCompile(`\d[\d.]*`).ReplaceAllString(text, "0")), " ")
-	}
-	out = plain(out)
+	out = withoutNumbers(out)
 	for i, part := range strings.Split(excerpt, more) {
-		at := strings.Index(out, plain(part))
+		at := strings.Index(out, withoutNumbers(part))
 		if at < 0 || i == 0 && at > 0 {
 			return false
 		}
-		out = out[at+len(plain(part)):]
+		out = out[at+len(withoutNumbers(part)):]
 	}
 	return strings.HasSuffix(excerpt, more) || out == ""
 }
 
-// newExcerpt returns as many of the first and last lines of out as the old excerpt has. The excerpt has at most one gap.
+// newExcerpt returns as many of the first and last lines of out as the old excerpt has. If the excerpt has several gaps, an
+// author has chosen its lines, and only their numbers change.
 func newExcerpt(excerpt, out string) string {
+	if strings.Count(excerpt, more) > 1 {
+		return withCurrentNumbers(excerpt, out)
+	}
 	head, foot, cut := strings.Cut(excerpt, more)
 	if !cut {
 		return out
@@ -233,6 +247,39 @@ func newExcerpt(excerpt, out string) string {
 	lines := strings.SplitAfter(out, "\n")
 	n, m := strings.Count(head, "\n"), strings.Count(foot, "\n")+1 // the last element of lines is empty
 	return strings.Join(lines[:n], "") + more + strings.Join(lines[len(lines)-m:], "")
+}
+
+// withCurrentNumbers replaces each part of an excerpt with the next lines of out that differ only in numbers. It keeps a
+// part that out has exactly, or does not have.
+func withCurrentNumbers(excerpt, out string) string {
+	parts := strings.Split(excerpt, more)
+	for i, part := range parts {
+		if !strings.Contains("\n"+out, "\n"+part) {
+			parts[i] = cmp.Or(similarLines(part, out), part)
+		}
+		if _, rest, found := strings.Cut(out, parts[i]); found {
+			out = rest
+		}
+	}
+	return strings.Join(parts, more)
+}
+
+// similarLines returns the first consecutive lines of out that differ from part only in numbers and line breaks, or "".
+func similarLines(part, out string) string {
+	lines, want := strings.SplitAfter(out, "\n"), withoutNumbers(part)
+	for first := range lines {
+		text := ""
+		for _, line := range lines[first:] {
+			text += line
+			if withoutNumbers(text) == want {
+				return text
+			}
+			if withoutNumbers(text) == "" || !strings.HasPrefix(want, withoutNumbers(text)) {
+				break
+			}
+		}
+	}
+	return ""
 }
 
 func TestOutputComparisonIgnoresNumbersAndWrapping(t *testing.T) {
@@ -245,8 +292,14 @@ func TestOutputComparisonIgnoresNumbersAndWrapping(t *testing.T) {
 			t.Errorf("%q: %v", excerpt, !want)
 		}
 	}
-	if got := newExcerpt("x\n...\ny\n", out); got != "a 12 b\n...\nf\n" {
-		t.Errorf("%q", got)
+	for excerpt, want := range map[string]string{
+		"x\n...\ny\n":                    "a 12 b\n...\nf\n",
+		"a 9 b\n...\nc d 1\ne\n...\nf\n": "a 12 b\n...\nc\nd 3.5 e\n...\nf\n",
+		"...\nx 1\n...\nd 1 e\n...\n":    "...\nx 1\n...\nd 3.5 e\n...\n",
+	} {
+		if got := newExcerpt(excerpt, out); got != want {
+			t.Errorf("newExcerpt(%q) = %q, want %q", excerpt, got, want)
+		}
 	}
 }
 
