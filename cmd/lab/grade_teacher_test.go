@@ -90,7 +90,7 @@ func TestAnotherVersionNeedsAnOverride(t *testing.T) {
 }
 
 func TestThePinOfReleasedCoursesCausesAWarning(t *testing.T) {
-	for _, pin := range []string{"1.1", "1.2", "1.3"} {
+	for _, pin := range []string{"1.1", "1.2", "1.3", "1.4"} {
 		x := newTeacher(t, map[string]string{
 			"a.yaml": echoAssignment + fairTasks + "lab-version: " + pin + "\n",
 			"b.yaml": echoAssignment + fairTasks + "lab-version: " + pin + ".0\n",

@@ -19,7 +19,7 @@ import (
 )
 
 // advisoryPins cause only a warning. Those versions wrote them into every course, and the courses must keep working.
-var advisoryPins = []string{"1.1", "1.2", "1.3"}
+var advisoryPins = []string{"1.1", "1.2", "1.3", "1.4"}
 
 // refusesVersion reports whether grading an assignment with this version of lab needs --any-version.
 func refusesVersion(a *grade.Assignment) bool {
