@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -76,16 +77,19 @@ func TestWorkersStartOnlyBuiltInNodes(t *testing.T) {
 	}
 }
 
-// The Kubernetes manifests in the manual must use commands and flags that exist.
+// The Kubernetes manifests must use commands and flags that exist.
 func TestManifestsCallCommandsThatExist(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/guides/campaigns.md")
+	paths, err := filepath.Glob("../../../docker/kubernetes/*.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	calls := 0
-	for _, block := range strings.Split(string(text), "```yaml kubernetes\n")[1:] {
-		block, _, _ = strings.Cut(block, "```")
-		d := yaml.NewDecoder(strings.NewReader(block))
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := yaml.NewDecoder(bytes.NewReader(text))
 		for {
 			var object struct {
 				Kind string
@@ -102,7 +106,7 @@ func TestManifestsCallCommandsThatExist(t *testing.T) {
 				break
 			}
 			if err != nil || object.Kind == "" {
-				t.Fatalf("%v in\n%s", err, block)
+				t.Fatalf("%s: kind %q, error %v", path, object.Kind, err)
 			}
 			for _, c := range object.Spec.Template.Spec.Containers {
 				a := &app{labs: nil, name: "lab", out: &bytes.Buffer{}, err: &bytes.Buffer{}}
