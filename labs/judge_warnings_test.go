@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
 	"faultlab/labs/internal/judging"
 )
 
@@ -43,7 +44,7 @@ func TestSetQuotesTheCommonestErrorOfAWarningOverAllRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got := total.WarningErrors["errors"].MostOften(); got != `, most often "stock is -1"` {
+	if got := errorcount.MostOften(total.WarningErrors["errors"]); got != `, most often "stock is -1"` {
 		t.Errorf("the set says %q", got)
 	}
 }

@@ -66,7 +66,7 @@ func (t Table) Block() string {
 }
 
 // MostOften returns a clause such as `, most often "not the leader"`, or "" for an empty table.
-func (t Table) MostOften() string {
+func MostOften(t Table) string {
 	if len(t) == 0 {
 		return ""
 	}

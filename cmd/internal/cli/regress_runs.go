@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
+	"faultlab/internal/errorcount"
 	"faultlab/labs"
 )
 
@@ -69,7 +70,7 @@ func noteWarnings(t *regression.Result, sum *labs.Sum) {
 	})
 	for _, clause := range clauses[:min(len(clauses), most)] {
 		runs := phrase.Count(sum.Warnings[clause], "run")
-		t.AddNote(fmt.Sprintf("warning: in %s, %s%s", runs, clause, sum.WarningErrors[clause].MostOften()))
+		t.AddNote(fmt.Sprintf("warning: in %s, %s%s", runs, clause, errorcount.MostOften(sum.WarningErrors[clause])))
 	}
 	if len(clauses) > most {
 		t.AddNote(phrase.Count(len(clauses)-most, "further warning"))

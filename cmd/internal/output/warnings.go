@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"faultlab/cmd/internal/escape"
+	"faultlab/internal/errorcount"
 	"faultlab/internal/policy"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/docker"
@@ -114,7 +115,7 @@ func (w setWarnings) lines(limit int) []string {
 		if w.cases[clause] > 0 {
 			line += fmt.Sprintf(" (%d in total)", w.cases[clause])
 		}
-		counted = append(counted, line+w.errors[clause].MostOften())
+		counted = append(counted, line+errorcount.MostOften(w.errors[clause]))
 	}
 	for _, clause := range w.common {
 		common = append(common, "warning: "+clause)

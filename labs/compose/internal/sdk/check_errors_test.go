@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 )
@@ -57,7 +58,7 @@ func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
 		if len(shared) != min(c.explained, 1) || len(shared) == 1 && shared[0].Cases != 3*c.explained {
 			t.Errorf("%q on %d nodes: three such checks have the warnings %+v", c.calls, c.nodes, shared)
 		}
-		if len(shared) == 1 && !strings.HasSuffix(shared[0].Detail, shared[0].Errors.MostOften()) {
+		if len(shared) == 1 && !strings.HasSuffix(shared[0].Detail, errorcount.MostOften(*shared[0].Errors)) {
 			t.Errorf("%q: a run says %s, but a set quotes %v", c.calls, shared[0], *shared[0].Errors)
 		}
 	}
