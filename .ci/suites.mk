@@ -162,7 +162,7 @@ CONTAINERS = ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/da
 
 # due-tests is a regular expression for the tests in the packages $2 whose names match $1, or for a tenth of them in a rotation.
 due-tests = ^($(call alternatives,$(call due,$(shell git grep -hoE '^func $1[A-Za-z0-9_]*' -- $(patsubst %,':(glob)%/*_test.go',$(2:/...=/**)) | cut -c 6-))))$$
-DOCKER_PAGES = $(shell git grep -l '^```sh docker' -- '*.md')
+DOCKER_PAGES = $(shell git grep -lE '^```(sh|console) docker' -- '*.md')
 
 test-docker:
 	@test -n '$(DOCKER_PAGES)' || { echo 'git lists no tests: this target needs a clone'; exit 1; }

@@ -147,7 +147,7 @@ func TestTenRotationsNameEveryTestAndPageOnContainers(t *testing.T) {
 		}
 	}
 	smokeTests := output(t, root, "git", "grep", "-hoE", `^func TestSmoke\w+`, "--", "*_test.go")
-	pages := output(t, root, "git", "grep", "-l", "^```sh docker", "--", "*.md")
+	pages := output(t, root, "git", "grep", "-lE", "^```(sh|console) docker", "--", "*.md")
 	for name := range strings.FieldsSeq(strings.ReplaceAll(smokeTests, "func ", "") + pages) {
 		if !regexp.MustCompile(`(?m)^LAB_DOCKER=1 .*[(|/]` + regexp.QuoteMeta(name) + `[|)]`).MatchString(commands) {
 			t.Errorf("no rotation of make test-docker runs %s", name)
