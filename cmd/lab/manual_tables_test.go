@@ -142,28 +142,21 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 var explained = []string{
 	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
 	"variable | effect",
-	"design | guarantee | object | model",
-	"line | content",
 	"operator | requests",
 	"mistake | the designs | details",
 	"task | mistakes that it exposes | stages",
 	"property | values | fixed by",
 	"client | consent",
 	"`requests-` | default, range | meaning",
-	"workload | boundary values | with the consent `boundaries` also",
 	"flag of `go test` | in `lab go test`",
 	"client | its files",
 	"cause | limit",
-	"subject | rule",
 	"design | refused",
 	"design | requests",
-	"fault | moment",
-	"`image` | source",
 	"failure | signature | example",
 	"subject | the fingerprint covers",
 	"situation | result",
 	"situation | result | reason",
-	"a check that | uses",
 	"part | job | read first",
 	"you have | command | guide",
 	"tool | prefer it for | lab adds",
@@ -171,20 +164,13 @@ var explained = []string{
 	"format | what is read",
 	"need | meaning",
 	"nodes | the trace has | replayed",
-	"read | default | `initial` | `unobserved`",
 	"the history has | result",
 	"tier | what it describes | when it counts by default",
-	"the call that failed | what is doubted",
-	"check | the violation is doubted if",
-	"operation | result",
-	"the history has | `list-append`, `rw-register` and `long-fork`",
 	"what the program did | `ext4` | `strict`",
 	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",
 
 	// TestEveryCommandOnEverySubject generates these.
 	"subject | `grade`, `test` | `up` | `at=fsync` | `steps`",
-	"answers | the node",
-	"runtime | a group has a leader that commits if",
 	"subject | `worker` | `replay --stop-at` | `replay --on docker` | `serve`",
 
 	// The pages about courses and Maelstrom.
@@ -193,23 +179,16 @@ var explained = []string{
 
 	// The pages about compose files.
 	"a function | the outcome",
-	"if your client | then",
 	"prefix | when the command runs",
 	"guarantee | fails if | unknown if",
-	"guarantee | workload | unknown if",
 	"`args` of hello | value",
-	"mount | what the service gets",
 	"target | hits",
 	"option | waits for | works with",
 	"field | value",
-	"keys",
-	"limit",
 	"name | meaning",
-	"limit | beyond it",
 	"lab expects | it accepts",
 	"id | guarantee",
 	"id | guarantee | not judged",
-	"consistency | C1 and C2 use | choose it if",
 	"to | use",
 	"text | `became` in JSON | meaning",
 	"verdict | meaning | exit status",
@@ -218,11 +197,9 @@ var explained = []string{
 	"`x-lab-go` | the program",
 	"system | bug | versions | reproduced by | hits/runs | other failures | CPU-seconds per hit",
 	"bug | seeds | rare | frequent | priority",
-	"fault | effect",
 	"flag or package | in `lab build`",
 	"area | contents",
 	"operation | from `lab build` | ordinary executable",
-	"support | meaning",
 }
 
 var quotedWord = regexp.MustCompile("`([^`]+)`")
@@ -324,6 +301,7 @@ func TestManualsTablesMatchProgram(t *testing.T) {
 	if out, err := check.CombinedOutput(); err != nil {
 		t.Errorf("%v: make docs regenerates them\n%s", err, out)
 	}
+	unused := slices.Clone(explained)
 	for _, page := range pages(t) {
 		if page == measured {
 			continue
@@ -344,17 +322,22 @@ func TestManualsTablesMatchProgram(t *testing.T) {
 						t.Errorf("%s:%d: name the README of this lab", page, i+1)
 					}
 				}
-				if written || slices.Contains(explained, strings.Join(rows[0], " | ")) {
+				header := strings.Join(rows[0], " | ")
+				unused = slices.DeleteFunc(unused, func(listed string) bool { return listed == header })
+				if written || slices.Contains(explained, header) {
 					continue
 				}
-				hold, ok := byHand[strings.Join(rows[0], " | ")]
+				hold, ok := byHand[header]
 				if !ok {
-					t.Errorf("%s: the table %q is in neither byHand nor explained", page, strings.Join(rows[0], " | "))
+					t.Errorf("%s: the table %q is in neither byHand nor explained", page, header)
 					continue
 				}
 				hold(t, rows[2:])
 			}
 		}
+	}
+	for _, header := range unused {
+		t.Errorf("no page has the table %q; remove it from explained", header)
 	}
 }
 
