@@ -201,11 +201,11 @@ func (d drops) with(generation uint64, first ack) drops {
 // find reports whether a description before the given time showed the offset as dropped, in the same generation and in
 // another one. It returns the time of the first such description in the same generation. A mirror follows only the region
 // that serves in its own generation.
-func (d drops) find(offset, generation uint64, before time.Duration) (at time.Duration, same, other bool) {
+func (d drops) find(offset, generation uint64, until time.Duration) (at time.Duration, same, other bool) {
 	for of, list := range d.rises {
 		shown := reached(list, offset+1)
 		switch {
-		case shown >= before:
+		case shown >= until:
 		case of == generation:
 			at = shown
 			same = true
