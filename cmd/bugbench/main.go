@@ -118,7 +118,7 @@ func parse(args []string, out io.Writer) (o options, err error) {
 	f.StringVar(&o.root, "root", ".", "the `folder` of the repository that has the programs")
 	f.StringVar(&o.run, "run", "", "select the bugs whose PROGRAM/BUG matches this `regexp`")
 	f.StringVar(&o.nemesis, "nemesis", "all", "the `faults` of lab run")
-	f.StringVar(&o.json, "json", "", "also write the results to this `file`, after each bug")
+	f.StringVar(&o.json, "json", "", "also write the results to this `file` after each bug, with the seed and reason of every failure")
 	f.Uint64Var(&o.seed, "seed", 0, "the first `seed` of the first bug (default: random)")
 	f.IntVar(&o.hits, "hits", 0, "end the search for a bug after `N` hits (default: use the whole budget)")
 	f.DurationVar(&o.budget, "budget", time.Minute, "end the search for a bug after this CPU `time`")
