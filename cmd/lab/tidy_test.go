@@ -81,6 +81,7 @@ var arrows = []struct {
 	{"nodes/internal/limits", []string{"nodes"}},
 	{"nodes/internal/founding", []string{"nodes"}},
 	{"nodes/internal/synctime", []string{"nodes"}},
+	{"nodes/internal/monotonic", []string{"nodes"}},
 	{"nodes/internal/knobtest", []string{"nodes", "nodes/cluster/sim"}},
 	{"nodes/internal/intake", []string{"nodes/wire"}},
 	{"nodes/internal/describe", []string{"nodes", "nodes/wire"}},

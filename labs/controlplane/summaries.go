@@ -37,7 +37,7 @@ func summariesShowAge(h *history.History) history.Result {
 				continue
 			}
 			looks++
-			// The controller's clock may be slow, and it counts in ticks.
+			// The controller's clock may be slow, and it may count in ticks.
 			least := soften.Running(h, from, op.Call)*8/10 - inFlight - 100*time.Millisecond
 			if age := time.Duration(out.Regions[at].AgeMs) * time.Millisecond; age < least {
 				return history.Refuted([]int{i}, "at %s, client %s got a summary of region %s marked as only %s old, but the region "+

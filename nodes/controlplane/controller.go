@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/monotonic"
 	"faultlab/nodes/internal/serial"
 	"faultlab/nodes/replicated"
 )
@@ -95,10 +96,10 @@ func (c *controller) Receive(env nodes.Env, m nodes.Message) {
 	case Summary:
 		if c.streams.Fresh(stream{m.From, "summary"}, b.Serial) {
 			b.Serial = 0
-			c.fleet[b.Region] = told{b, c.ticks}
+			c.fleet[b.Region] = told{b, c.ticks, monotonic.Now(env)}
 		}
 	case Fleet:
-		env.Send(m.From, c.seen())
+		env.Send(m.From, c.seen(env))
 	}
 }
 

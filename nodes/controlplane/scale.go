@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/monotonic"
 )
 
 const (
@@ -24,10 +25,11 @@ type scaler struct {
 	lent      map[string]seen
 }
 
-// A told holds a region's summary and the tick at which it arrived.
+// A told holds a region's summary and the moment of its arrival.
 type told struct {
 	Summary
-	at int
+	at      int           // in ticks
+	arrived time.Duration // on the monotonic clock, which also advances during a pause
 }
 
 func newScaler() scaler {
@@ -129,7 +131,7 @@ func (c *controller) summarize(env nodes.Env, s *state) {
 		}
 	}
 	b.Load = min(100*load/max(able, 1), 100)
-	c.fleet[c.region] = told{b, c.ticks}
+	c.fleet[c.region] = told{b, c.ticks, monotonic.Now(env)}
 	b.Serial = c.serials.Next(env.Rand())
 	for _, region := range c.layout.Regions {
 		for _, id := range c.layout.Controllers[region] {
@@ -141,10 +143,10 @@ func (c *controller) summarize(env nodes.Env, s *state) {
 }
 
 // seen returns the latest summary that this controller has of each region, with its age.
-func (c *controller) seen() (all Seen) {
+func (c *controller) seen(env nodes.Env) (all Seen) {
 	for _, region := range c.layout.Regions {
 		if t, known := c.fleet[region]; known {
-			t.AgeMs = (c.ticks - t.at) * int(controllerTick/time.Millisecond)
+			t.AgeMs = int((monotonic.Now(env) - t.arrived).Milliseconds())
 			all.Regions = append(all.Regions, t.Summary)
 		}
 	}

@@ -1,9 +1,8 @@
 package settlement
 
 import (
-	"time"
-
 	"faultlab/nodes"
+	"faultlab/nodes/internal/monotonic"
 	"faultlab/nodes/pack"
 )
 
@@ -24,16 +23,8 @@ func (o *offsets) pack(p *pack.Pack) {
 // uptime returns the shard's uptime at its last command. No jump of a clock advances the uptime.
 func (m *machine) uptime() int64 { return m.now - m.offsets.Downtime }
 
-// A monotonicClock is an Env with a clock that never jumps.
-type monotonicClock interface{ Elapsed() time.Duration }
-
-// elapsed reads the node's monotonic clock, in nanoseconds. Every runtime has one, but the Env of a test may not.
-func elapsed(env nodes.Env) int64 {
-	if clock, ok := env.(monotonicClock); ok {
-		return int64(clock.Elapsed())
-	}
-	return env.Now().UnixNano()
-}
+// elapsed reads the node's monotonic clock, in nanoseconds.
+func elapsed(env nodes.Env) int64 { return int64(monotonic.Now(env)) }
 
 // startClock continues the ledger time of the previous leader. Only the two leaders' wall clocks show how much time has
 // passed since the last command, so that time counts as downtime.
