@@ -23,7 +23,7 @@ func TestSmallerDesignsPassFreshSeeds(t *testing.T) {
 		}
 		t.Run(lab.Name, func(t *testing.T) {
 			o := labs.Options{Seed: rotation.FirstSeed(count), On: "sim", Nemesis: []string{"all"}, Start: simulated}
-			o.Set.Cover, o.Brief = true, true
+			o.Set.Cover, o.Brief, o.Long = true, true, lab.Job == nil // as in lab run
 			discard := func(*labs.Run) (string, error) { return "", nil }
 			set, err := labs.DoSet(t.Context(), lab, o, count, discard, func(labs.Line) {})
 			if err != nil {
