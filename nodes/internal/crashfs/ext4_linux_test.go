@@ -327,6 +327,11 @@ var exactCases = []struct{ name, script, want string }{
 		"fdatasync does not commit a rename", "create b; write b 0 1; fsync b; rename b a; write a 0 1; fdatasync a",
 		"a: E*1 | a: O*1 b: E*1",
 	},
+	{
+		"fdatasync does not commit a truncation to the same size", "rename a b; truncate b 1 0; fdatasync b",
+		"a: O*1 | b: O*1",
+	},
+	{"fdatasync commits a truncation to another size", "rename a b; truncate b 2 0; fdatasync b", "b: O*1 0*1"},
 	{"fsync commits a rename", "create b; write b 0 1; fsync b; rename b a; write a 0 1; fsync a", "a: E*1"},
 	{"fdatasync commits a new file", "create b; fdatasync b", "a: O*1 b:"},
 	{

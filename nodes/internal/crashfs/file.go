@@ -41,6 +41,7 @@ type epoch struct {
 	FreedFrom          int64
 
 	syncing  bool   // an fsync has begun, so the next change starts a new epoch
+	keptSize bool   // a truncation to the file's own size closes the epoch, and fdatasync does not wait for its record
 	closedBy uint64 // the number of the epoch's change in the journal
 }
 
@@ -237,7 +238,7 @@ func (d *Disk) flush(ino Inode, at time.Duration) error {
 // closeEpoch adds the record of an epoch to the journal.
 func (d *Disk) closeEpoch(ino Inode, e *epoch, at time.Duration) error {
 	e.Closed, e.closedBy = true, d.state.Changes
-	layout := e.Resized || e.WriteBack > 0 || len(e.Fresh)+len(e.Ends) > 0
+	layout := e.Resized && !e.keptSize || e.WriteBack > 0 || len(e.Fresh)+len(e.Ends) > 0
 	return d.addAt(change{Inode: ino, Layout: layout, Bytes: int64(len(e.Pages)) * PageSize}, at)
 }
 

@@ -43,7 +43,7 @@ func (d *Disk) Truncate(ino Inode, size int64) error {
 	if err != nil {
 		return err
 	}
-	e.Truncated, next.Ends = true, nil
+	e.Truncated, e.keptSize, next.Ends = true, size == old, nil
 	return errors.Join(contents.Truncate(size), d.journalResize(ino, e, next))
 }
 
