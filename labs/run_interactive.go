@@ -92,7 +92,12 @@ func (h *Helm) lasted(i int, w nemesis.Window) {
 	if h.e.pauses != nil { // a person may heal a fault without running the clock
 		least = time.Nanosecond
 	}
-	f.For = max(least, min(f.For, w.Healing-h.began-f.At))
+	f.For = max(least, min(f.For, w.Healing-max(w.Origin, h.began+f.At)))
+	if f.Step != nil && w.Origin == 0 && !h.e.run.Schedule.Cued() { // a replay must not inject it when its step comes
+		step := *f.Step
+		step.Within = time.Nanosecond
+		f.Step = &step
+	}
 	if f.Kind == nemesis.Custom { // all of its steps have run, even if it was healed before their time
 		for _, a := range h.ground.Services.Faults[f.Form] {
 			f.For = max(f.For, a.After+time.Millisecond)

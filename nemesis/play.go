@@ -17,6 +17,10 @@ type Window struct {
 
 	Struck, Healing time.Duration // when injection ended and healing started; Start and End if both take no time
 
+	// Origin is the time from which Fault.For counts. It is later than Fault.At if the fault has waited for a step, an
+	// event or a stop. It is 0 if that wait has not ended.
+	Origin time.Duration
+
 	Taken Taken // the step that triggered it; has no Name if no step did
 }
 
@@ -158,6 +162,7 @@ func (p *Player) strike(ctx context.Context, a *activeFault, start time.Duration
 		return
 	}
 	f := a.fault
+	a.window.Origin = start + f.At
 	if _, nobody := p.t.aim(f); nobody != "" && p.t.Now() < start+f.At+min(f.Wait, f.For) {
 		p.t.After(waitStep, func() { p.strike(ctx, a, start) })
 		return

@@ -201,6 +201,26 @@ func TestActionInThinnedOutageKeepsThePastAndReplays(t *testing.T) {
 	}
 }
 
+func TestHealedFaultThatWaitsForAStepReplays(t *testing.T) {
+	lab := multimaster.Lab()
+	for name, after := range map[string]time.Duration{"injected": time.Second, "waiting": 3 * time.Second} {
+		t.Run(name, func(t *testing.T) {
+			saved := savedRun(t, lab, labs.Options{Seed: 1, Time: 8 * time.Second, Plan: nemesis.Schedule{{
+				Kind: "pause", For: 4 * time.Second, Nodes: []nodes.ID{"a1"}, Step: &nemesis.Step{Name: nemesis.AnyStep, After: after},
+			}}})
+			at := saved.History.Windows[0].Start - after + 2*time.Second
+			s := startPlayground(t, lab, saved.Again(), Start{Saved: saved, At: at})
+			now := s.press("heal all", "step 3").Time
+			s.press(fmt.Sprint("go ", now.Seconds()-0.1), "end") // going back replays the schedule
+			for _, w := range s.judged().History.Windows {
+				if w.Took && w.End > at+time.Millisecond {
+					t.Errorf("the pause was healed at %s, but lasted from %s to %s", at, w.Start, w.End)
+				}
+			}
+		})
+	}
+}
+
 func TestFoldedJSONKeepsItsStrings(t *testing.T) {
 	text := `"` + strings.Repeat(`a,\",`, 10) + `"`
 	if got := foldJSON("[" + text + "," + text + ",1]"); got != "["+text+",\n "+text+",1]\n" {
