@@ -96,7 +96,7 @@ func (c *controller) Receive(env nodes.Env, m nodes.Message) {
 	case Summary:
 		if c.streams.Fresh(stream{m.From, "summary"}, b.Serial) {
 			b.Serial = 0
-			c.fleet[b.Region] = told{b, c.ticks, monotonic.Now(env)}
+			c.fleet[b.Region] = told{b, monotonic.Now(env)}
 		}
 	case Fleet:
 		env.Send(m.From, c.seen(env))

@@ -12,8 +12,8 @@ import (
 const (
 	lentFor     = 40 // ticks after which a Lend expires unless it is renewed
 	summaryEach = second
-	enough      = 10         // readings that a restarted controller needs before it scales a service down
-	freshFor    = 3 * second // ticks after which a summary is too old to choose an overflow region
+	enough      = 10              // readings that a restarted controller needs before it scales a service down
+	freshFor    = 3 * time.Second // the age at which a summary is too old to choose an overflow region
 )
 
 // A scaler is the part of a controller that tracks the load of services and the status of the regions.
@@ -28,9 +28,10 @@ type scaler struct {
 // A told holds a region's summary and the moment of its arrival.
 type told struct {
 	Summary
-	at      int           // in ticks
 	arrived time.Duration // on the monotonic clock, which also advances during a pause
 }
+
+func (t told) age(env nodes.Env) time.Duration { return monotonic.Now(env) - t.arrived }
 
 func newScaler() scaler {
 	return scaler{series: map[string][]int{}, fleet: map[string]told{}, short: map[string]int{}, lent: map[string]seen{}}
@@ -131,7 +132,7 @@ func (c *controller) summarize(env nodes.Env, s *state) {
 		}
 	}
 	b.Load = min(100*load/max(able, 1), 100)
-	c.fleet[c.region] = told{b, c.ticks, monotonic.Now(env)}
+	c.fleet[c.region] = told{b, monotonic.Now(env)}
 	b.Serial = c.serials.Next(env.Rand())
 	for _, region := range c.layout.Regions {
 		for _, id := range c.layout.Controllers[region] {
@@ -146,7 +147,7 @@ func (c *controller) summarize(env nodes.Env, s *state) {
 func (c *controller) seen(env nodes.Env) (all Seen) {
 	for _, region := range c.layout.Regions {
 		if t, known := c.fleet[region]; known {
-			t.AgeMs = int((monotonic.Now(env) - t.arrived).Milliseconds())
+			t.AgeMs = int(t.age(env).Milliseconds())
 			all.Regions = append(all.Regions, t.Summary)
 		}
 	}
@@ -176,11 +177,11 @@ func (c *controller) help(env nodes.Env, x *Service) {
 		return
 	}
 	region, least := x.Elsewhere, 0
-	if t := c.fleet[region]; region == "" || c.ticks-t.at > freshFor {
+	if t := c.fleet[region]; region == "" || t.age(env) > freshFor {
 		region = ""
 		for _, other := range c.layout.Regions {
 			t, known := c.fleet[other]
-			if cost := t.Load + int(c.layout.away(c.region, other)/time.Millisecond)/4; other != c.region && known && c.ticks-t.at <= freshFor && t.Fits >= x.Want.Size && (region == "" || cost < least) {
+			if cost := t.Load + int(c.layout.away(c.region, other)/time.Millisecond)/4; other != c.region && known && t.age(env) <= freshFor && t.Fits >= x.Want.Size && (region == "" || cost < least) {
 				region, least = other, cost
 			}
 		}
