@@ -27,7 +27,8 @@ type Helm struct {
 	began   time.Duration
 	limit   time.Duration // maximum length of the fault phase
 	over    bool
-	thinned int // how often the clients' rate has been halved
+	healing bool // a call of Heal is in progress
+	thinned int  // how often the clients' rate has been halved
 }
 
 // steered schedules a call of Options.Steer once per [Beat] from now on. Like the faults of a plan, the calls are
@@ -93,9 +94,12 @@ func (h *Helm) lasted(i int, w nemesis.Window) {
 		least = time.Nanosecond
 	}
 	f.For = max(least, min(f.For, w.Healing-max(w.Origin, h.began+f.At)))
-	if f.Step != nil && w.Origin == 0 && !h.e.run.Schedule.Cued() { // a replay must not inject it when its step comes
+	if f.Step != nil && w.Origin == 0 && h.healing { // a replay must not inject it when its step comes
 		step := *f.Step
 		step.Within = time.Nanosecond
+		if w.Taken.Name == "" { // the wait can end at the same time
+			step.Within = max(step.Within, w.Healing-h.began-f.At)
+		}
 		f.Step = &step
 	}
 	if f.Kind == nemesis.Custom { // all of its steps have run, even if it was healed before their time
@@ -226,6 +230,8 @@ func (h *Helm) Draw(spec string) (nemesis.Fault, error) {
 // Heal ends the fault at index i of Faults, if it is active.
 func (h *Helm) Heal(i int) error {
 	h.takeControl()
+	h.healing = true
+	defer func() { h.healing = false }()
 	return h.e.injector.player.Heal(h.ctx, i)
 }
 

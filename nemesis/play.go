@@ -18,7 +18,7 @@ type Window struct {
 	Struck, Healing time.Duration // when injection ended and healing started; Start and End if both take no time
 
 	// Origin is the time from which Fault.For counts. It is later than Fault.At if the fault has waited for a step, an
-	// event or a stop. It is 0 if that wait has not ended.
+	// event or a stop. It is 0 if that wait has not ended, and in a schedule with cues.
 	Origin time.Duration
 
 	Taken Taken // the step that triggered it; has no Name if no step did

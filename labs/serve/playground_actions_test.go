@@ -203,12 +203,19 @@ func TestActionInThinnedOutageKeepsThePastAndReplays(t *testing.T) {
 
 func TestHealedFaultThatWaitsForAStepReplays(t *testing.T) {
 	lab := multimaster.Lab()
-	for name, after := range map[string]time.Duration{"injected": time.Second, "waiting": 3 * time.Second} {
+	for name, c := range map[string]struct {
+		step   nemesis.Step
+		healed time.Duration // since the injection
+	}{
+		"after the injection": {nemesis.Step{Name: nemesis.AnyStep, After: time.Second}, time.Second},
+		"after the step":      {nemesis.Step{Name: nemesis.AnyStep, After: 2 * time.Second}, -time.Second},
+		"before the step":     {nemesis.Step{Name: nemesis.AnyStep, Nth: 12}, -time.Microsecond},
+	} {
 		t.Run(name, func(t *testing.T) {
-			saved := savedRun(t, lab, labs.Options{Seed: 1, Time: 8 * time.Second, Plan: nemesis.Schedule{{
-				Kind: "pause", For: 4 * time.Second, Nodes: []nodes.ID{"a1"}, Step: &nemesis.Step{Name: nemesis.AnyStep, After: after},
-			}}})
-			at := saved.History.Windows[0].Start - after + 2*time.Second
+			saved := savedRun(t, lab, labs.Options{Seed: 1, Time: 8 * time.Second, Plan: nemesis.Schedule{
+				{Kind: "pause", For: 4 * time.Second, Nodes: []nodes.ID{"a1"}, Step: &c.step},
+			}})
+			at := saved.History.Windows[0].Start + c.healed
 			s := startPlayground(t, lab, saved.Again(), Start{Saved: saved, At: at})
 			now := s.press("heal all", "step 3").Time
 			s.press(fmt.Sprint("go ", now.Seconds()-0.1), "end") // going back replays the schedule
