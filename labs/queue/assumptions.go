@@ -23,6 +23,11 @@ var (
 		Name: "served-at-home",
 		Text: "The client's region serves its own keyspace, which has not just failed over.",
 	}
+	inOrder = history.Assumption{
+		Name: "in-order",
+		Text: "A request to another region that gets no reply has met no reordering. That fault can delay its messages " +
+			"beyond the client's timeout.",
+	}
 	knowsPromotions = history.Assumption{
 		Name: "knows-promotions",
 		Text: "The region has had the chance to learn of its keyspace's last failover.",

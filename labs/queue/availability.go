@@ -27,7 +27,8 @@ func (j *judge) availability() []labs.Guarantee {
 		}
 	}
 	oneDown := standard.OneNodeDown(j.topology,
-		requests("requests to keyspaces not changing region", 200, daily, j.rule(noPromotion, (*facts).changesHands)))
+		requests("requests to keyspaces not changing region", 200, daily,
+			j.rule(noPromotion, (*facts).changesHands), j.rule(inOrder, (*facts).delayedBetweenRegions)))
 	outside := standard.RegionCut(j.topology, "A2", "available-outside-cut",
 		"99% of the other regions' requests to their own keyspaces are served, with no gap over 2 s.",
 		requests("local requests outside the isolated region", 50, local, j.servedElsewhere()), standard.Outside)
@@ -156,6 +157,17 @@ func (f *facts) atHome(op *history.Op) bool {
 // changesHands reports whether an operation's keyspace is frozen for a promotion, or has just been promoted.
 func (f *facts) changesHands(op *history.Op) bool {
 	return f.changed(subjectOf(op.In), op.Call-time.Second, op.Return+f.PromotionTimeout)
+}
+
+// delayedBetweenRegions reports whether a request to another region timed out while messages were reordered. Reordering
+// delays a message by up to ten times its latency.
+func (f *facts) delayedBetweenRegions(op *history.Op) bool {
+	home := keyspaceOf(op.In)
+	if op.Out != nil || home == "" || !judging.Reordered(f.h, op.Call, op.Return) {
+		return false
+	}
+	region, _ := f.served(home, op.Call)
+	return region != op.Region
 }
 
 // subjectOf is like keyspaceOf, but also covers the requests that any region serves from its mirrors.

@@ -173,6 +173,9 @@ func TestTimingGuaranteesHavePassingAndFailingHistories(t *testing.T) {
 		{"A1", "a keyspace is not served for a while, with a node down for long", history.Fail, func(d *day) { d.unserved("A") }},
 		{"A1", "it changes hands just then", history.Pass, func(d *day) { d.unserved("A"); d.promoted() }},
 		{"A1", "another one does", history.Fail, func(d *day) { d.unserved("B"); d.promoted() }},
+		{"A1", "reordering delays sends to other regions", history.Pass, func(d *day) { d.reordered(); d.silence(14*s, 19*s, far) }},
+		{"A1", "they time out without reordering", history.Fail, func(d *day) { d.killed(10*s, 20*s, "a1"); d.silence(14*s, 19*s, far) }},
+		{"A1", "local sends time out during reordering", history.Fail, func(d *day) { d.reordered(); d.silence(14*s, 19*s, near) }},
 		{"A1", "two nodes were down", history.NotJudged, func(d *day) { d.killed(10*s, 20*s, "a1", "a2"); d.silence(10*s, 22*s, in("A", near)) }},
 		{"A2", "others are served at home while region A is cut off", history.Pass, func(d *day) { d.cut() }},
 		{"A2", "those of B are not", history.Fail, func(d *day) { d.cut(); d.silence(14*s, 15*s, in("B", near)) }},
@@ -238,4 +241,10 @@ func (d *day) restore(region, home string) {
 			op.Out, op.Outcome, op.Return = q.SendOK{Shard: second, Seq: uint64(i)}, history.OK, op.Call+3*time.Millisecond
 		}
 	}
+}
+
+// reordered takes one node down, and reorders messages meanwhile.
+func (d *day) reordered() {
+	d.killed(10*time.Second, 20*time.Second, "a1")
+	d.Windows = append(d.Windows, history.Window{Kind: "reorder", Start: 10 * time.Second, End: 20 * time.Second, Took: true})
 }
