@@ -65,8 +65,10 @@ func asPorcupine[S comparable](m *Model[S], pay func() bool) porcupine.Model {
 		model.StepContext = nil // Porcupine would prefer it to Step, which the callers wrap
 		return model
 	}
+	seed := maphash.MakeSeed() // the seed does not affect results: equal hashes are compared in full
 	return porcupine.Model{
 		Init: func() any { return m.Init },
+		Hash: func(state any) uint64 { return maphash.Comparable(seed, state.(S)) },
 		Step: func(state, in, out any) (bool, any) {
 			if !pay() {
 				return false, state
@@ -156,7 +158,7 @@ const statesMost = 1000
 
 func guardModel[S comparable](m *Model[S], pay func() bool) *guardedModel {
 	t := &guardedModel{Model: asPorcupine(m, pay)}
-	step, seed := t.Step, maphash.MakeSeed() // the seed does not affect results: equal hashes are compared in full
+	step := t.Step
 	t.Step = func(state, in, out any) (ok bool, next any) {
 		if set, many := state.([]any); many && len(set) > statesMost {
 			t.vast.Store(true)
@@ -171,9 +173,6 @@ func guardModel[S comparable](m *Model[S], pay func() bool) *guardedModel {
 			}
 		}()
 		return step(state, in, out)
-	}
-	if m.Branch == nil {
-		t.Hash = func(state any) uint64 { return maphash.Comparable(seed, state.(S)) }
 	}
 	return t
 }
