@@ -35,7 +35,7 @@ func TestSweepDesignsPassUnderOtherLoads(t *testing.T) {
 					t.Error(run.Reason)
 				}
 				if t.Failed() {
-					t.Logf("repeat with: lab run %s --seed %d --rate %d --clients %d",
+					t.Logf("repeat with: lab run %s --seed %d --rate %d --clients %d --long=false",
 						lab.Name, o.Seed, run.Options.Rate, run.Options.Clients)
 				}
 			})

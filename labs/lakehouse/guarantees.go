@@ -73,6 +73,10 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 		}
 		return d.Check(h)
 	})
+	prompt := budget(check("T12", "prompt", fmt.Sprintf("Starting %s after a fault ends, 99%% of queries take at most %s, "+
+		"and 99%% of commits take at most %s. The median commit takes at most %s.",
+		judging.Limit(settling(t)), judging.Limit(queryMost), judging.Limit(commitMost), judging.Limit(commitMedian)), latency))
+	prompt.Assumptions = append(prompt.Assumptions, withinCapacity)
 	reports := budget(check("T17", "outage-is-reported", fmt.Sprintf("A query engine that cannot reach the catalog "+
 		"still replies to 99%% of requests, if only with an error. It replies within %s to a query, "+
 		"and within %s to a commit.", judging.Limit(queryWait), judging.Limit(commitWait)), reportsOutage))
@@ -85,10 +89,7 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 		check("T9", "told-is-done", "Every acknowledged commit or admin operation has taken effect. If a commit was sent to only one engine, "+
 			"and that engine reported it as not applied, it is never applied later.", acknowledged),
 		same,
-		budget(check("T12", "prompt", fmt.Sprintf("Starting %s after a fault ends, 99%% of queries take at most %s, "+
-			"and 99%% of commits take at most %s. "+
-			"The median commit takes at most %s.", judging.Limit(settling(t)), judging.Limit(queryMost), judging.Limit(commitMost),
-			judging.Limit(commitMedian)), latency)),
+		prompt,
 	}, standard.Raft(t, groups, standard.RaftIDs{Elections: "T11", Votes: "T13", Operations: "T14", KeepUp: "T15"}), []labs.Guarantee{
 		check("T16", "expires-on-time", fmt.Sprintf("A snapshot expires %s to %s after a newer one is committed. "+
 			"An unfinished commit is not aborted before it is %s old. An unexpired snapshot keeps all its objects, "+

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
@@ -20,12 +21,34 @@ const (
 	commitMost   = 2500 * time.Millisecond
 )
 
+// sustainedRate is the highest number of requests per second at which the budgets of commits apply. Of all requests, 18%
+// are commits, and a table whose writers are in all regions may sustain only about four commits per second.
+const sustainedRate = 20
+
+var withinCapacity = history.Assumption{
+	Name: "within-capacity",
+	Text: "For the limits on commits, the clients send at most 20 requests per second. More can exceed a table's throughput.",
+}
+
+// overloaded reports whether the clients exceed [sustainedRate]. It measures the recovery phase, where no fault slows them.
+func overloaded(h *history.History) bool {
+	requests, last := 0, h.Healed
+	for i := range h.Ops {
+		if op := &h.Ops[i]; op.Phase == history.Recovery {
+			requests, last = requests+1, max(last, op.Call)
+		}
+	}
+	return float64(requests) > sustainedRate*max(last-h.Healed, 10*time.Second).Seconds()
+}
+
 // settling returns the time that the system has to recover from a fault before the latency budgets apply again.
 func settling(t nodes.Topology) time.Duration { return judging.Elections(t, 5*time.Second) }
 
 // latency checks T12: while no fault is active, the p99 of queries, and the median and p99 of commits, must be within
 // their budgets.
-func latency(f *facts) history.Result {
+func latency(f *facts) (r history.Result) {
+	var exempted exempt.Tally
+	defer exempted.AddTo(&r)
 	faultFree := judging.FaultFree{Of: judging.Any, Grace: settling(f.t)}
 	var queries, commits []*history.Op
 	for i := range f.h.Ops {
@@ -40,6 +63,10 @@ func latency(f *facts) history.Result {
 			commits = append(commits, op)
 		}
 	}
+	if overloaded(f.h) {
+		exempted.Cases(withinCapacity, len(commits))
+		commits = nil
+	}
 	for _, budget := range []struct {
 		name     string
 		ops      []*history.Op
@@ -52,7 +79,7 @@ func latency(f *facts) history.Result {
 				len(late), len(budget.ops), budget.name, judging.Seconds(budget.limit), describe(late[0]), judging.Seconds(late[0].Return-late[0].Call))
 		}
 	}
-	r := history.Passed("%s and %s met their latency bounds",
+	r = history.Passed("%s and %s met their latency bounds",
 		judging.Count(len(queries), "query"), judging.Count(len(commits), "commit"))
 	return judging.Enough(r, len(queries), 50, "queries were made while no fault was active")
 }
