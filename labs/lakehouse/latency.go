@@ -1,6 +1,7 @@
 package lakehouse
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -27,7 +28,8 @@ const sustainedRate = 20
 
 var withinCapacity = history.Assumption{
 	Name: "within-capacity",
-	Text: "For the limits on commits, the clients send at most 20 requests per second. More can exceed a table's throughput.",
+	Text: fmt.Sprintf("For the limits on commits, the clients send at most %d requests per second. "+
+		"More can exceed a table's throughput.", sustainedRate),
 }
 
 // overloaded reports whether the clients exceed [sustainedRate]. It measures the recovery phase, where no fault slows them.
