@@ -159,15 +159,21 @@ func (f *facts) changesHands(op *history.Op) bool {
 	return f.changed(subjectOf(op.In), op.Call-time.Second, op.Return+f.PromotionTimeout)
 }
 
-// delayedBetweenRegions reports whether a request to another region timed out while messages were reordered. Reordering
-// delays a message by up to ten times its latency.
+// delayedBetweenRegions reports whether a request to another region timed out while messages between the two regions were
+// reordered. Reordering delays a message by up to ten times its latency.
 func (f *facts) delayedBetweenRegions(op *history.Op) bool {
 	home := keyspaceOf(op.In)
-	if op.Out != nil || home == "" || !judging.Reordered(f.h, op.Call, op.Return) {
+	if op.Out != nil || home == "" {
 		return false
 	}
 	region, _ := f.served(home, op.Call)
-	return region != op.Region
+	onPath := func(l history.Link) bool {
+		from, to := labs.RegionOf(l.From), labs.RegionOf(l.To)
+		return isFar(l) && (from == op.Region && to == region || from == region && to == op.Region)
+	}
+	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
+		return w.Kind == "reorder" && w.Took && w.Start <= op.Return && op.Call <= w.End && slices.ContainsFunc(w.Hurts, onPath)
+	})
 }
 
 // subjectOf is like keyspaceOf, but also covers the requests that any region serves from its mirrors.

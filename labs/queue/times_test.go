@@ -93,6 +93,9 @@ func (d *day) slow(from, to, by time.Duration) {
 
 func near(op *history.Op) bool { in, ok := op.In.(q.Send); return ok && in.Home == op.Region }
 func far(op *history.Op) bool  { in, ok := op.In.(q.Send); return ok && in.Home != op.Region }
+func fromBToC(op *history.Op) bool {
+	return far(op) && op.Region == "B" && op.In.(q.Send).Home == "C"
+}
 func reads(op *history.Op) bool {
 	_, ok := op.In.(q.Read)
 	return ok
@@ -173,9 +176,16 @@ func TestTimingGuaranteesHavePassingAndFailingHistories(t *testing.T) {
 		{"A1", "a keyspace is not served for a while, with a node down for long", history.Fail, func(d *day) { d.unserved("A") }},
 		{"A1", "it changes hands just then", history.Pass, func(d *day) { d.unserved("A"); d.promoted() }},
 		{"A1", "another one does", history.Fail, func(d *day) { d.unserved("B"); d.promoted() }},
-		{"A1", "reordering delays sends to other regions", history.Pass, func(d *day) { d.reordered(); d.silence(14*s, 19*s, far) }},
-		{"A1", "they time out without reordering", history.Fail, func(d *day) { d.killed(10*s, 20*s, "a1"); d.silence(14*s, 19*s, far) }},
-		{"A1", "local sends time out during reordering", history.Fail, func(d *day) { d.reordered(); d.silence(14*s, 19*s, near) }},
+		{"A1", "reordering delays sends to other regions", history.Pass, func(d *day) { d.reordered("b1", "c1"); d.silence(14*s, 19*s, fromBToC) }},
+		{"A1", "it delays their replies", history.Pass, func(d *day) { d.reordered("c1", "b1"); d.silence(14*s, 19*s, fromBToC) }},
+		{"A1", "it affects another pair of regions", history.Fail, func(d *day) { d.reordered("b1", "a2"); d.silence(14*s, 19*s, fromBToC) }},
+		{"A1", "it delays sends to the region that took a keyspace over", history.Pass, func(d *day) {
+			d.promoted()
+			d.reordered("a2", "b1")
+			d.silence(16*s, 19*s, in("A", near))
+		}},
+		{"A1", "they time out without reordering", history.Fail, func(d *day) { d.killed(10*s, 20*s, "a1"); d.silence(14*s, 19*s, fromBToC) }},
+		{"A1", "local sends time out during reordering", history.Fail, func(d *day) { d.reordered("a2", "b1"); d.silence(16*s, 19*s, in("A", near)) }},
 		{"A1", "two nodes were down", history.NotJudged, func(d *day) { d.killed(10*s, 20*s, "a1", "a2"); d.silence(10*s, 22*s, in("A", near)) }},
 		{"A2", "others are served at home while region A is cut off", history.Pass, func(d *day) { d.cut() }},
 		{"A2", "those of B are not", history.Fail, func(d *day) { d.cut(); d.silence(14*s, 15*s, in("B", near)) }},
@@ -243,8 +253,10 @@ func (d *day) restore(region, home string) {
 	}
 }
 
-// reordered takes one node down, and reorders messages meanwhile.
-func (d *day) reordered() {
+// reordered takes one node down, and reorders the messages of one link meanwhile.
+func (d *day) reordered(from, to string) {
 	d.killed(10*time.Second, 20*time.Second, "a1")
-	d.Windows = append(d.Windows, history.Window{Kind: "reorder", Start: 10 * time.Second, End: 20 * time.Second, Took: true})
+	d.Windows = append(d.Windows, history.Window{
+		Kind: "reorder", Start: 10 * time.Second, End: 20 * time.Second, Hurts: []history.Link{{From: from, To: to}}, Took: true,
+	})
 }
