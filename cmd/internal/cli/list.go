@@ -85,7 +85,7 @@ var lists = []struct {
 	}},
 	{"faults", func(a *app, p *terminal.Printer) {
 		var rows []terminal.Entry
-		for _, k := range nemesis.Kinds {
+		for _, k := range faultKinds() {
 			about := k.About
 			if len(k.Forms) > 0 {
 				about += "; forms (" + k.Name + ":FORM): " + strings.Join(k.Forms, ", ")
@@ -101,11 +101,7 @@ var lists = []struct {
 		}
 		p.Entries(rows)
 		p.Line("")
-		rows = nil
-		for _, o := range a.operations() {
-			rows = append(rows, terminal.Entry{Name: o.Kind + ":" + o.Name, About: o.About})
-		}
-		p.Entries(rows)
+		a.listOperations(p)
 		p.Paragraph("Every fault also takes for=, its duration, and hard=, " +
 			"its intensity as a percentage of the randomly chosen one. Example: pause:one:for=4s")
 		p.Line("")
@@ -168,12 +164,19 @@ func faultOptions() (all []faultOption) {
 	for _, o := range nemesis.Common() {
 		add(o, "all")
 	}
-	for _, k := range nemesis.Kinds {
+	for _, k := range faultKinds() {
 		for _, o := range k.Options {
 			add(o, k.Name)
 		}
 	}
 	return all
+}
+
+// faultKinds returns the built-in faults that --nemesis accepts. Two of them are not among [nemesis.Kinds].
+func faultKinds() []nemesis.Kind {
+	wrongHint, _ := nemesis.Find("wrong-hint")
+	startCrash, _ := nemesis.Find(nemesis.StartCrash)
+	return append(slices.Clip(nemesis.Kinds), wrongHint, startCrash)
 }
 
 // listLabs prints each lab with its guarantees and messages.
@@ -253,12 +256,20 @@ func (a *app) listBugs(p *terminal.Printer) {
 	}
 }
 
-// operations returns the admin operations of all labs. They are the forms of the fault kinds ops and membership.
-func (a *app) operations() (all []labs.Operation) {
+// listOperations prints the admin operations of each lab. They are the forms of the fault kinds ops and membership.
+func (a *app) listOperations(p *terminal.Printer) {
 	for _, l := range a.labs {
-		all = append(all, l.Operations...)
+		if len(l.Operations) == 0 {
+			continue
+		}
+		var rows []terminal.Entry
+		for _, o := range l.Operations {
+			rows = append(rows, terminal.Entry{Name: o.Kind + ":" + o.Name, About: o.About})
+		}
+		p.Paragraph("Admin operations of " + l.Name + ":")
+		p.Entries(rows)
+		p.Line("")
 	}
-	return all
 }
 
 // everything is the argument of lab list that prints all lists.

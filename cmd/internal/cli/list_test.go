@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"context"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -137,6 +138,38 @@ func TestListOfFaultsHasEveryFormAndOption(t *testing.T) {
 			expect(k.Name+" "+k.About, o.Name+"=")
 			expect(o.Name+"= "+o.Takes, k.Name)
 		}
+	}
+}
+
+func TestListOfFaultsHasEveryFaultOfTheManual(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/reference/faults.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, overview, _ := strings.Cut(string(page), "Not every fault works on every system:\n\n")
+	overview, _, _ = strings.Cut(overview, "\n\n")
+	names := regexp.MustCompile("`([a-z][a-z-]*)`").FindAllStringSubmatch(overview, -1)
+	if len(names) < len(nemesis.Kinds) {
+		t.Fatalf("the overview of faults names only %d faults", len(names))
+	}
+	entries := listedEntries(t, "faults")
+	for _, name := range names {
+		if !slices.ContainsFunc(entries, func(entry string) bool { return strings.HasPrefix(entry, name[1]+" ") }) {
+			t.Errorf("no entry describes the fault %s", name[1])
+		}
+	}
+}
+
+func TestListOfFaultsNamesTheLabOfEachOperation(t *testing.T) {
+	first, second := register.Lab(), register.Lab()
+	first.Name, first.Operations = "first", []labs.Operation{{Kind: "ops", Name: "split", About: "splits"}}
+	second.Name, second.Operations = "second", []labs.Operation{{Kind: "ops", Name: "merge", About: "merges"}}
+	var out bytes.Buffer
+	a := &app{labs: []labs.Lab{first, second}, name: "lab", out: &out, err: &out, screen: terminal.Screen{Width: 80}}
+	a.run(context.Background(), []string{"list", "faults"})
+	const want = "Admin operations of first: ops:split splits Admin operations of second: ops:merge merges"
+	if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+		t.Errorf("the list lacks %q:\n%s", want, &out)
 	}
 }
 

@@ -90,7 +90,7 @@ func completeFaults(_ *cobra.Command, _ []string, typed string) ([]string, cobra
 	if head == "" {
 		out = append(out, nemesis.Presets()...)
 	}
-	for _, k := range nemesis.Kinds {
+	for _, k := range faultKinds() {
 		out = append(out, head+k.Name)
 		for _, form := range k.Forms {
 			out = append(out, head+k.Name+":"+form)
@@ -403,7 +403,7 @@ func checkFaults(lab labs.Lab, topology nodes.Topology, o labs.Options) error {
 		return usage.Errorf("--nemesis: %w", err)
 	}
 	var known []string
-	for _, k := range nemesis.Kinds {
+	for _, k := range faultKinds() {
 		known = append(known, k.Name)
 	}
 	for _, spec := range specs {
