@@ -22,8 +22,13 @@ func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
 func TestGuaranteesHoldUnderFaults(t *testing.T) {
-	always := []string{"M1", "M2", "M3", "M5", "M7", "R1"}
-	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && slices.Contains(always, id) })
+	always := []string{"M2", "M3", "M5", "M7", "R1"}
+	trial.Holds(t, func(id string, c labstest.Case) bool {
+		if id == "M1" { // needs five retried calls to providers, which most runs without faults lack
+			return c.Nemesis == "all"
+		}
+		return c.Nemesis == "none" && slices.Contains(always, id)
+	})
 }
 
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
