@@ -93,7 +93,7 @@ COMPILING = ./nodes/guest ./cmd/mutants ./nodes/cluster/docker
 BUILDS = ./labs/compose ./labs/course ./labs/examples ./labs/grade ./nodes/cluster/gosim ./nodes/guest \
 	./cmd/bugbench ./cmd/mutants ./internal/ci ./labs/compose/composetest ./labs/compose/internal/client \
 	./labs/explain/page ./labs/explain/page/internal/diagram ./labs/internal/browsertest ./labs/serve \
-	./labs/databases ./labs/internal/judging ./nodes/cluster/docker
+	./labs/databases ./labs/internal/judging ./nodes/cluster/docker ./labs/designs ./labs/compose/internal/workload
 DESIGNS = $(addprefix ./labs/,analytics cdn controlplane edge graph identity lakehouse multicloud recommender rollout training)
 # make test runs only a fifth of the single faults and known bugs of these designs.
 MAIN = ./labs/multimaster ./labs/queue ./labs/settlement

@@ -1,6 +1,6 @@
 # The Makefile includes this file.
 #
-# make test-builds         the tests that compile programs, grade submissions or start a browser
+# make test-builds         the tests that compile programs, grade submissions, start a browser or compare all designs
 # make test-designs        all designs under every fault, with their known bugs and probes
 # make test-fresh-seeds    500 seeds of all faults for each of the eleven smaller designs; RUN=cdn for one design
 # make test-requests       unusual requests for all designs; TIME=2m adds fresh seeds, PKG=./labs/queue chooses a design
@@ -70,7 +70,7 @@ lint-python:
 	LAB_MYPY=1 go test -vet=off -count=1 -run '^TestPythonProgramsOfTheCourse' ./labs/course
 
 test-builds:
-	$(TEST) $(BUILDS)
+	$(TEST) -skip '$(call exactly,$(SLOW))' $(BUILDS)
 	$(TEST) -run '^TestBuild' ./cmd/internal/cli
 
 # These packages grade a fixed part of their programs. make test-slow and make test-projects rotate through all of them.
