@@ -24,8 +24,8 @@ func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	always := []string{"M2", "M3", "M5", "M7", "R1"}
 	trial.Holds(t, func(id string, c labstest.Case) bool {
-		if id == "M1" { // needs five retried calls to providers, which most runs without faults lack
-			return c.Nemesis == "all"
+		if id == "M1" { // needs five repeated calls to providers, which only this fault reliably causes
+			return c.Nemesis == "duplicate"
 		}
 		return c.Nemesis == "none" && slices.Contains(always, id)
 	})
