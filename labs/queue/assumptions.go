@@ -25,8 +25,8 @@ var (
 	}
 	inOrder = history.Assumption{
 		Name: "in-order",
-		Text: "A request to another region that gets no reply has met no reordering between the two regions. That fault can " +
-			"delay its messages beyond the client's timeout.",
+		Text: "If a request to another region gets no reply, no fault reordered messages between the two regions during " +
+			"the request. Reordering can delay messages beyond the client's timeout.",
 	}
 	knowsPromotions = history.Assumption{
 		Name: "knows-promotions",

@@ -167,12 +167,12 @@ func (f *facts) delayedBetweenRegions(op *history.Op) bool {
 		return false
 	}
 	region, _ := f.served(home, op.Call)
-	onPath := func(l history.Link) bool {
-		from, to := labs.RegionOf(l.From), labs.RegionOf(l.To)
-		return isFar(l) && (from == op.Region && to == region || from == region && to == op.Region)
+	onPath := func(client, server string) bool {
+		// Without events, the region that took over a keyspace may be unknown.
+		return labs.RegionOf(client) == op.Region && (region == "" || labs.RegionOf(server) == region)
 	}
-	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
-		return w.Kind == "reorder" && w.Took && w.Start <= op.Return && op.Call <= w.End && slices.ContainsFunc(w.Hurts, onPath)
+	return judging.ReorderedOn(f.h, op.Call, op.Return, func(l history.Link) bool {
+		return isFar(l) && (onPath(l.From, l.To) || onPath(l.To, l.From))
 	})
 }
 

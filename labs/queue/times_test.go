@@ -142,6 +142,17 @@ func (d *day) promoted() {
 	d.Events = append(d.Events, history.Event{At: 12 * time.Second, Node: "b1", Event: p})
 }
 
+// promotedWithoutEvent makes the replies to sends show a failover of keyspace A from 12 s on. They do not name the region.
+func (d *day) promotedWithoutEvent() {
+	for i := range d.Ops {
+		op := &d.Ops[i]
+		if out, ok := op.Out.(q.SendOK); ok && op.Call >= 12*time.Second && op.In.(q.Send).Home == "A" {
+			out.Shard.Epoch += 1000
+			op.Out = out
+		}
+	}
+}
+
 // givenBack makes the given nodes report that keyspace A returns to region A at 10 s. That region serves no request
 // while it is cut off.
 func (d *day) givenBack(nodes ...string) {
@@ -177,14 +188,26 @@ func TestTimingGuaranteesHavePassingAndFailingHistories(t *testing.T) {
 		{"A1", "it changes hands just then", history.Pass, func(d *day) { d.unserved("A"); d.promoted() }},
 		{"A1", "another one does", history.Fail, func(d *day) { d.unserved("B"); d.promoted() }},
 		{"A1", "reordering delays sends to other regions", history.Pass, func(d *day) { d.reordered("b1", "c1"); d.silence(14*s, 19*s, fromBToC) }},
-		{"A1", "it delays their replies", history.Pass, func(d *day) { d.reordered("c1", "b1"); d.silence(14*s, 19*s, fromBToC) }},
-		{"A1", "it affects another pair of regions", history.Fail, func(d *day) { d.reordered("b1", "a2"); d.silence(14*s, 19*s, fromBToC) }},
-		{"A1", "it delays sends to the region that took a keyspace over", history.Pass, func(d *day) {
+		{"A1", "reordering delays replies from other regions", history.Pass, func(d *day) { d.reordered("c1", "b1"); d.silence(14*s, 19*s, fromBToC) }},
+		{"A1", "reordering affects another pair of regions", history.Fail, func(d *day) { d.reordered("b1", "a2"); d.silence(14*s, 19*s, fromBToC) }},
+		{"A1", "reordering delays sends after a failover", history.Pass, func(d *day) {
 			d.promoted()
 			d.reordered("a2", "b1")
 			d.silence(16*s, 19*s, in("A", near))
 		}},
-		{"A1", "they time out without reordering", history.Fail, func(d *day) { d.killed(10*s, 20*s, "a1"); d.silence(14*s, 19*s, fromBToC) }},
+		{"A1", "reordering delays sends after a failover to an unknown region", history.Pass, func(d *day) {
+			d.promotedWithoutEvent()
+			d.reordered("a2", "b1")
+			d.silence(16*s, 19*s, in("A", near))
+		}},
+		{"A1", "reordering has ended", history.Fail, func(d *day) {
+			d.reordered("b1", "c1")
+			d.Windows[1].End = 12 * s
+			d.silence(16*s, 19*s, fromBToC)
+		}},
+		{"A1", "reordering stays within the region", history.Fail, func(d *day) { d.reordered("a2", "a3"); d.silence(16*s, 19*s, in("A", near)) }},
+		{"A1", "reordering affects only clients", history.Fail, func(d *day) { d.reordered("clients", "b1"); d.silence(14*s, 19*s, fromBToC) }},
+		{"A1", "sends to other regions time out without reordering", history.Fail, func(d *day) { d.killed(10*s, 20*s, "a1"); d.silence(14*s, 19*s, fromBToC) }},
 		{"A1", "local sends time out during reordering", history.Fail, func(d *day) { d.reordered("a2", "b1"); d.silence(16*s, 19*s, in("A", near)) }},
 		{"A1", "two nodes were down", history.NotJudged, func(d *day) { d.killed(10*s, 20*s, "a1", "a2"); d.silence(10*s, 22*s, in("A", near)) }},
 		{"A2", "others are served at home while region A is cut off", history.Pass, func(d *day) { d.cut() }},

@@ -22,7 +22,16 @@ func NodeDown(f checker.Faults) bool {
 // Reordered reports whether a fault reordered messages at some time between from and to. Reordering loses no message, so a
 // system stays available under it. But it delays messages, so no deadline for a single request holds under it.
 func Reordered(h *history.History, from, to time.Duration) bool {
+	return slices.ContainsFunc(h.Windows, func(w history.Window) bool { return reorders(w, from, to) })
+}
+
+// ReorderedOn is like [Reordered] for the selected links.
+func ReorderedOn(h *history.History, from, to time.Duration, selected func(history.Link) bool) bool {
 	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-		return w.Kind == "reorder" && w.Took && w.Start <= to && from <= w.End
+		return reorders(w, from, to) && slices.ContainsFunc(w.Hurts, selected)
 	})
+}
+
+func reorders(w history.Window, from, to time.Duration) bool {
+	return w.Kind == "reorder" && w.Took && w.Start <= to && from <= w.End
 }
