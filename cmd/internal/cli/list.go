@@ -172,7 +172,7 @@ func faultOptions() (all []faultOption) {
 	return all
 }
 
-// faultKinds returns the built-in faults that --nemesis accepts. Two of them are not among [nemesis.Kinds].
+// faultKinds returns the built-in faults that --nemesis accepts. [nemesis.Kinds] lacks wrong-hint and start-crash.
 func faultKinds() []nemesis.Kind {
 	wrongHint, _ := nemesis.Find("wrong-hint")
 	startCrash, _ := nemesis.Find(nemesis.StartCrash)

@@ -132,7 +132,7 @@ func TestListOfFaultsHasEveryFormAndOption(t *testing.T) {
 	for _, o := range nemesis.Common() {
 		expect(o.Name+"= "+o.Takes, "all")
 	}
-	for _, k := range nemesis.Kinds {
+	for _, k := range faultKinds() {
 		expect(k.Name+" "+k.About, k.Forms...)
 		for _, o := range k.Options {
 			expect(k.Name+" "+k.About, o.Name+"=")

@@ -156,7 +156,7 @@ func settingTable(a *app, name string) (mdtable.Table, error) {
 
 func faultTable(*app, string) (mdtable.Table, error) {
 	t := mdtable.Table{Head: []string{"fault", "what happens", "forms", "options"}}
-	for _, k := range nemesis.Kinds {
+	for _, k := range faultKinds() {
 		var options []string
 		for _, o := range k.Options {
 			options = append(options, o.Name)
