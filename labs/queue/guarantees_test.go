@@ -229,6 +229,19 @@ func TestEachGuaranteeHasPassingAndFailingHistory(t *testing.T) {
 			s.send(first, 1, 1, 60)
 			s.poll(plainGroup, first, 0, 2, 60)
 		}},
+		{"Q2", "a record is sent after a higher offset was acknowledged", history.Fail, func(s *story) {
+			s.send(first, 1, 1, 60)
+			s.send(first, 62, 62, 1)
+			s.send(first, 0, 61, 1)
+			s.poll(plainGroup, first, 0, 1, 61)
+		}},
+		{"Q2", "a record is acknowledged after a higher offset", history.Pass, func(s *story) {
+			s.send(first, 1, 1, 60)
+			s.send(first, 0, 61, 1)
+			s.send(first, 62, 62, 1)
+			s.send(first, 61, 61, 1)
+			s.poll(plainGroup, first, 0, 1, 62)
+		}},
 		{"Q2", "a tail and the log have one place", history.Fail, func(s *story) {
 			s.send(first, 1, 1, 1)
 			s.promoted(0)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"faultlab/checker"
@@ -91,9 +92,57 @@ func (j *judge) agreement(h *history.History) history.Result {
 			}
 		}
 	}
+	if r, replaced := f.replacedUnseen(); replaced {
+		return r
+	}
 	r := history.Passed("all %d repeated observations of an offset found the same record", again).
 		Summarized("%d observations of offsets agree", again)
 	return judging.Enough(r, again, 50, "offsets were observed twice")
+}
+
+// replacedUnseen looks for a record that was first sent after a reply had shown a higher offset of its shard. Its own offset
+// held another record at that time, even if no client saw that record.
+func (f *facts) replacedUnseen() (_ history.Result, found bool) {
+	type reached struct {
+		seq uint64
+		op  *history.Op
+	}
+	highest := map[q.Shard][]reached{} // the replies that raised the highest known offset, in the order of their returns
+	for _, i := range f.returns() {
+		op := &f.h.Ops[i]
+		sent, acked := op.Out.(q.SendOK)
+		shown, _ := op.Out.(q.Records)
+		if op.Outcome != history.OK || shown.Copy || len(f.values[i]) == 0 || !acked && len(shown.Records) == 0 {
+			continue
+		}
+		at := place{shown.Shard, 0}
+		if acked {
+			at.shard = sent.Shard
+		}
+		earlier := highest[at.shard]
+		for k, v := range f.values[i] {
+			if acked {
+				at.seq = sent.Seq + uint64(k)
+			} else {
+				at.seq = shown.Records[k].Seq
+			}
+			above := sort.Search(len(earlier), func(n int) bool { return earlier[n].seq > at.seq })
+			send := f.firstSend(v)
+			if above == len(earlier) || send == nil || send.Call > op.Return { // Q6 judges records that were not sent yet
+				continue
+			}
+			if before := earlier[above]; before.op.Return < send.Call {
+				r := refute(f.h, []int{before.op.Index, i}, "shows record %s at %s, but %s showed offset %d before that record was sent",
+					v, at, cite(before.op), before.seq)
+				r.Keys = append(r.Keys, name(v.Producer, v.Number))
+				return judging.Against(f.h, r, send), true
+			}
+		}
+		if len(earlier) == 0 || earlier[len(earlier)-1].seq < at.seq {
+			highest[at.shard] = append(earlier, reached{at.seq, op})
+		}
+	}
+	return history.Result{}, false
 }
 
 // keysAsSent judges, for Q6, that each record in a reply has the key of a send of that record. A third-party node

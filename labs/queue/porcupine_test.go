@@ -2,7 +2,9 @@ package queue
 
 import (
 	"bytes"
+	"fmt"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -81,6 +83,52 @@ func TestPorcupineModelsJudgeSmallHistories(t *testing.T) {
 		if got := rejectedByPorcupine(s.h.Ops); got != c.rejected {
 			t.Errorf("%s: Porcupine rejects %q, want %q", c.name, got, c.rejected)
 		}
+	}
+}
+
+// randomLog returns a few overlapping sends and polls of one shard, whose replies have random offsets and records.
+func randomLog(r *rand.Rand) *story {
+	s := new(story)
+	for range 2 + r.IntN(4) {
+		seq, number := 1+r.Uint64N(4), 1+r.Uint64N(4)
+		var op *history.Op
+		if r.IntN(3) == 0 {
+			op = s.poll(plainGroup, first, seq-1, number, 1)
+			op.Out.(q.Records).Records[0].Producer = fmt.Sprint("p", number)
+			op.Out.(q.Records).Records[0].Key = fmt.Sprint("k", number)
+		} else {
+			op = s.send(first, seq*r.Uint64N(2), number, 1)
+			// Each record has its own producer and key, so that Q4 and Q5 do not order the records.
+			in := op.In.(q.Send)
+			in.Producer, in.Key = fmt.Sprint("p", number), fmt.Sprint("k", number)
+			op.In = in
+		}
+		op.Return += time.Duration(r.IntN(3)) * 8 * time.Millisecond
+	}
+	return s
+}
+
+// The model also rejects records that no client has sent, which is the subject of Q6.
+func TestQ2AgreesWithPorcupineOnRandomLogs(t *testing.T) {
+	r, rejections := rand.New(rand.NewPCG(1, 2)), 0
+	for i := range 3000 {
+		h := &randomLog(r).h
+		failed := map[string]bool{}
+		for _, g := range usualJudge().safety() {
+			if g.ID == "Q2" || g.ID == "Q6" {
+				failed[g.ID] = g.Checker.Check(h).Verdict == history.Fail
+			}
+		}
+		rejected := strings.Contains(rejectedByPorcupine(h.Ops), "Q2")
+		if rejected != failed["Q2"] && !(rejected && failed["Q6"]) {
+			t.Fatalf("history %d: rejected by Porcupine: %v; failed: %v\n%+v", i, rejected, failed, h.Ops)
+		}
+		if rejected {
+			rejections++
+		}
+	}
+	if rejections < 500 || rejections > 2500 {
+		t.Errorf("Porcupine rejects %d of 3000 histories, so one verdict is rarely tested", rejections)
 	}
 }
 
