@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/conviction"
 	"faultlab/internal/soften"
@@ -142,14 +143,24 @@ func (x Trial) keepsFailures(t *testing.T, run *labs.Run) {
 	}
 }
 
-// only returns a trial whose lab has only the guarantees with the given ids.
+// only returns a trial whose lab has only the guarantees with the given ids. They lose their independent models, because a
+// model may reject a violation of an omitted guarantee, which would count as a disagreement of the checkers.
 func (x Trial) only(ids []string) Trial {
 	all := x.Lab.Guarantees
 	if all == nil {
 		return x
 	}
 	x.Lab.Guarantees = func(t nodes.Topology) []labs.Guarantee {
-		return slices.DeleteFunc(slices.Clone(all(t)), func(g labs.Guarantee) bool { return !slices.Contains(ids, g.ID) })
+		type modelled interface {
+			CrossCheck(*history.History, history.Result) history.Result
+		}
+		kept := slices.DeleteFunc(slices.Clone(all(t)), func(g labs.Guarantee) bool { return !slices.Contains(ids, g.ID) })
+		for i, g := range kept {
+			if _, has := g.Checker.(modelled); has {
+				kept[i].Checker = checker.Func(g.Checker.Check)
+			}
+		}
+		return kept
 	}
 	return x
 }
