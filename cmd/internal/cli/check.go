@@ -147,7 +147,7 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 
 // disksOf reads the saved disks of a run's nodes, in topology order. It returns nil if no disks were saved.
 func disksOf(run *labs.Run, dir string) ([]labs.Disk, error) {
-	p, err := runtimeNamed(run.Options.On)
+	p, err := runtimeNamed(savedRuntime(run))
 	if err != nil || p.disk == nil || run.Traits().UserCode() {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
@@ -21,6 +22,7 @@ import (
 	"faultlab/labs/campaign"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/sim"
 )
 
 // linearizableLab returns a lab with one guarantee, which sees each successful operation as a read of the given value
@@ -284,5 +286,25 @@ func TestDisputedHistoryFromPipeIsSaved(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(st.Dir, "*", "history-1"))
 	if exitStatus(err) != Internal || len(files) != 1 || contents(t, files[0]) != writtenAndRead {
 		t.Errorf("%v; saved %v", err, files)
+	}
+}
+
+// A test that calls labs.Do saves a disputed run in this way.
+func TestRunWithoutNameOfRuntimeIsCheckedAndReplayed(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := linearizableLab("0", false)
+	start := func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }
+	run, err := labs.Do(t.Context(), l, labs.Options{Seed: 1, Time: time.Second, Nemesis: []string{"none"}, Start: start})
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, err := run.Save("run", labs.Origin{}, l.System, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, command := range []string{"check", "replay"} {
+		if status, text := runShort(t, l, command, dir); status != Held || !strings.Contains(text, "same") {
+			t.Errorf("%s: status %d:\n%s", command, status, text)
+		}
 	}
 }

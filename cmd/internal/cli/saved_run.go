@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -30,6 +31,9 @@ func (a *app) load(dir string) (*labs.Run, labs.Lab, labs.Origin, error) {
 	}
 	return run, lab, origin, err
 }
+
+// savedRuntime returns the runtime of a saved run. A Go program that saves a simulated run need not name it.
+func savedRuntime(run *labs.Run) string { return cmp.Or(run.Options.On, onSim) }
 
 // loadInterruptibly is like load, but returns soon after ctx ends.
 func (a *app) loadInterruptibly(ctx context.Context, dir string) (*labs.Run, labs.Lab, labs.Origin, error) {

@@ -150,7 +150,9 @@ func (a *app) restartable(ctx context.Context, dir string, saved *labs.Run, lab 
 		}
 		from.Options, lab = o, system.Lab()
 	} else {
-		s, err := resolveNodes(lab, saved.Options)
+		o := saved.Options
+		o.On = savedRuntime(saved)
+		s, err := resolveNodes(lab, o)
 		if err != nil {
 			return nil, lab, usage.Errorf("%s: %w", dir, err)
 		}
