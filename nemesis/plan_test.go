@@ -150,7 +150,7 @@ func TestInvalidPlanIsRejectedWithNameAndLocation(t *testing.T) {
 		"format: 1\nfaults:\n  - kind: [\n":                  ":3:1: did not find expected node content",
 		"{\"format\":1,\n\"faults\":[":                       ":2:10: the file ends in the middle of the plan",
 		"{\"format\":1,\n\"faults\":[}":                      ":2:11: invalid character '}' looking for beginning of value",
-		"{\"format\":1,\n\n\"faults\":[{\"at_ns\":\"3s\"}]}": ":3:23: the field faults.at_ns has a JSON string, but needs the type time.Duration",
+		"{\"format\":1,\n\n\"faults\":[{\"at_ns\":\"3s\"}]}": ":3:23: the field faults.0.at_ns has a JSON string, but needs the type time.Duration",
 		"{\"format\":1,\n\"faults\":[{\"then\":3}]}":         `:2:22: unknown field "then"`,
 		`{"format":2,"faults":[]}`:                           `: "format" is 2, but this version reads only format 1`,
 		`{"faults":[]}`:                                      `: a plan needs the field "format" with the value 1`,

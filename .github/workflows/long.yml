@@ -16,7 +16,7 @@ jobs:
     # The suites install Debian 12's packages, and need root for loop devices, namespaces and FUSE. The container has its own
     # Docker engine, because the tests mount their temporary folders into containers.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
       volumes:
         - /var/lib/docker

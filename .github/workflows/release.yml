@@ -18,7 +18,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v7
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - name: Check that the tag names the program's version
         run: make && ./lab version | grep -F "lab ${GITHUB_REF_NAME#v},"

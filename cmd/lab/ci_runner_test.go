@@ -170,7 +170,7 @@ func (j *job) steps(steps []step) {
 			j.shell(j.runner, `git clone -q "$1" work`, j.project)
 		case "actions/setup-go@v7":
 			j.path, j.exported = os.Getenv("PATH"), append(j.exported, "GOTOOLCHAIN=local")
-			j.context["steps."+s.ID+".outputs.go-version"] = "1.26.0"
+			j.context["steps."+s.ID+".outputs.go-version"] = "1.27.0"
 		case "actions/cache/restore@v6":
 			j.restore(s.ID, with)
 		case "actions/cache/save@v6":

@@ -33,7 +33,7 @@ func newForge(t *testing.T) *forge {
 	f.commit(f.source,
 		actionFolder+"/lab.sh", read(t, actionFolder+"/lab.sh"),
 		"Makefile", "install:\n\tgo version\n\ttouch lab && mkdir -p $(PREFIX)/bin && ln -s "+program(t)+" $(PREFIX)/bin/lab\n",
-		"go.mod", "module faultlab\n\ngo 1.26.0\n",
+		"go.mod", "module faultlab\n\ngo 1.27.0\n",
 		"go.sum", "",
 		"cmd/cmd.go", "package cmd\n\nconst Origin = `the checkout of the Action`\n")
 	return f

@@ -102,7 +102,7 @@ func skeletonFiles(dir string, o InitOptions) (files map[string][]byte, result I
 	helper, helperText := client.Helper(extension)
 	files = map[string][]byte{source: text, path.Join(path.Dir(source), helper): helperText}
 	if extension == ".go" && !client.InModule(filepath.Join(dir, "client")) {
-		files["client/go.mod"] = []byte("module client\n\ngo 1.21\n")
+		files["client/go.mod"] = []byte("module client\n\ngo 1.27.0\n")
 	}
 
 	scalar, err := yaml.Marshal(strings.ReplaceAll(name, "$", "$$"))

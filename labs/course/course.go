@@ -19,7 +19,7 @@ import (
 var source embed.FS
 
 // goMod is the go.mod of starters and solutions. It cannot be embedded, because a folder with a go.mod is another module.
-const goMod = "module node\n\ngo 1.24\n"
+const goMod = "module node\n\ngo 1.27.0\n"
 
 // A language is a programming language with starters. Each has its own handouts, because they include the commands to type.
 type language struct {

@@ -111,6 +111,7 @@ func exportData(pkg string) (io.ReadCloser, error) {
 // go vet ignores _files, so this test is what notices a Go file there that no longer compiles.
 func TestGoProgramsOfTheCourseAreWellTypedAndFormatted(t *testing.T) {
 	set := token.NewFileSet()
+	// A student may keep the go.mod of an earlier course.
 	config := types.Config{Importer: importer.ForCompiler(set, "gc", exportData), GoVersion: "go1.24"}
 	for _, mode := range consensusModes {
 		files, err := course.Options{Consensus: mode}.Files()

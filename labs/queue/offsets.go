@@ -112,7 +112,7 @@ func (f *facts) replacedUnseen() (_ history.Result, found bool) {
 		op := &f.h.Ops[i]
 		sent, acked := op.Out.(q.SendOK)
 		shown, _ := op.Out.(q.Records)
-		if op.Outcome != history.OK || shown.Copy || len(f.values[i]) == 0 || !acked && len(shown.Records) == 0 {
+		if op.Outcome != history.OK || shown.Copy || len(f.values[i]) == 0 || !acked && len(shown.Records) < len(f.values[i]) {
 			continue
 		}
 		at := place{shown.Shard, 0}

@@ -54,7 +54,7 @@ func typeName(body any) string {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	if t.PkgPath() == "" || t.PkgPath() == "encoding/json" {
+	if t.PkgPath() == "" || strings.HasPrefix(t.PkgPath(), "encoding/json") {
 		return ""
 	}
 	return strings.ToLower(t.Name())

@@ -165,7 +165,7 @@ func (a *httpAdapter) decode(name string, text []byte) (request any, rejection *
 	value := reflect.New(reflect.TypeOf(zero))
 	err := decoder.Decode(value.Interface())
 	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return nil, badRequest("%s: the field %s cannot hold this %.40s", typeName, mismatch.Field, mismatch.Value)
+		return nil, badRequest("%s: the field %.80s cannot hold this %.40s", typeName, mismatch.Field, mismatch.Value)
 	}
 	if err != nil {
 		return nil, badRequest("%s: %.200s", typeName, err)

@@ -57,8 +57,7 @@ func (e *engine) sql() *session {
 	// After a query, db must hold no reference that leads back to s. Otherwise the cleanup never runs.
 	s := &session{db, shown}
 	for _, t := range Tables() {
-		//lint:ignore SA1019 the method that is to take its place needs Go 1.27
-		err = errors.Join(err, sqlite3.CreateModule(db, t.Name, nil, func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*virtual, error) {
+		err = errors.Join(err, db.CreateModule(t.Name, nil, func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*virtual, error) {
 			var columns []string
 			for _, c := range t.Columns {
 				columns = append(columns, c.Name+" "+c.Type)

@@ -12,7 +12,8 @@
 //   - linearizable reads;
 //   - members that come back without their disk.
 //
-// The library is v3.6.0 and not v3.7.0, which turned every field of every message into a pointer. This benchmark has three
+// The library is v3.6.0 and not v3.7.0, which turned every field of every message into a pointer. That would break the
+// users of [Raft], whose field Message has the library's type. It is also slower. This benchmark has three
 // RawNodes in one loop and 100-byte entries (AMD EPYC, Go 1.26.8, `go test -bench .`):
 //
 //	                          v3.6.0                 v3.7.0

@@ -44,7 +44,9 @@ func decode(text []byte, value any, fields []string) error {
 	in := json.NewDecoder(transform.NewReader(bytes.NewReader(text), unicode.BOMOverride(encoding.NewDecoder())))
 	in.UseNumber()
 	parsed, err := readValue(in, 0)
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+	// After Decoder.More, the end of the input is a SyntaxError that wraps nothing.
+	cutShort := err != nil && strings.HasPrefix(err.Error(), "unexpected end of JSON input")
+	if cutShort || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.New("it is empty or cut short")
 	}
 	if err != nil {
@@ -67,7 +69,7 @@ func decode(text []byte, value any, fields []string) error {
 	in.DisallowUnknownFields()
 	err = in.Decode(value)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Errorf("the field %s cannot hold the JSON %.40s", wrong.Field, wrong.Value)
+		return fmt.Errorf("the field %.80s cannot hold the JSON %.40s", wrong.Field, wrong.Value)
 	}
 	return err
 }

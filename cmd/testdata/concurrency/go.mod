@@ -1,3 +1,3 @@
 module concurrency
 
-go 1.26
+go 1.27.0

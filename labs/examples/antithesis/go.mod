@@ -1,5 +1,5 @@
 module replicated-log
 
-go 1.26.0
+go 1.27.0
 
 require github.com/antithesishq/antithesis-sdk-go v0.9.0

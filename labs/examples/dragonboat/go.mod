@@ -1,6 +1,6 @@
 module dragonboat
 
-go 1.26.0
+go 1.27.0
 
 require github.com/lni/dragonboat/v4 v4.0.0-20250723143628-076c7f6497dc
 

@@ -42,7 +42,10 @@ func (e *engine) create(ctx context.Context, s *service, o client.ContainerCreat
 // environment while it creates the provider.
 func provide(at endpoint, api client.APIClient) (*testcontainers.DockerProvider, error) {
 	log.SetDefault(quiet{})
-	defer set(map[string]string{"HOME": os.DevNull, "USERPROFILE": os.DevNull, "DOCKER_HOST": at.host, "TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX": ""})()
+	defer set(map[string]string{
+		"HOME": os.DevNull, "USERPROFILE": os.DevNull, "DOCKER_HOST": at.host,
+		"TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX": "", "TESTCONTAINERS_PROVIDER": "", "TESTCONTAINERS_SESSION_ID": "",
+	})()
 	// The library's reaper is an image from a registry that may be unreachable; this package cleans up by label instead. The
 	// host override keeps a file /.dockerenv from misleading the library.
 	set(map[string]string{"TESTCONTAINERS_RYUK_DISABLED": "true", "TESTCONTAINERS_HOST_OVERRIDE": "127.0.0.1"})

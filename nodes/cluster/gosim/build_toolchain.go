@@ -15,7 +15,7 @@ import (
 // The Go releases that the overlay supports. Each is given as the patch release with which the overlay was tested.
 const (
 	oldestRelease     = "go1.26.8"
-	newestRelease     = "go1.27.3"
+	newestRelease     = "go1.27.5"
 	supportedReleases = "Go 1.26 or 1.27"
 )
 

@@ -18,8 +18,8 @@ func TestAnUnsupportedGoIsRefusedWithTheFix(t *testing.T) {
 	for release, want := range map[string]string{
 		"go1.19.8":               "Install go1.26.8",
 		"go1.25.3 X:greenteagc":  "Set GOTOOLCHAIN=go1.26.8",
-		"go1.28rc1":              "Set GOTOOLCHAIN=go1.27.3",
-		"devel go1.28-0123abc X": "Set GOTOOLCHAIN=go1.27.3",
+		"go1.28rc1":              "Set GOTOOLCHAIN=go1.27.5",
+		"devel go1.28-0123abc X": "Set GOTOOLCHAIN=go1.27.5",
 	} {
 		t.Setenv("PATH", filepath.Dir(script(t, "go", `echo '{"GOVERSION": "`+release+`"}'`)))
 		refused(t, "", "", true, "needs Go 1.26 or 1.27.\n"+want)
@@ -143,7 +143,7 @@ func overlayTests() []string {
 		"TestPreemptionExposesALostUpdate", "TestProgramOutputIsDeterministicPerSeed", "TestBusyWaitingEnds",
 		"TestABlockingCallParksOnlyItsGoroutine", "TestDumpingGoroutinesDoesNotChangeTheRun",
 		"TestTheKernelAgreesWithLinux",
-		"TestATestBinaryMarksFailuresAndMissingPrograms",
+		"TestATestBinaryMarksFailuresAndMissingPrograms", "TestAtomicsOfTheStandardLibraryAreNoPointsInATestBinary",
 		"TestABuildUsesTheSelectedToolchainUnchanged", "TestBuildTakesTheFlagsOfGoBuildAndDoesNoWorkTwice",
 		"TestAnUntestedGoBuildsAfterTheSelfTest", "TestAnUntestedGoIsRefusedIfAllocationsBypassTheOverlay",
 	}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -261,10 +262,19 @@ func compile(
 			p, err = nil, errors.New("the value has the wrong form")
 		}
 	}()
-	return loader.LoadWithContext(ctx, details, set, func(o *loader.Options) {
+	skip := func(o *loader.Options) {
 		o.SkipConsistencyCheck, o.SkipResolveEnvironment, o.SkipResolveLabels = true, true, true
-	})
+	}
+	p, err = loader.LoadWithContext(ctx, details, set, skip)
+	if err != nil && memoryOutOfRange.MatchString(err.Error()) {
+		return loader.LoadWithContext(ctx, details, set, skip, func(o *loader.Options) { o.SkipValidation = true })
+	}
+	return p, err
 }
+
+// memoryOutOfRange matches compose-go's errors for values that lab accepts, such as mem_limit: -1. They come after the
+// validation of the schema.
+var memoryOutOfRange = regexp.MustCompile(`: invalid value \S+: (must not be negative|mem_swappiness must be a percentage)`)
 
 // warnAboutText adds the warnings about text that is valid but probably not intended.
 func (l *loading) warnAboutText() {

@@ -1,6 +1,6 @@
 module libraries
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/dgraph-io/badger/v4 v4.9.6

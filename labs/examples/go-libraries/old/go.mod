@@ -1,6 +1,6 @@
 module libraries-old
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	libraries/badger

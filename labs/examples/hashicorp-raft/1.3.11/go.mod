@@ -1,6 +1,6 @@
 module hashicorp-raft-1.3.11
 
-go 1.26.0
+go 1.27.0
 
 tool hashicorp-raft/server
 

@@ -1,6 +1,6 @@
 module hashicorp-raft
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/hashicorp/raft v1.8.0

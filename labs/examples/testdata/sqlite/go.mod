@@ -1,5 +1,5 @@
 module sqlite
 
-go 1.26.0
+go 1.27.0
 
-require github.com/mattn/go-sqlite3 v1.14.53
+require github.com/mattn/go-sqlite3 v1.14.58

@@ -1,8 +1,8 @@
 """Grades a submission in Classroom 50. Put this file and all files of a handout folder, such as go/3-broadcast, into
 CLASSROOM/autograders/ASSIGNMENT/ of your classroom50 repository. lab takes the assignment, its plans and its kit from
-there, and not from the student's repository. Give the assignment this runtime; lab build needs Go 1.26 or 1.27:
+there, and not from the student's repository. Give the assignment this runtime; the starters need Go 1.27:
 
-    {"runs-on": "ubuntu-latest", "python": "3.14", "go": "1.26"}
+    {"runs-on": "ubuntu-latest", "python": "3.14", "go": "1.27"}
 
 Set LAB to the URL of a Linux lab binary, optionally gzipped, such as a release asset of a public repository. The
 binary is too large for an assignment's bundle. Its version must match lab-version in assignment.yaml.

@@ -25,7 +25,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with:
-          go-version: "1.26" # lab build needs 1.26 or 1.27
+          go-version: "1.27" # the starters need this release
           cache: false
       - name: Get lab
         run: |

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Gradescope runs this once, when it builds the image in which submissions are graded.
 set -euo pipefail
-go=1.26.8 # lab build needs 1.26 or 1.27
+go=1.27.5 # the starters need Go 1.27
 here=$(cd "$(dirname "$0")" && pwd)
 mentions() { grep -Eq "$1" "$here/assignment/assignment.yaml"; }
 
