@@ -1,6 +1,7 @@
 package gosim
 
 import (
+	"go/build"
 	"os"
 	"path/filepath"
 	"slices"
@@ -52,6 +53,36 @@ func (f buildFlags) pointFlags(goroot string, raced ...string) buildFlags {
 		}
 	}
 	return append(append(program, standard...), atomic)
+}
+
+// byImportPath repeats each -gcflags with the import paths that its pattern matches, unless the pattern is one of import
+// paths. Go 1.27 chooses the flags of a package that only tests import before it knows anything else about the package, so
+// the patterns std, work and ./... miss that package.
+func (f buildFlags) byImportPath(listed []listedTest, dir string) (all buildFlags) {
+	for _, flag := range f {
+		all = append(all, flag)
+		pattern, flags, hasPattern := strings.Cut(flag.value, "=")
+		if flag.name != "gcflags" || !hasPattern {
+			continue
+		}
+		for _, l := range listed {
+			if l.ForTest == "" && l.matches(pattern, dir) {
+				all = append(all, buildFlag{"gcflags", l.ImportPath + "=" + flags})
+			}
+		}
+	}
+	return all
+}
+
+// matches reports whether the pattern is std, work or relative to dir, and has the package.
+func (l listedTest) matches(pattern, dir string) bool {
+	if !build.IsLocalImport(pattern) {
+		return pattern == "std" && l.Standard || pattern == "work" && l.Module.Main
+	}
+	folder, withSubfolders := strings.CutSuffix(pattern, "/...")
+	folder, _ = filepath.Abs(absolute(dir, folder))
+	below, err := filepath.Rel(folder, l.Dir)
+	return err == nil && (below == "." || withSubfolders && filepath.IsLocal(below))
 }
 
 // isStandardRoot reports whether name is the first element of an import path in the standard library.

@@ -43,6 +43,7 @@ type TestPackage struct {
 
 type listedModule struct {
 	Path, Dir, Version string
+	Main               bool
 }
 
 // A listedTest is the output of go list -test for one package.
@@ -65,13 +66,18 @@ type TestBuildOptions struct {
 // BuildTests is like [Build] for go test -c. The failure of one package does not affect the others.
 func BuildTests(ctx context.Context, o TestBuildOptions) (packages []*TestPackage, err error) {
 	o.instead = func(b *builder, tools toolchain) (err error) {
-		if packages, err = b.listTests(ctx, o.Selects); err != nil {
+		listed, err := listAs[listedTest](ctx, b, "-test", "ForTest,Module,Match,Deps,TestGoFiles,XTestGoFiles,Error")
+		if err != nil {
+			return err
+		}
+		if packages, err = b.listTests(listed, o.Selects); err != nil {
 			return err
 		}
 		b.tests = true
 		if err := b.addRuntime(tools); err != nil {
 			return err
 		}
+		b.flags = b.flags.byImportPath(listed, b.Dir)
 		return b.compileTests(ctx, packages, o.Folder)
 	}
 	if err := Build(ctx, o.BuildOptions); err != nil {
@@ -81,11 +87,7 @@ func BuildTests(ctx context.Context, o TestBuildOptions) (packages []*TestPackag
 }
 
 // listTests returns the packages that the command line names.
-func (b *builder) listTests(ctx context.Context, selects func(string) bool) (packages []*TestPackage, err error) {
-	listed, err := listAs[listedTest](ctx, b, "-test", "ForTest,Module,Match,Deps,TestGoFiles,XTestGoFiles,Error")
-	if err != nil {
-		return nil, err
-	}
+func (b *builder) listTests(listed []listedTest, selects func(string) bool) (packages []*TestPackage, err error) {
 	byPath := map[string]listedTest{}
 	for _, l := range listed {
 		byPath[l.ImportPath] = l
