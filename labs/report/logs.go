@@ -131,7 +131,7 @@ func beforeCrash(lines []string, crash time.Duration) []string {
 	return lines
 }
 
-var goroutineHeader = regexp.MustCompile(`^goroutine \d+ .*\]:$`)
+var goroutineHeader = regexp.MustCompile(`^goroutine \d+ .*\]( \{.*\})?:$`)
 
 // A period is a range of the run's time.
 type period struct{ from, to time.Duration }

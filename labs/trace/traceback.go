@@ -23,7 +23,7 @@ var (
 	underline   = regexp.MustCompile(`^[~^]+$`)
 
 	goStart   = regexp.MustCompile(`^(panic|fatal error): `)
-	goRoutine = regexp.MustCompile(`^goroutine \d+ .*\[.*\]:$`)
+	goRoutine = regexp.MustCompile(`^goroutine \d+ .*\[.*\]( \{.*\})?:$`)
 	goPlace   = regexp.MustCompile(`^\S+\.(go|s):\d+( |$)`)
 	goCall    = regexp.MustCompile(`^(\S+\(.*\)$|created by |\[signal |panic: |runtime stack:|\.\.\..* frames elided)`)
 

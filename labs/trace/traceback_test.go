@@ -34,6 +34,7 @@ func TestTracebackIsOneEvent(t *testing.T) {
 		{"Python after a prefix", "c9: " + pythonTraceback, "KeyError: 'next'"},
 		{"chained Python", pythonTraceback + "\n\nDuring handling of the above exception, another exception occurred:\n\n" +
 			"Traceback (most recent call last):\n  File \"node.py\", line 11, in <module>\nstruct.error: short", "struct.error: short"},
+		{"Go with labels", "panic: bad index\n\ngoroutine 1 [running] {role: leader}:\nmain.load()\n\t/src/log.go:12 +0x1d", "panic: bad index"},
 		{"Go", "panic: bad index\n\ngoroutine 1 [running]:\nmain.(*log).load(0xc0, {0x1, 0x2})\n\t/src/log.go:12 +0x1d\n" +
 			"created by main.main in goroutine 1\n\t/src/main.go:7 +0x2", "panic: bad index"},
 		{"Java", "java.io.EOFException\n\tat Log.read(Log.java:3)\nCaused by: Short\n\t... 2 more", "java.io.EOFException"},

@@ -18,7 +18,7 @@ var (
 	errorLabel = regexp.MustCompile(`^(\S*\d\S*\s+)*\W*(FAIL|(?i:fail(ed|ure)?|error|assert\w*( failed)?):)`)
 	// stackLine matches a position or the heading of a stack. In Go's own stacks, a callLine precedes each position.
 	stackLine = regexp.MustCompile(`^\s*(at )?(\S+ )?\(?\S+\.(go|s):\d+\)?( \+0x\w+| \S+[./]\S+)?$|` +
-		`^goroutine \d+ .*\]:$|(?i)^\W*(call |goroutine )?(stack ?(trace)?|traceback|backtrace)\W*$`)
+		`^goroutine \d+ .*\]( \{.*\})?:$|(?i)^\W*(call |goroutine )?(stack ?(trace)?|traceback|backtrace)\W*$`)
 	callLine = regexp.MustCompile(`^\s*([\w/-]+\.[^\s(]*(\(\*\S+\)\.[^\s(]+)?|panic)(\([^()]*\))?$|^created by `)
 	// sequel matches a line that may only add to the previous one: progress, a file's name, or a value of a comparison.
 	sequel = regexp.MustCompile(`\.\.\.$|(\B/\S+|\.(html|log|txt|json))\W*$|(?i)^\s*(exp|expected|want|got|actual):`)

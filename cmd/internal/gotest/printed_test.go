@@ -15,7 +15,7 @@ import (
 const (
 	fails  = gosim.FailureMark + "TestA\n"
 	frames = "        /go/src/raft/test.go:264\n        /go/src/raft/a_test.go:31\n"
-	dump   = "goroutine 7 [running]:\nruntime/debug.Stack()\n\truntime/debug/stack.go:26 +0x5e\n" +
+	dump   = "goroutine 7 [running] {role: leader}:\nruntime/debug.Stack()\n\truntime/debug/stack.go:26 +0x5e\n" +
 		"example.com/a.(*harness).fail(0xc000, {0x5, 0x1})\n\t/go/src/a/a_test.go:9 +0x1d\n" +
 		"created by testing.(*T).Run in goroutine 1\n\ttesting/testing.go:1997 +0x465\n"
 	logs   = "    a_test.go:1: started\n"

@@ -89,7 +89,8 @@ func parseGoroutine(text string) (g StackGroup, ok bool) {
 	if !ok || !strings.HasPrefix(header, "goroutine ") {
 		return g, false
 	}
-	g.State, _, _ = strings.Cut(strings.TrimSuffix(state, "]:"), ",")
+	state, _, _ = strings.Cut(state, "]") // the goroutine's labels may follow
+	g.State, _, _ = strings.Cut(state, ",")
 	c := postmortem.Parse(text)
 	calls := c.Frames
 	if last := len(calls) - 1; last >= 0 && strings.HasPrefix(calls[last].Function, "created by ") {

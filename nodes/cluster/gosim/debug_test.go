@@ -43,7 +43,7 @@ net/http.(*conn).serve(0xc1)
 created by net/http.(*Server).Serve in goroutine 1
 	net/http/server.go:30 +0x3
 
-goroutine 6 [IO wait]:
+goroutine 6 [IO wait] {peer: "a, b"}:
 internal/poll.(*FD).Read(0xd0, {0x2})
 	internal/poll/fd_unix.go:165 +0x1
 net/http.(*conn).serve(0xd1)
