@@ -16,7 +16,7 @@ func TestRunCollectsTheWarningsOfCheckersAndOfTheLab(t *testing.T) {
 	evidence := judging.WithWarning(map[string]any{"reads": 1}, "a write was late")
 	evidence = judging.WithDetailedWarning(evidence, "drops were\nexcused", "3 during a pause")
 	evidence = judging.WithWarning(evidence, "a write was late")
-	run := &Run{History: &history.History{}, Judged: []Judged{{Result: history.Result{Evidence: evidence}}}}
+	run := &Run{History: &history.History{}, Judged: []Judged{{Evidence: evidence}}}
 	run.collectWarnings(Lab{Warnings: []func(*Run) []Warning{func(*Run) []Warning {
 		return []Warning{{Clause: "no fault hit db", Detail: strings.Repeat("é", 1000), IfAllRuns: true}}
 	}}})

@@ -150,8 +150,8 @@ func TestASetStatesItsGuaranteesWithoutTheKnobsOfOneSeed(t *testing.T) {
 		all[0].Statement = fmt.Sprint(top.Knobs)
 		return all
 	}
-	o := labs.Options{Seed: 2, Start: simulated, Time: time.Second, Knobs: labs.KnobsRandom}
-	o.Settings = labs.NewSettings(map[string]string{"sync": "1"})
+	o := labs.Options{Seed: 2, Start: simulated, Time: time.Second, Knobs: labs.KnobsRandom,
+		Settings: labs.NewSettings(map[string]string{"sync": "1"})}
 	set, err := labs.DoSet(t.Context(), lab, o, 2, nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -172,8 +172,8 @@ func TestShrinkingKeepsOnlyTheKnobsThatTheFailureNeeds(t *testing.T) {
 		return sim.Start(s)
 	}
 	for bug, want := range map[string][]string{"": {"sync=0"}, "ack-before-sync": nil} {
-		o := labs.Options{Seed: 1, Start: start, Bug: bug, Nemesis: []string{"power-loss:all"}, Time: time.Minute}
-		o.Settings = labs.NewSettings(map[string]string{"size": "7", "sync": "0", "wait": "2s"})
+		o := labs.Options{Seed: 1, Start: start, Bug: bug, Nemesis: []string{"power-loss:all"}, Time: time.Minute,
+			Settings: labs.NewSettings(map[string]string{"size": "7", "sync": "0", "wait": "2s"})}
 		run, err := labs.Do(t.Context(), tunable(), o)
 		if err != nil || run.Verdict != history.Fail {
 			t.Fatalf("the run did not fail: error %v", err)

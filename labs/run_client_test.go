@@ -414,7 +414,7 @@ func TestRecoveryPhaseEndsWhenWorkloadSettles(t *testing.T) {
 				return nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}}}, nil
 			},
 			Workload: func(nodes.Topology, *rand.Rand) Workload {
-				return &settling{asks: asks{to: []nodes.ID{"a1"}, final: map[nodes.ID]bool{}}, after: after}
+				return &settling{to: []nodes.ID{"a1"}, final: map[nodes.ID]bool{}, after: after}
 			},
 			Outcome:    func(any, any) history.Outcome { return history.OK },
 			Guarantees: func(nodes.Topology) []Guarantee { return nil },

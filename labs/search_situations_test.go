@@ -81,8 +81,8 @@ func composeLike() labs.Lab {
 
 func TestRequiredAvailabilityRulesOutTheAdversary(t *testing.T) {
 	for availability, want := range map[float64]bool{0: true, 0.01: false} {
-		o := labs.Options{Start: simulated, Time: 10 * time.Second, Long: true}
-		o.Availability = availability
+		o := labs.Options{Start: simulated, Time: 10 * time.Second, Long: true,
+			Availability: availability}
 		harsh := false
 		for o.Seed = range uint64(20) {
 			s, _, err := labs.Plan(composeLike(), o)

@@ -15,7 +15,7 @@ const longestPatience = 8 * time.Second
 
 func newAdversary(seed seed, g Ground, specs []string, over time.Duration, cluster any) *adversary {
 	d := &deck{seed: seed, g: g, cluster: cluster}
-	a := &adversary{builder: builder{deck: d, r: seed.stream("adversary"), over: over}, listed: specs}
+	a := &adversary{deck: d, r: seed.stream("adversary"), over: over, listed: specs}
 	a.specs, a.skipped = d.supported(specs)
 	repeatable := d.repeatable(a.specs)
 	a.open = only(repeatable, g.open)

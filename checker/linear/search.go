@@ -108,7 +108,7 @@ const stateBytes = 256
 func (m *Model[S]) search(ops []Op, b Budget) found[S] {
 	s := newSearcher(m, ops)
 	verdict, reason := s.run(b)
-	f := found[S]{Finding: Finding{Verdict: verdict, Reason: reason, Steps: s.steps}, stuck: -1}
+	f := found[S]{Verdict: verdict, Reason: reason, Steps: s.steps, stuck: -1}
 	if verdict != history.Pass {
 		f.stuck, f.ways = int(s.returns[s.far]), s.ways
 		f.until = end(&ops[f.stuck])

@@ -42,7 +42,7 @@ func (m *Model[S]) sweep(ops []Op, b Budget) (f found[S], ok bool) {
 		return f, false
 	}
 	f.Verdict, f.stuck = history.Pass, -1
-	front := []configuration{{situation: situation{state: s.state}, last: -1}}
+	front := []configuration{{state: s.state, last: -1}}
 	for ; s.stage < len(s.returns); s.stage++ {
 		before := slices.Clone(s.pending)
 		if s.enter(); len(s.pending) > maxPending {

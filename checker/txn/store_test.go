@@ -46,7 +46,7 @@ func (s store) history() []Txn {
 	for i := range attempts {
 		c := slices.Index(free, slices.Min(free))
 		length := 4 + time.Duration(r.ExpFloat64()*meanDuration)
-		a := attempt{client: c, Txn: Txn{Client: fmt.Sprint(c, ".", crashes[c]), Outcome: history.OK}}
+		a := attempt{client: c, Client: fmt.Sprint(c, ".", crashes[c]), Outcome: history.OK}
 		a.Call = free[c] + 1 + time.Duration(r.IntN(meanDuration/10))
 		a.Return = a.Call + length
 		x, y := time.Duration(r.Int64N(int64(length))), time.Duration(r.Int64N(int64(length)))

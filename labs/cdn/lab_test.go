@@ -77,12 +77,12 @@ func TestGuaranteesHoldWhenWritesShareAnEntry(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := labs.Options{Seed: 1, Time: 15 * time.Second, Rate: 1500}
-	o.Settings = labs.NewSettings(map[string]string{"raft-entries-in-flight": "4"})
-	o.Plan = nemesis.Schedule{{
-		Kind: "disk", Form: "slow", Nodes: design.Groups(top)[0].Voters, At: 2 * time.Second, For: 12 * time.Second,
-		Damage: &nodes.Damage{Form: nodes.SlowFsync, Delay: 600 * time.Millisecond},
-	}}
+	o := labs.Options{Seed: 1, Time: 15 * time.Second, Rate: 1500,
+		Settings: labs.NewSettings(map[string]string{"raft-entries-in-flight": "4"}),
+		Plan: nemesis.Schedule{{
+			Kind: "disk", Form: "slow", Nodes: design.Groups(top)[0].Voters, At: 2 * time.Second, For: 12 * time.Second,
+			Damage: &nodes.Damage{Form: nodes.SlowFsync, Delay: 600 * time.Millisecond},
+		}}}
 	run := trial.Do(t, o)
 	if run.Verdict != history.Pass {
 		t.Errorf("the run's verdict is %v, want pass: %s %v", run.Verdict, run.Reason, run.Violations())

@@ -56,7 +56,7 @@ func TestDroppedRequestIsExcusedOnlyByAFaultThatCouldHaveCausedIt(t *testing.T) 
 			},
 		}
 		got := d.checkDrains(h)
-		warnings := d.excusedWarnings(&labs.Run{History: h, Judged: []labs.Judged{{Guarantee: labs.Guarantee{ID: drainsID}}}})
+		warnings := d.excusedWarnings(&labs.Run{History: h, Judged: []labs.Judged{{ID: drainsID}}})
 		want := history.Fail
 		if c.excused {
 			want = history.Pass

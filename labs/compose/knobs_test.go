@@ -120,7 +120,7 @@ func TestDrawnValuesGiveTheSameRunAsSet(t *testing.T) {
 		s := loadSegments(t, Options{Simulated: true, Set: set})
 		run, err := labs.Do(t.Context(), s.Lab(), labs.Options{
 			Seed: 1, Time: 2 * time.Second, On: "sim", Subject: s, Nemesis: []string{"none"},
-			Demands: labs.Demands{Settings: labs.NewSettings(smallLimits())},
+			Settings: labs.NewSettings(smallLimits()),
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -186,8 +186,8 @@ func TestKnobWithEmptyDefaultChangesNothingUntilItIsDrawn(t *testing.T) {
 func TestSetFindsBugThatNeedsSmallLimitAndShrinkKeepsOnlyThatKnob(t *testing.T) {
 	bug := map[string]string{"bug": "true"}
 	s := loadSegments(t, Options{Simulated: true, Set: maps.Clone(bug)})
-	o := labs.Options{Seed: 1, Time: 8 * time.Second, On: "sim", Subject: s}
-	o.Settings = labs.NewSettings(bug)
+	o := labs.Options{Seed: 1, Time: 8 * time.Second, On: "sim", Subject: s,
+		Settings: labs.NewSettings(bug)}
 	run := func(knobs string) *labs.Run {
 		o.Knobs = knobs
 		run, err := labs.Do(t.Context(), s.Lab(), o)

@@ -35,8 +35,8 @@ func loadCostly(t *testing.T, calls int) *System {
 func TestEverySeedHasAFirstStartWithItsKnobs(t *testing.T) {
 	s := loadCostly(t, 12_000)
 	for seed, page := range map[uint64]string{2: "4", 7: "6"} {
-		o := labs.Options{Seed: seed, Time: time.Second, Calm: time.Second, On: "sim", Nemesis: []string{"none"}}
-		o.Settings = labs.NewSettings(map[string]string{"page": page})
+		o := labs.Options{Seed: seed, Time: time.Second, Calm: time.Second, On: "sim", Nemesis: []string{"none"},
+			Settings: labs.NewSettings(map[string]string{"page": page})}
 		run, err := labs.Do(t.Context(), s.Lab(), o.With(s))
 		if err != nil {
 			t.Fatal(err)

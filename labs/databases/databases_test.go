@@ -43,7 +43,7 @@ func TestSmokeRedisLosesPower(t *testing.T) {
 			t.Fatal(err)
 		}
 		run, err := labs.Do(context.Background(), lab, labs.Options{
-			Seed: 1, Time: 8 * time.Second, Nemesis: []string{"power-loss"}, On: "docker", Real: true, Demands: labs.Demands{Settings: labs.NewSettings(set)},
+			Seed: 1, Time: 8 * time.Second, Nemesis: []string{"power-loss"}, On: "docker", Real: true, Settings: labs.NewSettings(set),
 			Start: func(s nodes.Spec) (labs.Cluster, error) {
 				c, err := docker.StartServer(s)
 				if err != nil {

@@ -26,8 +26,8 @@ func TestEveryDesignStartsFromEmptyDisks(t *testing.T) {
 		t.Run(lab.Name, func(t *testing.T) {
 			create, boots := lab.System.New, map[nodes.Boot]int{}
 			lab.System.New = func(bug string) nodes.Node { return bootRecorder{create(bug), boots} }
-			o := labs.Options{Seed: 1, Time: 5 * time.Second, Nemesis: []string{"none"}, Start: simulated}
-			o.Settings = labs.NewSettings(map[string]string{"first-boot": "empty"})
+			o := labs.Options{Seed: 1, Time: 5 * time.Second, Nemesis: []string{"none"}, Start: simulated,
+				Settings: labs.NewSettings(map[string]string{"first-boot": "empty"})}
 			run, err := labs.Do(t.Context(), lab, o)
 			if err != nil {
 				t.Fatal(err)

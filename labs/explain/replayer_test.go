@@ -9,7 +9,7 @@ import (
 
 func TestAReplayCountsOnlyWithTheExplainedAnomaly(t *testing.T) {
 	violation := func(anomaly string) labs.Judged {
-		return labs.Judged{Guarantee: labs.Guarantee{ID: "C1"}, Result: history.Refuted(nil, "planted").As(anomaly)}
+		return labs.Judged{ID: "C1", Result: history.Refuted(nil, "planted").As(anomaly)}
 	}
 	x := &Explanation{Violation: violation("lost,stale")}
 	for anomaly, want := range map[string]bool{"lost": true, "phantom,lost": true, "stale": false, "": false} {

@@ -71,8 +71,8 @@ func isNumber(word string) bool { return strings.Trim(word, digits+".-") == "" }
 
 // isPosition reports whether a key is a phrase with a number, such as "ledger entry 7". Each group may have such a position.
 func isPosition(key string) bool {
-	i := strings.LastIndexByte(key, ' ')
-	return i > 0 && isNumber(key[i+1:])
+	log, position, found := strings.CutLast(key, " ")
+	return found && log != "" && isNumber(position)
 }
 
 // dataOf returns the distinct words of a text that may be keys, values or ids.

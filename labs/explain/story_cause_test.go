@@ -146,8 +146,8 @@ func TestFirstEntryWithANameThatNoClientSentGetsARole(t *testing.T) {
 
 func TestFurtherCitedRequestRanksAboveItsResult(t *testing.T) {
 	steps := rank([]candidate{
-		{Step: Step{At: 1, Kind: RequestStep}, role: citedRole, pair: 1},
-		{Step: Step{At: 2, Kind: ResultStep}, role: citedRole, pair: 1},
+		{At: 1, Kind: RequestStep, role: citedRole, pair: 1},
+		{At: 2, Kind: ResultStep, role: citedRole, pair: 1},
 	}, true)
 	if steps[0].Rank != 1 || steps[1].Rank != 2 {
 		t.Errorf("got %+v", steps)

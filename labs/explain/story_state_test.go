@@ -54,7 +54,7 @@ func (r *replay) apply(node nodes.ID, index uint64, facts ...string) {
 func (r *replay) story(keys ...string) Story {
 	s := &script{Recorder: trace.NewRecorder()}
 	s.safeGet("n1")
-	return tellIncident(s.trace(), incident{cited: []int{0}, keys: keys, states: states{transitions: r.found}})
+	return tellIncident(s.trace(), incident{cited: []int{0}, keys: keys, transitions: r.found})
 }
 
 func TestChangeThatOccursTwiceHasTwoKeySteps(t *testing.T) {
@@ -129,9 +129,9 @@ func TestGoValuesAreOnlyInTheChangesOfAStep(t *testing.T) {
 	s.safePut(put)
 	tr := s.trace()
 	write := tr.Events[slices.IndexFunc(tr.Events, func(e trace.Event) bool { return e.Kind == nodes.ActionWrite })]
-	story := tellIncident(tr, incident{cited: []int{0}, states: states{calls: []inspect.Step{{
+	story := tellIncident(tr, incident{cited: []int{0}, calls: []inspect.Step{{
 		Cause: trace.Event{At: write.At, Node: write.Node}, Changes: []state.Change{{Path: "cells[k1]", After: "{value:v100}"}},
-	}}}})
+	}}})
 	wantNoStep(t, story, "cells[")
 	if !slices.ContainsFunc(story.Steps, func(s Step) bool { return slices.Contains(s.Changes, "n1: cells[k1] = {value:v100}") }) {
 		t.Errorf("no step has the change: %+v", story.Steps)

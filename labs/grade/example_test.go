@@ -68,7 +68,7 @@ func TestFeedbackListsOnlyFaultsBeforeAViolationThatCitesNoOperation(t *testing.
 	run.History.Windows = []history.Window{
 		{Kind: "kill", Start: time.Second, Took: true}, {Kind: "pause", Start: 5 * time.Second, Took: true},
 	}
-	_, evident := evidence(loss{finding: finding{id: "S1"}, run: run})
+	_, evident := evidence(loss{id: "S1", run: run})
 	if faults := faultsBefore(run, evident); len(faults) != 1 || !strings.Contains(faults[0], "kill") {
 		t.Errorf("the faults are %q", faults)
 	}

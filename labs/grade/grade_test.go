@@ -351,8 +351,8 @@ func TestGuaranteeFailsIfItsPrerequisiteIsViolated(t *testing.T) {
 	run := &labs.Run{
 		History: &history.History{Ops: []history.Op{{Outcome: history.OK}}},
 		Judged: []labs.Judged{
-			{Guarantee: labs.Guarantee{ID: "L1"}, Result: history.Refuted(nil, "a read was stale")},
-			{Guarantee: labs.Guarantee{ID: "D1"}, Result: history.Passed("all were served")},
+			{ID: "L1", Result: history.Refuted(nil, "a read was stale")},
+			{ID: "D1", Result: history.Passed("all were served")},
 		},
 	}
 	g := &Grader{Assignment: &Assignment{}}

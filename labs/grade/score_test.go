@@ -16,7 +16,7 @@ func judgedRun(s1, f1 history.Result) *labs.Run {
 	return &labs.Run{
 		History: &history.History{Ops: []history.Op{{Outcome: history.OK}}},
 		Judged: []labs.Judged{
-			{Guarantee: labs.Guarantee{ID: "S1"}, Result: s1}, {Guarantee: labs.Guarantee{ID: "F1"}, Result: f1},
+			{ID: "S1", Result: s1}, {ID: "F1", Result: f1},
 		},
 	}
 }
@@ -137,7 +137,7 @@ func TestUnsupportedCallDoesNotHideViolationFromPooledPoints(t *testing.T) {
 	g := &Grader{Assignment: &Assignment{Clean: &Clean{Guarantees: List{"L1"}}}}
 	for reason, lost := range map[string]bool{"a write was lost, but " + use: true, "too few reads": false} {
 		run := &labs.Run{History: &history.History{}, UnsupportedUse: use}
-		run.Judged = []labs.Judged{{Guarantee: labs.Guarantee{ID: "L1"}, Result: history.Doubted("%s", reason)}}
+		run.Judged = []labs.Judged{{ID: "L1", Result: history.Doubted("%s", reason)}}
 		run.Judged[0].Doubt = lost
 		task, of, all := &Task{Credit: Pooled}, tally{pooled: true}, &overall{held: map[string]bool{}}
 		of.add(g.find(task, run, "L1"), seed{}, run)

@@ -88,8 +88,8 @@ func TestPointsThatCannotBeEarnedGetAWarning(t *testing.T) {
 func TestFaultThatWaitsForACueGetsNoWarning(t *testing.T) {
 	kill := nemesis.Fault{Kind: "kill", Form: "one", Nodes: []nodes.ID{"a1"}, For: 12 * time.Second}
 	kill.When = []string{"ack"}
-	task := Task{Faults: nemesis.Schedule{kill}, Points: []Point{{"A1", 1}}, Seeds: &Seeds{Public: []uint64{1}}}
-	task.Time = 20 * time.Second
+	task := Task{Faults: nemesis.Schedule{kill}, Points: []Point{{"A1", 1}}, Seeds: &Seeds{Public: []uint64{1}},
+		Time: 20 * time.Second}
 	if got := (rehearsal{multimaster.Lab(), &task, runtimes, false}).warnings(); got != nil {
 		t.Errorf("got %+v", got)
 	}
@@ -105,7 +105,7 @@ func TestNoGuaranteeWithAWarningPassesInARun(t *testing.T) {
 		for k, fault := range faults {
 			t.Run(lab.Name+"/"+fault, func(t *testing.T) {
 				rotation.SkipUnlessDue(t, i*len(faults)+k, rotation.Cycle)
-				task := Task{Nemesis: List{fault}, Conditions: Conditions{Time: 15 * time.Second, Calm: 12 * time.Second}, Seeds: &Seeds{Public: []uint64{1}}}
+				task := Task{Nemesis: List{fault}, Time: 15 * time.Second, Calm: 12 * time.Second, Seeds: &Seeds{Public: []uint64{1}}}
 				o := task.options(lab, 1)
 				o.Program, o.On = []string{"submission"}, "sim"
 				o.Start = func(s nodes.Spec) (labs.Cluster, error) { s.Program = nil; return sim.Start(s) }

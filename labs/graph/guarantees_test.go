@@ -36,7 +36,7 @@ func (s *small) event(all ...any) *small {
 // time.
 func unanswered(busyUntil time.Duration) *small {
 	place := graph.Place{Job: 1, Attempt: 1}
-	s := new(small).event(graph.Began{Place: place, What: "rank"}, graph.Ended{Place: graph.Place{Job: 1, Attempt: 1, Step: 40}})
+	s := new(small).event(graph.Began{Place: place, What: "rank"}, graph.Ended{Job: 1, Attempt: 1, Step: 40})
 	s.Events[1].At = busyUntil
 	s.Ops = []history.Op{{In: graph.Run{ID: "c1/1", What: "rank"}, Return: 9 * time.Second, Outcome: history.Unknown, Phase: history.Safety}}
 	return s
@@ -56,7 +56,7 @@ func began(what string, from int) (graph.Began, graph.Ended) {
 func took(edges int) (all []any) {
 	_, sum := founded().sum()
 	for i, shard := range graph.Shards {
-		t := graph.Took{Place: graph.Place{Job: 1, Attempt: 1}, Shard: shard}
+		t := graph.Took{Job: 1, Attempt: 1, Shard: shard}
 		if i == 0 {
 			t.Edges, t.Sum = edges, sum
 		}
@@ -73,7 +73,7 @@ func again(step int) *small {
 
 func stepped(step int, first bool, taken func(from, to string) graph.Pile) (all []any) {
 	for _, to := range graph.Shards {
-		s := graph.Stepped{Place: graph.Place{Job: 1, Attempt: 1, Step: step}, Shard: to, First: first}
+		s := graph.Stepped{Job: 1, Attempt: 1, Step: step, Shard: to, First: first}
 		for _, from := range graph.Shards {
 			s.Out = append(s.Out, graph.Pile{Shard: from, Attempt: 1, Step: step, Messages: 4})
 			if !first {
@@ -182,10 +182,10 @@ func TestGuaranteesFailOnMinimalViolations(t *testing.T) {
 	top, _ := topology(0)
 	loss := func(regained time.Duration, repeated int) *small {
 		s := new(small).event(rank)
-		step := graph.Stepped{Place: graph.Place{Job: 1, Attempt: 1, Step: 47}}
+		step := graph.Stepped{Job: 1, Attempt: 1, Step: 47}
 		again := rank
 		again.Attempt, again.Step = 2, 48-repeated
-		back := graph.Stepped{Place: graph.Place{Job: 1, Attempt: 2, Step: 47}}
+		back := graph.Stepped{Job: 1, Attempt: 2, Step: 47}
 		s.event(step, again, back)
 		s.Events[3].At = regained
 		s.Windows = []history.Window{{Kind: "kill", Start: 250 * time.Millisecond, End: time.Second, Down: []string{"b1"}, Took: true}}

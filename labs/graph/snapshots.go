@@ -130,7 +130,7 @@ func (f *facts) snapshots() []*shot {
 	for _, j := range f.jobs {
 		name := fmt.Sprint("j", j.Job)
 		if j.What != "" && j.at < knownUntil && !slices.ContainsFunc(f.shots, func(s *shot) bool { return s.Job == name }) {
-			f.shots = append(f.shots, &shot{Running: graph.Running{Job: name, At: j.At}, what: j.What, from: j.From})
+			f.shots = append(f.shots, &shot{Job: name, At: j.At, what: j.What, from: j.From})
 		}
 	}
 	slices.SortStableFunc(f.shots, func(a, b *shot) int { return cmp.Compare(a.At, b.At) })

@@ -68,7 +68,7 @@ func (s *story) given(sub, session string, number int) identity.Tokens {
 // given returns the correct tokens for the portal's request with the given name. number is the number of the refresh
 // token.
 func given(sub, session string, number int, name string) identity.Tokens {
-	access := identity.Claims{Claims: jwt.Claims{Issuer: "A", Subject: sub, Audience: jwt.Audience{"A"}, ID: "portal " + name}, Scope: "openid files", Sid: session, Client: "portal"}
+	access := identity.Claims{Issuer: "A", Subject: sub, Audience: jwt.Audience{"A"}, ID: "portal " + name, Scope: "openid files", Sid: session, Client: "portal"}
 	id := access
 	id.Audience, id.ID, id.Nonce = jwt.Audience{"portal"}, "id of "+access.ID, "n"+session
 	return identity.Tokens{IDToken: token(id), AccessToken: token(access), RefreshToken: fmt.Sprintf("%s.%d.x", session, number), ExpiresIn: 10}
@@ -322,7 +322,7 @@ func TestValidLoginMustBeAccepted(t *testing.T) {
 func TestTokenExchangeMustNotWidenRights(t *testing.T) {
 	s := &story{}
 	exchange := func(s *story, subject, client, scope string, act *identity.Actor) string {
-		text := token(identity.Claims{Claims: jwt.Claims{Issuer: identity.Authority, Subject: "A/u1", ID: s.name()}, Scope: scope, Act: act})
+		text := token(identity.Claims{Issuer: identity.Authority, Subject: "A/u1", ID: s.name(), Scope: scope, Act: act})
 		s.ask(identity.Exchange{
 			SubjectToken: subject, Audience: "B", Scope: "files mail", ClientAssertion: asserted(client, identity.Authority, s.name()),
 		}, identity.Tokens{AccessToken: text})

@@ -160,10 +160,10 @@ func keysAdmitValidTokens(f *facts) history.Result {
 
 // verifies reports whether a JWT was signed with an Ed25519 key.
 func verifies(k identity.JWK, token string) bool {
-	dot := strings.LastIndexByte(token, '.')
+	signed, encoded, _ := strings.CutLast(token, ".")
 	public, _ := base64.RawURLEncoding.DecodeString(k.X)
-	signature, _ := base64.RawURLEncoding.DecodeString(token[dot+1:])
-	return len(public) == ed25519.PublicKeySize && ed25519.Verify(public, []byte(token[:dot]), signature)
+	signature, _ := base64.RawURLEncoding.DecodeString(encoded)
+	return len(public) == ed25519.PublicKeySize && ed25519.Verify(public, []byte(signed), signature)
 }
 
 // keysListRevoked checks the part of I5 that concerns published keys. A reply lists each revoked session of its

@@ -213,8 +213,8 @@ func run(t *testing.T, l labs.Lab, mistake string, nemesis ...string) *labs.Run 
 	t.Helper()
 	r, err := labs.Do(context.Background(), simulated(l, mistake), labs.Options{
 		Seed: 5, Time: 12 * time.Second, Nemesis: nemesis, On: "sim", Recode: true,
-		Start:   func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
-		Demands: labs.Demands{Availability: 0.5},
+		Start:        func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
+		Availability: 0.5,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -34,7 +34,7 @@ func rejecting(t *testing.T, l labs.Lab, code wire.Code, rejects func(nodes.ID, 
 	correct := l.System.New
 	l.System.New = func(bug string) nodes.Node { return rejecter{correct(bug), rejects, code} }
 	run, err := labs.Do(t.Context(), l, labs.Options{
-		Seed: 1, Time: 4 * time.Second, Nemesis: []string{"slow"}, Demands: labs.Demands{Availability: 0.9},
+		Seed: 1, Time: 4 * time.Second, Nemesis: []string{"slow"}, Availability: 0.9,
 		Start: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
 	})
 	if err != nil {

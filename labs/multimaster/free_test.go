@@ -8,13 +8,12 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 )
 
 func freeTransactions(t *testing.T) (all [][]mm.Op) {
 	w := newWorkload(tuned(t, nil), nil).(*workload)
-	c := &labs.Client{Member: nodes.Member{ID: "c1", Region: "A"}, Rand: rand.New(rand.NewPCG(1, 1))}
+	c := &labs.Client{ID: "c1", Region: "A", Rand: rand.New(rand.NewPCG(1, 1))}
 	for range 20_000 {
 		all = append(all, w.free(c))
 	}

@@ -52,8 +52,8 @@ func TestRangeMoveCompletesDespiteUnavailableReplicas(t *testing.T) {
 const moveResumed = "multi-master: an interrupted move was resumed"
 
 func TestInterruptedMoveResumes(t *testing.T) {
-	o := labs.Options{Seed: 1, Plan: labstest.Plan(t, "move-interrupted"), Time: 15 * time.Second}
-	o.Settings = labs.NewSettings(map[string]string{"transfer-bytes": "512"})
+	o := labs.Options{Seed: 1, Plan: labstest.Plan(t, "move-interrupted"), Time: 15 * time.Second,
+		Settings: labs.NewSettings(map[string]string{"transfer-bytes": "512"})}
 	run := trial.Do(t, o)
 	if failed := run.Violations(); len(failed) > 0 || run.Reached[moveResumed] == 0 {
 		t.Errorf("the move resumed %d times; violations: %v", run.Reached[moveResumed], failed)

@@ -6,7 +6,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 )
 
@@ -16,7 +15,7 @@ func TestWarmUpStartsTwoPhaseCommitOnceEveryRangeHasCommitted(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := newWorkload(top, nil).(*workload)
-	c := &labs.Client{Member: nodes.Member{ID: "c1", Region: "A"}, Rand: rand.New(rand.NewPCG(1, 1))}
+	c := &labs.Client{ID: "c1", Region: "A", Rand: rand.New(rand.NewPCG(1, 1))}
 	// multiRange answers 200 requests, except those for the given range, and counts the multi-range transactions.
 	multiRange := func(leaderless string) (n int) {
 		for range 200 {

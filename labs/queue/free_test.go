@@ -8,7 +8,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 )
 
@@ -24,7 +23,7 @@ func successions(t *testing.T, prefix string, foreign bool) map[string]bool {
 		w.Foreign()
 	}
 	w.phase = history.Recovery
-	c := &labs.Client{Member: nodes.Member{ID: "c4", Region: "A"}, Rand: r}
+	c := &labs.Client{ID: "c4", Region: "A", Rand: r}
 	k, last, pairs := w.consumer(c), map[string]string{}, map[string]bool{}
 	for range 50_000 {
 		w.now += usualPace

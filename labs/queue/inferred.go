@@ -52,7 +52,7 @@ func (f *facts) sawGeneration(op *history.Op, home string, generation uint64) {
 	list := f.promotions[home]
 	if n := len(list); generation > 0 && (n == 0 || list[n-1].Generation < generation) {
 		list = append(list, promotion{
-			Promoted: q.Promoted{Home: home, Generation: generation},
+			Home: home, Generation: generation,
 			earliest: op.Return - promotionKnown, at: op.Return, told: map[string]time.Duration{},
 		})
 		f.promotions[home] = list

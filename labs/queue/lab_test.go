@@ -83,8 +83,8 @@ func TestNodesThatForgetSilentProducersEarlyViolateQ5(t *testing.T) {
 		spec.Topology.Knobs = map[string]int64{"producer-expiry": int64(20 * time.Second)}
 		return sim.Start(spec)
 	}
-	o := labs.Options{Seed: 1, Time: 30 * time.Second, Nemesis: []string{"none"}}
-	o.Settings = labs.NewSettings(map[string]string{"producer-expiry": "40s"})
+	o := labs.Options{Seed: 1, Time: 30 * time.Second, Nemesis: []string{"none"},
+		Settings: labs.NewSettings(map[string]string{"producer-expiry": "40s"})}
 	run := hasty.Do(t, o)
 	q5 := run.Judged[slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == "Q5" })]
 	if q5.Verdict != history.Fail {

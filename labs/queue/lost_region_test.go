@@ -42,8 +42,8 @@ func TestQueueMustDropRecordsAfterTheRemovalOfALostRegion(t *testing.T) {
 				x.Lab.System.New = func(bug string) nodes.Node { return removalFilter{create(bug), c.reply} }
 			}
 			loss := nemesis.Fault{Kind: "kill", Nodes: []nodes.ID{"a1", "a2", "a3"}, For: time.Second, Permanent: true}
-			o := labs.Options{Seed: 1, Time: 30 * time.Second, Plan: nemesis.Schedule{loss}}
-			o.Settings = labs.NewSettings(map[string]string{"retention": "10s", "clock-step": "1s"})
+			o := labs.Options{Seed: 1, Time: 30 * time.Second, Plan: nemesis.Schedule{loss},
+				Settings: labs.NewSettings(map[string]string{"retention": "10s", "clock-step": "1s"})}
 			run := x.Do(t, o)
 			var fails []string
 			for _, j := range run.Judged {

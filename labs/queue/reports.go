@@ -124,7 +124,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 					"node %s learned of failover %d of keyspace %s a second time at %s, so it had forgotten the failover",
 					e.Node, b.Generation, b.Home, e.At).As(anomaly.ConflictingOwners)
 			}
-			learnt[e.Node][b.Home] = append(learnt[e.Node][b.Home], promotion{Promoted: q.Promoted{Generation: b.Generation}, at: e.At})
+			learnt[e.Node][b.Home] = append(learnt[e.Node][b.Home], promotion{Generation: b.Generation, at: e.At})
 		}
 	}
 	for _, list := range f.promotions {

@@ -7,7 +7,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 )
 
@@ -24,7 +23,7 @@ func TestNoNumberIsReusedAfterTheClientsWereIdleForLong(t *testing.T) {
 			s := q.Send{Home: "A", Key: key("A", i), Producer: "p", Number: 1, Values: []string{original}}
 			w.noteReusable(s, &history.Op{Phase: history.WarmUp})
 		}
-		c, reused := &labs.Client{Member: nodes.Member{ID: "c1", Region: "A"}, Rand: r, Now: now}, false
+		c, reused := &labs.Client{ID: "c1", Region: "A", Rand: r, Now: now}, false
 		for range 1000 {
 			c.Number++
 			request, _ := w.Next(c, history.Safety)

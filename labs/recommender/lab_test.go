@@ -37,7 +37,7 @@ func TestAnExperimentThatIsSubmittedTwiceStartsOnce(t *testing.T) {
 	}
 	defer c.Close()
 	request := r.Experiment{
-		Once: replicated.Once{Session: "c1", Number: 1}, Name: "x1", Variants: []r.Variant{{Name: "a", Buckets: 1}, {Name: "b", Buckets: 1}},
+		Session: "c1", Number: 1, Name: "x1", Variants: []r.Variant{{Name: "a", Buckets: 1}, {Name: "b", Buckets: 1}},
 	}
 	var replies []any
 	for _, at := range []time.Duration{3 * time.Second, 4 * time.Second} {

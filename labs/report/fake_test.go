@@ -135,16 +135,16 @@ func fake(rate int) *labs.Run {
 		Broken:  []*nodes.Broken{{Node: "c2", At: 58114 * time.Millisecond, What: "panic: index out of range [3] with length 3 (range.go:141)"}},
 	}
 	run.Judged = []labs.Judged{
-		{Guarantee: labs.Guarantee{ID: "O1", Name: "linearizable-partition", Statement: "Operations on one key range are linearizable.", Under: []string{"partition", "kill"}},
+		{ID: "O1", Name: "linearizable-partition", Statement: "Operations on one key range are linearizable.", Under: []string{"partition", "kill"},
 			Result: history.Passed("12 keys, each linearizable; the longest part took 214 steps.")},
-		{Guarantee: labs.Guarantee{ID: "O2", Name: "strict-serializable", Statement: "All committed transactions have one serial order that respects real time.", Under: []string{"partition", "kill"}},
-			Result: history.Result{Verdict: history.Pass, Reason: "2,711 transactions, 9,020 dependencies, no cycle.", Evidence: map[string]any{"transactions": 2711, "edges": map[string]int{"ww": 2210, "wr": 4405, "rw": 2405}}}},
-		{Guarantee: labs.Guarantee{ID: "O4", Name: "deterministic-apply", Statement: "The same log index gives the same digest on all replicas."},
+		{ID: "O2", Name: "strict-serializable", Statement: "All committed transactions have one serial order that respects real time.", Under: []string{"partition", "kill"},
+			Verdict: history.Pass, Reason: "2,711 transactions, 9,020 dependencies, no cycle.", Evidence: map[string]any{"transactions": 2711, "edges": map[string]int{"ww": 2210, "wr": 4405, "rw": 2405}}},
+		{ID: "O4", Name: "deterministic-apply", Statement: "The same log index gives the same digest on all replicas.",
 			Result: history.Doubted("Only one replica of C2 reported a digest at any index: compare after a longer calm.")},
-		{Guarantee: labs.Guarantee{ID: "O5", Name: "durable-ack", Statement: "An acknowledged write is there in the final reads, whatever was killed or lost power.", Under: []string{"partition", "kill", "power-loss"}},
-			Result: history.Result{Verdict: history.Fail, Ops: shown, Reason: fmt.Sprintf("The append of %d to k7 was acknowledged and the final read #%d does not show it, though it shows later ones.", lost, read),
-				Evidence: map[string]any{"lost": []int{lost}, "key": "k7", "acknowledged_appends": 402}}},
-		{Guarantee: labs.Guarantee{ID: "O9", Name: "bounded-blocking", Statement: "A lock of a prepared transaction lasts at most 2 s where a majority of the status group can be reached.", Under: []string{"partition"}},
+		{ID: "O5", Name: "durable-ack", Statement: "An acknowledged write is there in the final reads, whatever was killed or lost power.", Under: []string{"partition", "kill", "power-loss"},
+			Verdict: history.Fail, Ops: shown, Reason: fmt.Sprintf("The append of %d to k7 was acknowledged and the final read #%d does not show it, though it shows later ones.", lost, read),
+			Evidence: map[string]any{"lost": []int{lost}, "key": "k7", "acknowledged_appends": 402}},
+		{ID: "O9", Name: "bounded-blocking", Statement: "A lock of a prepared transaction lasts at most 2 s where a majority of the status group can be reached.", Under: []string{"partition"},
 			Result: history.Skipped("kill:leader is outside of what it is promised under.")},
 	}
 	return run

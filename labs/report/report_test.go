@@ -129,7 +129,7 @@ func TestNearlyEmptyRunHasPage(t *testing.T) {
 	op := func(o history.Outcome) history.Op {
 		return history.Op{Client: "c1", Region: "A", In: "get", Call: time.Millisecond, Return: 2 * time.Millisecond, Outcome: o, Phase: history.Safety}
 	}
-	failed := labs.Judged{Guarantee: labs.Guarantee{ID: "O1"}, Result: history.Refuted([]int{0, 7, -1}, "broken")}
+	failed := labs.Judged{ID: "O1", Result: history.Refuted([]int{0, 7, -1}, "broken")}
 	for name, r := range map[string]*labs.Run{
 		"nothing at all":         {History: &history.History{}},
 		"one operation":          {History: &history.History{Ops: []history.Op{op(history.OK)}}, Judged: []labs.Judged{failed}, Verdict: history.Fail},
@@ -137,7 +137,7 @@ func TestNearlyEmptyRunHasPage(t *testing.T) {
 		"one that took no time":  {History: &history.History{Ops: []history.Op{{Client: "c1", Outcome: history.OK, Phase: history.Final}}}, Judged: []labs.Judged{failed}},
 		"a fault and no request": {History: &history.History{Windows: []history.Window{{Kind: "kill", Took: true}}, End: time.Second}},
 		"a very long silence": {History: &history.History{Ops: []history.Op{op(history.OK), {Index: 1, Client: "c1", Call: 90 * time.Hour, Return: 90*time.Hour + 1}}},
-			Judged: []labs.Judged{{Guarantee: labs.Guarantee{ID: "O1"}, Result: history.Refuted([]int{0, 1}, "broken")}}},
+			Judged: []labs.Judged{{ID: "O1", Result: history.Refuted([]int{0, 1}, "broken")}}},
 	} {
 		t.Run(name, func(t *testing.T) { wellFormed(t, write(t, r, Options{})) })
 	}
@@ -158,7 +158,7 @@ func (fullDisk) Write([]byte) (int, error) { return 0, errFull }
 func TestHeadlineGivesReasonForVerdict(t *testing.T) {
 	judged := func(vs ...history.Verdict) (js []labs.Judged) {
 		for i, v := range vs {
-			js = append(js, labs.Judged{Guarantee: labs.Guarantee{ID: fmt.Sprint("O", i+1), Name: "name"}, Result: history.Result{Verdict: v, Reason: "because"}})
+			js = append(js, labs.Judged{ID: fmt.Sprint("O", i+1), Name: "name", Verdict: v, Reason: "because"})
 		}
 		return js
 	}
@@ -205,7 +205,7 @@ func TestImplementationChecksAreFoldedUnlessOneCounts(t *testing.T) {
 		labs.TierAdvisory:       `<details><summary>1 check: 1 fail`,
 	} {
 		r := fake(5)
-		r.Judged = append(r.Judged, labs.Judged{Guarantee: labs.Guarantee{ID: "X9", Tier: tier}, Result: history.Refuted(nil, "slow")})
+		r.Judged = append(r.Judged, labs.Judged{ID: "X9", Tier: tier, Result: history.Refuted(nil, "slow")})
 		page := write(t, r, given)
 		wellFormed(t, page)
 		if linked := strings.Contains(page, `href="#g-X9"`); !strings.Contains(page, want) || linked != (tier == labs.TierImplementation) {

@@ -84,7 +84,7 @@ func factsOf(t nodes.Topology) func(*history.History) *facts {
 		for _, region := range f.regions {
 			pools[region] = 0
 		}
-		f.entries = []entry{{Changed: r.Changed{Entry: 1, Proven: len(first), Pools: pools}}}
+		f.entries = []entry{{Entry: 1, Proven: len(first), Pools: pools}}
 		f.readLog()
 		f.rollouts = f.trials()
 		f.asks = make([]ask, 0, len(h.Ops))

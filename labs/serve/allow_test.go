@@ -41,7 +41,7 @@ func TestAStoredRunNamesOnlyWhatIsAllowed(t *testing.T) {
 	sync := nodes.Setting{Name: "sync", Values: []string{"2m", "always"}, Open: true}
 	lab := labs.Lab{System: nodes.System{Server: &nodes.Server{Settings: []nodes.Setting{sync}}}}
 	set := func(value string) labs.Options {
-		return labs.Options{Demands: labs.Demands{Settings: labs.NewSettings(map[string]string{"sync": value})}}
+		return labs.Options{Settings: labs.NewSettings(map[string]string{"sync": value})}
 	}
 	for _, c := range []struct {
 		run     labs.Run

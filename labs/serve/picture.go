@@ -182,7 +182,7 @@ func (p *picture) take(b box) bool {
 func (p *picture) addRegion(name string, radius float64, faults []faultState) {
 	members := slices.DeleteFunc(slices.Clone(p.Nodes), func(n nodeShape) bool { return n.Region != name })
 	first, last := members[0], members[len(members)-1]
-	r := regionShape{Name: name, box: box{W: letterWidth * (len(name) + 2), H: nodeSize / 2}}
+	r := regionShape{Name: name, W: letterWidth * (len(name) + 2), H: nodeSize / 2}
 	long := int(2 * (last.angle - first.angle))
 	r.Path = fmt.Sprintf("M%d %dA%d %[3]d 0 %d 1 %d %d", first.X, first.Y, int(radius), long, last.X, last.Y)
 	angle, distance := (first.angle+last.angle)/2, radius+nodeSize

@@ -6,7 +6,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/nodes"
 	s "faultlab/nodes/settlement"
 )
 
@@ -16,7 +15,7 @@ func TestAnyFreeRequestMayFollowAnyOtherUnderOneKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := newWorkload(top, nil).(*workload)
-	c := &labs.Client{Member: nodes.Member{ID: "c1", Region: "EU"}, Rand: rand.New(rand.NewPCG(1, 1))}
+	c := &labs.Client{ID: "c1", Region: "EU", Rand: rand.New(rand.NewPCG(1, 1))}
 	p := w.payer(c)
 	p.done(w, &history.Op{In: s.Reverse{Client: p.own.name}, Out: s.Paid{Payment: "EU1-7", State: s.Voided}})
 	last, pairs := map[string]string{}, map[[2]string]bool{}

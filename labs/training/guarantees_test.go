@@ -386,7 +386,7 @@ func TestACompressedRingIsJudgedByItsMeanTraffic(t *testing.T) {
 		for _, s := range c.generations {
 			task := training.Submit{Exchange: c.exchange, Compress: true}
 			f.generations = append(f.generations, &generation{
-				Formed: training.Formed{Job: "j1", Task: task}, done: make([]time.Duration, s.steps),
+				Job: "j1", Task: task, done: make([]time.Duration, s.steps),
 				steps: []training.Stepped{{Sent: s.steps * s.bytes}},
 			})
 		}

@@ -71,8 +71,8 @@ const halfSnapshot = "raft: half of a snapshot received"
 
 // This design logs few entries, so random runs seldom make a follower need a snapshot.
 func TestFollowerReceivesSnapshotInParts(t *testing.T) {
-	o := labs.Options{Nemesis: []string{"wipe:one"}}
-	o.Settings = labs.NewSettings(map[string]string{"transfer-bytes": "512", "raft-snapshot-entries": "20"})
+	o := labs.Options{Nemesis: []string{"wipe:one"},
+		Settings: labs.NewSettings(map[string]string{"transfer-bytes": "512", "raft-snapshot-entries": "20"})}
 	for o.Seed = 1; o.Seed <= 10; o.Seed++ {
 		run := trial.Do(t, o)
 		if run.Verdict == history.Fail {

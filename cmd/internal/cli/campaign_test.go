@@ -56,7 +56,7 @@ func TestPartsOfSetMergeIntoWholeSet(t *testing.T) {
 
 // Whoever reaches the server can send a task. It must not start a program or a container on the machine of a worker.
 func TestWorkersStartOnlyBuiltInNodes(t *testing.T) {
-	w := &worker{localSubject: localSubject{app: &app{labs: []labs.Lab{register.Lab()}, name: "lab"}}}
+	w := &worker{app: &app{labs: []labs.Lab{register.Lab()}, name: "lab"}}
 	for _, run := range []string{
 		"{bin: /bin/true}", "{bin: /bin/true, on: process}", "{on: process}", "{image: debian}",
 		"{bin: no/such/file}", // refused before the file is looked up

@@ -208,7 +208,7 @@ func TestDisagreementOnWorkerSavesHistoryAndNamesCommand(t *testing.T) {
 	l := linearizableLab("1", true)
 	a := &app{labs: []labs.Lab{l}, name: "lab", out: io.Discard, err: io.Discard}
 	const run = "format: 1\nlab: register\nrun: {nemesis: none, time: 1s, calm: 1s}\n"
-	_, err := (&worker{localSubject: localSubject{app: a}}).task(t.Context(), campaign.Task{Run: run, Seed: 7, Seeds: 1})
+	_, err := (&worker{app: a}).task(t.Context(), campaign.Task{Run: run, Seed: 7, Seeds: 1})
 	text := fmt.Sprint(err)
 	found := savedDisagreement.FindStringSubmatch(text)
 	_, command, _ := strings.Cut(text, "on another machine: lab ")

@@ -14,7 +14,8 @@ import (
 )
 
 func (a *app) courseCommand() *cobra.Command {
-	o := course.Options{LabVersion: version[:strings.LastIndex(version, ".")]} // a patch release changes no grade
+	minor, _, _ := strings.CutLast(version, ".") // a patch release changes no grade
+	o := course.Options{LabVersion: minor}
 	c := &cobra.Command{
 		Use:   "course new DIR",
 		Short: "Create a course with handouts, starter code, solutions and autograders",

@@ -131,7 +131,7 @@ does not. With --on, the status refers to that runtime.`,
 
 // examine returns the capabilities of a runtime on this machine.
 func (a *app) examine(ctx context.Context, p nodeRuntime) runtimeSupport {
-	f := runtimeSupport{support: support{Name: p.name, Can: true}, About: p.about}
+	f := runtimeSupport{Name: p.name, Can: true, About: p.about}
 	refuses := func(nodes.Quality) error { return nil }
 	if p.check != nil {
 		found, err := p.check(ctx)

@@ -13,9 +13,9 @@ func TestDoctorPrintsOnlyProblemsUnlessVerbose(t *testing.T) {
 	kill := support{Name: "kill", Can: true}
 	slow := support{Name: "slow", Why: "no netem", Fix: "load it"}
 	d := diagnosis{Runtimes: []runtimeSupport{
-		{support: support{Name: "sim", Can: true}, Faults: []support{kill}},
-		{support: support{Name: "process", Why: "no shell", Fix: "install one"}, Faults: []support{{Name: "kill"}}},
-		{support: support{Name: "docker", Can: true}, About: "engine 1; no FUSE", warnings: []string{"no FUSE"},
+		{Name: "sim", Can: true, Faults: []support{kill}},
+		{Name: "process", Why: "no shell", Fix: "install one", Faults: []support{{Name: "kill"}}},
+		{Name: "docker", Can: true, About: "engine 1; no FUSE", warnings: []string{"no FUSE"},
 			Faults: []support{kill, slow}},
 	}}
 	const brief = `process:

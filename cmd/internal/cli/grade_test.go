@@ -57,8 +57,8 @@ func TestGradeWithASearchRefusesAScriptNamedAsWebAssembly(t *testing.T) {
 	if err := errors.Join(err, os.WriteFile(filepath.Join(root, "node.wasm"), []byte("#!/bin/sh\n"), 0o777)); err != nil {
 		t.Fatal(err)
 	}
-	m := grader{assignment: a}
-	m.trust = true
+	m := grader{assignment: a,
+		trust: true}
 	if _, why, err := m.build(t.Context(), &a.Build[0], root, root, root); !strings.Contains(why, "neither WebAssembly") {
 		t.Errorf("got the reason %q and the error %v", why, err)
 	}

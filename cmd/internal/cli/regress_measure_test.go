@@ -164,8 +164,8 @@ func TestSaveOfProcessRunExecutesNothingByDefault(t *testing.T) {
 
 func TestStaleReadFileNeverLearnsDataLoss(t *testing.T) {
 	failed := func(anomaly string) *labs.Run {
-		j := labs.Judged{Result: history.Refuted(nil, "planted").As(anomaly)}
-		j.ID = "C1"
+		j := labs.Judged{Result: history.Refuted(nil, "planted").As(anomaly),
+			ID: "C1"}
 		return &labs.Run{Judged: []labs.Judged{j}}
 	}
 	stale, lost := failed(""), failed(",permanent")

@@ -118,7 +118,7 @@ func (r *router) isSet(flag string) bool { return r.value(flag) == "true" }
 // add records that the command needs Linux, and these things.
 func (r *router) add(n compose.Needs) {
 	if r.needs == nil {
-		r.needs = &linuxNeeds{Needs: compose.Needs{Go: map[string][]string{}}}
+		r.needs = &linuxNeeds{Go: map[string][]string{}}
 	}
 	r.needs.Paths = append(r.needs.Paths, n.Paths...)
 	r.needs.Programs = append(r.needs.Programs, n.Programs...)

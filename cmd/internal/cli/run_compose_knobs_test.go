@@ -65,7 +65,7 @@ func TestWorkersDrawVariables(t *testing.T) {
 
 func TestOnlyDeclaredValuesOfKnobsCrossTheNetwork(t *testing.T) {
 	tunableShop(t)
-	w := &worker{localSubject: localSubject{app: quietApp()}, say: func(string) {}}
+	w := &worker{app: quietApp(), say: func(string) {}}
 	w.flags.Files, w.flags.Set = []string{"app"}, []string{"password=x"}
 	if err := w.resolve(t.Context()); err != nil {
 		t.Fatal(err)

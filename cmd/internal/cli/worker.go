@@ -37,7 +37,7 @@ type worker struct {
 }
 
 func (a *app) workerCommand() *cobra.Command {
-	name, w := "", &worker{localSubject: localSubject{app: a}}
+	name, w := "", &worker{app: a}
 	f := &w.flags
 	c := &cobra.Command{
 		Use:   "worker [URL] [COMPOSE-FILE...]",

@@ -115,7 +115,7 @@ func TestWorkerTakesOnlyItsFingerprint(t *testing.T) {
 
 func TestWorkerRefusesVariablesAndChangedFiles(t *testing.T) {
 	shop(t)
-	w := &worker{localSubject: localSubject{app: quietApp()}, say: func(string) {}}
+	w := &worker{app: quietApp(), say: func(string) {}}
 	w.flags.Files = []string{"app"}
 	if err := w.resolve(t.Context()); err != nil {
 		t.Fatal(err)

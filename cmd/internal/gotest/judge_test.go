@@ -17,7 +17,7 @@ func TestJudgeReadsTheOutputAndTheExit(t *testing.T) {
 		failed = start + "    a_test.go:3: wrong\n" + gosim.FailureMark + "TestA\n    a_test.go:9: cleaning up\n\x16--- FAIL: TestA (0.00s)\n"
 	)
 	status := func(n int, unsupported ...string) gosim.TestExit {
-		return gosim.TestExit{Exit: gosim.Exit{Status: n}, Unsupported: unsupported}
+		return gosim.TestExit{Status: n, Unsupported: unsupported}
 	}
 	for _, c := range []struct {
 		name, output string
@@ -34,7 +34,7 @@ func TestJudgeReadsTheOutputAndTheExit(t *testing.T) {
 		{"a leak check in TestMain", passed, status(1), history.Fail, "status 1 after the test"},
 		{"a TestMain that runs nothing", "", status(0), history.NotJudged, "TestMain did not run it"},
 		{"a test that prints a result", start + "--- PASS: TestA (0.00s)\n", status(0), history.Fail, "during the test"},
-		{"a limit", start, gosim.TestExit{Exit: gosim.Exit{Why: "spinning"}, Stopped: true}, history.Undetermined, "spinning"},
+		{"a limit", start, gosim.TestExit{Why: "spinning", Stopped: true}, history.Undetermined, "spinning"},
 	} {
 		if o := judge("TestA", "", []byte(c.output), c.exit); o.verdict != c.verdict || !strings.Contains(o.reason, c.reason) {
 			t.Errorf("%s: %s (%s), want %s (%s)", c.name, o.verdict, o.reason, c.verdict, c.reason)
@@ -52,8 +52,8 @@ func TestErrorDoesNotHideAnotherFailureOfItsRun(t *testing.T) {
 			"\x16--- FAIL: TestA/silent (0.00s)\n"
 		end = "\x16--- FAIL: TestA (0.00s)\n"
 	)
-	failed := gosim.TestExit{Exit: gosim.Exit{Status: 1}}
-	stopped := gosim.TestExit{Exit: gosim.Exit{Crashed: true}, Stopped: true}
+	failed := gosim.TestExit{Status: 1}
+	stopped := gosim.TestExit{Crashed: true, Stopped: true}
 	for _, c := range []struct {
 		output string
 		exit   gosim.TestExit

@@ -88,8 +88,8 @@ func statementAt(dir, place string) string {
 
 // plainLine returns a line of source without its indentation and its comment.
 func plainLine(line string) string {
-	if i := strings.LastIndex(line, " //"); i >= 0 && strings.Count(line[:i], `"`)%2 == 0 {
-		line = line[:i]
+	if code, _, found := strings.CutLast(line, " //"); found && strings.Count(code, `"`)%2 == 0 {
+		line = code
 	}
 	return oneLine(line)
 }

@@ -168,8 +168,8 @@ func TestPlanWithCuesIsRepeatedWithPausesAndSpareTime(t *testing.T) {
 
 func TestOneHitBeatsOnlyAPlanWithoutHits(t *testing.T) {
 	for hits, want := range []bool{true, false} {
-		best := &candidate{Sample: Sample{Rate: Rate{hits, 40}, cost: 40}}
-		rival := &candidate{Sample: Sample{Rate: Rate{1, 4}, cost: 4}}
+		best := &candidate{Rate: Rate{hits, 40}, cost: 40}
+		rival := &candidate{Rate: Rate{1, 4}, cost: 4}
 		winner, err := new(Meter).race(t.Context(), labs.Lab{}, best, []*candidate{rival}, nil)
 		if err != nil || (winner == rival) != want {
 			t.Errorf("against %d hits, the winner has %v: %v", hits, winner.Rate, err)

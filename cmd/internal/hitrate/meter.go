@@ -95,7 +95,7 @@ func (s *Sample) Affordable(budget time.Duration) int {
 func (m *Meter) run(ctx context.Context, stage string, lab labs.Lab, o labs.Options, n int) ([]Sample, error) {
 	o.Seed = (m.Seed/seedBlock%9+1)*seedBlock + uint64(m.runs)
 	o.Brief, o.Set = true, labs.SetOptions{}
-	all := slices.Repeat([]Sample{{Rate: Rate{Runs: 1}}}, n) // a system that does not start counts as a miss
+	all := slices.Repeat([]Sample{{Runs: 1}}, n) // a system that does not start counts as a miss
 	var mu sync.Mutex
 	_, err := labs.DoSet(ctx, lab, o, n, func(run *labs.Run) (string, error) {
 		mu.Lock()

@@ -17,7 +17,7 @@ import (
 
 func TestUnknownResultStaysWarningBesideFailedGuarantee(t *testing.T) {
 	run := &labs.Run{Lab: "x", Verdict: history.Fail, Whole: history.Undetermined, Reason: "kill never took effect", Judged: []labs.Judged{
-		{Guarantee: labs.Guarantee{ID: "X1"}, Result: history.Result{Verdict: history.Fail, Reason: "lost"}},
+		{ID: "X1", Verdict: history.Fail, Reason: "lost"},
 	}}
 	set := &labs.Set{Lab: "x", Verdict: history.Fail, Runs: []labs.Line{{Seed: 1, Verdict: history.Fail, Whole: run.Whole, Reason: run.Reason}}}
 	var junitOne, junits, github, githubs bytes.Buffer

@@ -18,7 +18,7 @@ func TestViolationNamesTheActiveFaultAndNoManualAction(t *testing.T) {
 	partition := history.Window{Kind: "partition", Form: "halves", End: time.Minute, Took: true}
 	for want, windows := range map[string][]history.Window{"": {idle}, " during partition:halves": {idle, partition}} {
 		run := &labs.Run{History: &history.History{Ops: []history.Op{{Return: time.Second}}, Windows: windows}}
-		violation := labs.Judged{Guarantee: labs.Guarantee{ID: "Q1"}, Result: history.Result{Ops: []int{0}}}
+		violation := labs.Judged{ID: "Q1", Ops: []int{0}}
 		if got := duringFault(run, violation); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -91,7 +91,7 @@ func TestOmittingATracebackKeepsTheRestOfTheReason(t *testing.T) {
 func TestBusyMachineLeadsOnlyIfItMadeTheVerdictUnknown(t *testing.T) {
 	h := &history.History{End: time.Minute, Stalls: []history.Stall{{Start: time.Second, End: 9 * time.Second}}}
 	judged := func(id string, r history.Result) labs.Judged {
-		return labs.Judged{Guarantee: labs.Guarantee{ID: id}, Result: soften.Check(h, func(*history.History) history.Result { return r })}
+		return labs.Judged{ID: id, Result: soften.Check(h, func(*history.History) history.Result { return r })}
 	}
 	late := judged("A7", history.Refuted(nil, "no progress").Late(0, 10*time.Second, time.Second))
 	lost := judged("Q1", history.Refuted(nil, "a record was lost"))
@@ -121,7 +121,7 @@ func TestPanicOfACheckerIsNoViolationByTheLabsOwnNodes(t *testing.T) {
 	for image, want := range map[string]string{"": "a checker has a bug", "theirs": "N5 bounded-store violated"} {
 		run := &labs.Run{History: &history.History{}, Verdict: history.Fail, Whole: history.Fail, Unfit: []string{"N5"}}
 		run.Options.Image = image
-		run.Judged = []labs.Judged{{Guarantee: labs.Guarantee{ID: "N5", Name: "bounded-store"}, Result: history.Refuted(nil, "")}}
+		run.Judged = []labs.Judged{{ID: "N5", Name: "bounded-store", Result: history.Refuted(nil, "")}}
 		if got := verdictReason(run, false); got != want {
 			t.Errorf("with the image %q: got %q, want %q", image, got, want)
 		}

@@ -63,7 +63,7 @@ func TestBriefReasonHasTheMainFigureAndTheExemptRequests(t *testing.T) {
 		{"A1", served, "9 of 9 served; 5 exempt"},
 		{"S1", history.Doubted("no budget; try again").Summarized("9 reads"), "no budget; try again"},
 	} {
-		j := labs.Judged{Guarantee: labs.Guarantee{ID: test.id, Assumptions: assumptions}, Result: test.result}
+		j := labs.Judged{ID: test.id, Assumptions: assumptions, Result: test.result}
 		if got := briefReason(j); got != test.want {
 			t.Errorf("%s: got %q, want %q", test.id, got, test.want)
 		}

@@ -11,8 +11,8 @@ import (
 func TestAnExpectedFailureOfAnotherGuaranteeIsNamed(t *testing.T) {
 	r := &File{Guarantee: "R1 recovers", Open: "not fixed", Signature: Signatures{"R1/*", "W1/lost"}}
 	run := &labs.Run{History: &history.History{}, Judged: []labs.Judged{{
-		Guarantee: labs.Guarantee{ID: "W1", Name: "no-lost-writes"},
-		Result:    history.Result{Verdict: history.Fail, Anomaly: "lost"},
+		ID: "W1", Name: "no-lost-writes",
+		Verdict: history.Fail, Anomaly: "lost",
 	}}}
 	if f := r.Failure(run, labs.Lab{}); f.Kind != Expected || f.Guarantee != "W1 no-lost-writes" {
 		t.Errorf("the failure is %+v, want an expected violation of W1", f)
@@ -21,10 +21,10 @@ func TestAnExpectedFailureOfAnotherGuaranteeIsNamed(t *testing.T) {
 
 func TestACertainFailureIsReportedBeforeADoubtedOne(t *testing.T) {
 	doubted := labs.Judged{
-		Guarantee: labs.Guarantee{ID: "W1", Name: "own"},
-		Result:    history.Result{Verdict: history.Undetermined, Doubt: true, Reason: "doubted"},
+		ID: "W1", Name: "own",
+		Verdict: history.Undetermined, Doubt: true, Reason: "doubted",
 	}
-	certain := labs.Judged{Guarantee: labs.Guarantee{ID: "W2", Name: "other"}, Result: history.Result{Verdict: history.Fail}}
+	certain := labs.Judged{ID: "W2", Name: "other", Verdict: history.Fail}
 	crash := []*nodes.Broken{{Node: "n1", What: "panic"}}
 	for _, c := range []struct {
 		name, open string

@@ -23,7 +23,7 @@ func TestKeepFirstIsIndependentOfCompletionOrder(t *testing.T) {
 		for _, seed := range c.ended {
 			run := &labs.Run{Options: labs.Options{Seed: seed}, Verdict: history.Fail}
 			for _, id := range broke[seed] {
-				run.Judged = append(run.Judged, labs.Judged{Guarantee: labs.Guarantee{ID: id}, Result: history.Refuted(nil, "broken")})
+				run.Judged = append(run.Judged, labs.Judged{ID: id, Result: history.Refuted(nil, "broken")})
 			}
 			if first.Wants(run) {
 				written, folders[seed] = append(written, seed), filepath.Join(t.TempDir(), "run")

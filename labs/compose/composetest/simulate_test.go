@@ -12,8 +12,8 @@ func TestSimulateFailsTheTestOnlyIfTheServerLosesWrites(t *testing.T) {
 	for fsync, want := range map[string]string{"true": "", "false": "fail with seed 1: "} {
 		s := &spy{TB: t}
 		composetest.Simulate(s, "../testdata/replicated", &composetest.SimulateOptions{
-			Options: composetest.Options{Set: map[string]string{"fsync": fsync}, Store: t.TempDir()},
-			Seeds:   2, Time: 6 * time.Second, Nemesis: []string{"power-loss:all"},
+			Set: map[string]string{"fsync": fsync}, Store: t.TempDir(),
+			Seeds: 2, Time: 6 * time.Second, Nemesis: []string{"power-loss:all"},
 		})
 		if !strings.Contains(s.errors, want) || strings.Contains(s.errors, "report.html") != (want != "") {
 			t.Errorf("fsync=%s: the errors are %q", fsync, s.errors)
@@ -28,8 +28,8 @@ func TestSimulateVariesKnobsUnlessTheyAreTurnedOff(t *testing.T) {
 	for knobs, fails := range map[string]bool{"": true, "default": false} {
 		s := &spy{TB: t}
 		composetest.Simulate(s, "../testdata/segments", &composetest.SimulateOptions{
-			Options: composetest.Options{Set: map[string]string{"bug": "true"}, Store: t.TempDir()},
-			Seeds:   6, Time: 8 * time.Second, Knobs: knobs,
+			Set: map[string]string{"bug": "true"}, Store: t.TempDir(),
+			Seeds: 6, Time: 8 * time.Second, Knobs: knobs,
 		})
 		if strings.Contains(s.errors, "fail with seed") != fails {
 			t.Errorf("Knobs %q: the errors are %q", knobs, s.errors)

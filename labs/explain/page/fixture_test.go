@@ -82,7 +82,7 @@ func lostWrite(suffix string) *explain.Explanation {
 	}
 	x.Contrast = &explain.Contrast{At: 2001 * ms, Node: n2, Before: story.Steps[2:4], With: story.Steps[1:3]}
 	x.Bug = &explain.Bug{
-		Bug:    nodes.Bug{Name: bugName, About: "the leader replies before the fsync" + suffix},
+		Name: bugName, About: "the leader replies before the fsync" + suffix,
 		Places: []explain.Place{{File: "nodes/queue/log.go", Function: "append", Code: "if bug(\"" + bugName + "\") {\n}" + suffix}},
 	}
 	return x

@@ -69,7 +69,7 @@ func TestEqualPagesAreShared(t *testing.T) {
 }
 
 func TestReadsOfAListShareTheirElements(t *testing.T) {
-	got := decoded(t, reply{row: row{List: []int64{7, 8, 9}}}, reply{Pages: [][]row{{{List: []int64{7, 8}}}}})
+	got := decoded(t, reply{List: []int64{7, 8, 9}}, reply{Pages: [][]row{{{List: []int64{7, 8}}}}})
 	long, short := got[0].List, got[1].Pages[0][0].List
 	if &long[0] != &short[0] {
 		t.Error("the lists have separate arrays")

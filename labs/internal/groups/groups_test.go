@@ -62,7 +62,7 @@ func TestLeaderMustRunAndReachAQuorum(t *testing.T) {
 func TestGroupsServeTheirCurrentData(t *testing.T) {
 	var none groups.Faults
 	expect := track(t, multimaster.Lab())
-	expect("A1 a1 range A1, range A2", none, leads("A1", "a1", 1), mm.Owns{Place: mm.Place{Range: "A2", Epoch: 1, Group: "A1"}})
+	expect("A1 a1 range A1, range A2", none, leads("A1", "a1", 1), mm.Owns{Range: "A2", Epoch: 1, Group: "A1"})
 	expect("A2 a2", none, leads("A2", "a2", 1))
 
 	expect = track(t, queue.Lab())

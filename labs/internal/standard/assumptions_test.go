@@ -17,8 +17,8 @@ func TestOutageCountsEachExemptRequestOnce(t *testing.T) {
 	h := progressHistory(neverFails, history.Window{Kind: "kill", Nodes: []string{"c"}, Down: []string{"c"}})
 	h.Ops[300].ClientFault = "patient"
 	rule := exempt.Rule{
-		Assumption: history.Assumption{Name: "own"},
-		Broken:     func(_ *history.History, op *history.Op) bool { return op.Index/10 == 31 },
+		Name:   "own",
+		Broken: func(_ *history.History, op *history.Op) bool { return op.Index/10 == 31 },
 	}
 	r := OneNodeDown(nodes.Topology{Members: make([]nodes.Member, 3)}, Requests{Exempt: exempt.Rules{rule}}).Check(h)
 	if want := (map[string]int{"settled": 60, "scenario-lasts": 19, "ordinary-client": 1, "own": 10}); !maps.Equal(r.Exempt, want) {

@@ -65,7 +65,7 @@ func Solve(p *Problem, steps *int) (Answer, []int32) {
 	if o == nil {
 		return Impossible, slices.Sorted(slices.Values(cycle))
 	}
-	s := &solver{order: o, clauses: clauses{variables: map[[2]int32]int32{}}}
+	s := &solver{order: o, variables: map[[2]int32]int32{}}
 	s.addSpans(p.Keys)
 	if p.Causal {
 		s.causal = s.newCausal(p.Misses)

@@ -190,7 +190,7 @@ func (a *archive) addImage(tag string, listed *v1.Platform, configName string, l
 	if err != nil || config.OS == "" || config.OS == "unknown" { // buildx stores attestations as images for no system
 		return err
 	}
-	image := candidate{source: source{config: text}, tag: tag, platform: *config.Platform()}
+	image := candidate{config: text, tag: tag, platform: *config.Platform()}
 	if listed != nil && listed.Architecture != "" {
 		image.platform = *listed
 		image.platform.Variant = cmp.Or(listed.Variant, config.Variant)

@@ -35,7 +35,7 @@ func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
 	} {
 		h := &history.History{}
 		for i, call := range c.calls {
-			e := Evaluation{Assertion: Assertion{Kind: Always, Message: "stock", Hit: true, Condition: true}, Last: true}
+			e := Evaluation{Kind: Always, Message: "stock", Hit: true, Condition: true, Last: true}
 			if call == 'e' {
 				e.Assertion = Assertion{Kind: Always, Message: "stock", Details: "GET 10.0.0.7:80/items/17: status 503"}
 			}

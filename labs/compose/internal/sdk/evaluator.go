@@ -99,7 +99,7 @@ func (e *evaluator) call(round []Check, tried int) {
 		return
 	}
 	c, node := round[0], e.Nodes[(e.rounds+tried)%len(e.Nodes)]
-	result := Evaluation{Assertion: Assertion{Kind: c.Kind, Message: c.Name}, Last: e.readsEnd > 0}
+	result := Evaluation{Kind: c.Kind, Message: c.Name, Last: e.readsEnd > 0}
 	if e.loadEnd > 0 {
 		result.Waited = e.cluster.Now() - e.loadEnd
 	}

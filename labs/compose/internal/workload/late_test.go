@@ -68,7 +68,7 @@ func TestDemandedModelDecidesTheWaitForALateWrite(t *testing.T) {
 	for _, everyNode := range []bool{false, true} {
 		run := func(inFile, demanded string) *labs.Run {
 			config := Config{Simulated: true, Consistency: inFile, EveryNode: everyNode, Defined: []string{"add", "read"}}
-			o := labs.Options{Rate: 20, Demands: labs.Demands{Consistency: demanded}}
+			o := labs.Options{Rate: 20, Consistency: demanded}
 			return trial{"set", delaying(2 * time.Minute), config, o}.run(t)
 		}
 		expect(t, run(strong, "eventual"), "W1", history.Pass, "late but not lost")
@@ -95,7 +95,7 @@ func redelivering(after time.Duration) behavior {
 }
 
 func TestRunLooksForDuplicatesUntilTheHorizon(t *testing.T) {
-	o := labs.Options{Rate: 20, Nemesis: []string{"pause"}, Demands: labs.Demands{Consistency: exactlyOnce}}
+	o := labs.Options{Rate: 20, Nemesis: []string{"pause"}, Consistency: exactlyOnce}
 	for _, c := range []struct {
 		name      string
 		simulated bool

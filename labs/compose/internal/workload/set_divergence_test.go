@@ -23,7 +23,7 @@ func TestSetDivergenceNamesNodeAndFirstIncompleteRead(t *testing.T) {
 		record("n1", read{}, elements{[]int64{1, 2}})
 		record("n2", read{}, elements{[]int64{1}})
 	}
-	r := setGuarantees(settings{Config: Config{Consistency: strong}})[0].Checker.Check(h)
+	r := setGuarantees(settings{Consistency: strong})[0].Checker.Check(h)
 	const want = "n2 lacks the value in all of its 3 reads from 3.000 s on, while the last read of n1 has it"
 	if r.Verdict != history.Fail || !strings.Contains(r.Reason, want) || !slices.Equal(r.Ops, []int{1, 3}) {
 		t.Errorf("the verdict is %s, with the operations %v: %s", r.Verdict, r.Ops, r.Reason)

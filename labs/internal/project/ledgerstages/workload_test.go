@@ -8,7 +8,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/nodes"
 	"faultlab/nodes/wire"
 )
 
@@ -84,7 +83,7 @@ func TestClientsSendEveryShapeOfRequestAndKeepTheirPromises(t *testing.T) {
 
 func TestClientsResendUnansweredPaymentsBetweenRegionsOldestFirst(t *testing.T) {
 	w, r := newWorkload(lastStage()), rand.New(rand.NewPCG(1, 2))
-	g, client := w.groups["A"], &labs.Client{Member: nodes.Member{Zone: "n1"}}
+	g, client := w.groups["A"], &labs.Client{Zone: "n1"}
 	var sent []Pay
 	for range 500 {
 		if pay, ok := w.pick(r, g).(Pay); ok {

@@ -9,7 +9,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/project/queuestages/msg"
-	"faultlab/nodes"
 )
 
 func TestCutOffNodeGetsEveryTypeOfRead(t *testing.T) {
@@ -31,7 +30,7 @@ func TestCutOffNodeGetsEveryTypeOfRead(t *testing.T) {
 			m.assigned = msg.Assigned{Generation: generation, Shards: []msg.Cursor{{Shard: "A/0"}}}
 			w.members["billing"] = append(w.members["billing"], m)
 		}
-		send := w.NewWrite(&labs.Client{Member: nodes.Member{ID: "c20", Zone: "n1"}})
+		send := w.NewWrite(&labs.Client{ID: "c20", Zone: "n1"})
 		write := &history.Op{Node: "n1", In: send, Out: msg.SendOK{Seq: 7}}
 		got := w.ReadsAfter(write)
 		for _, request := range w.FollowUps(write) {

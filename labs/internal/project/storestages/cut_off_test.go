@@ -8,7 +8,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/project"
-	"faultlab/nodes"
 )
 
 func TestStaleRepliesOfACutOffNodeAreViolations(t *testing.T) {
@@ -26,7 +25,7 @@ func TestStaleRepliesOfACutOffNodeAreViolations(t *testing.T) {
 			})
 			return &h.Ops[len(h.Ops)-1]
 		}
-		write := add(w.NewWrite(&labs.Client{Member: nodes.Member{Zone: "n1"}}), TxnOK{Results: []Result{{}}})
+		write := add(w.NewWrite(&labs.Client{Zone: "n1"}), TxnOK{Results: []Result{{}}})
 		step := write.In.(Txn).Ops[0]
 		if !slices.Contains(w.keys, step.Key) {
 			t.Errorf("the final checks lack %s", step.Key)

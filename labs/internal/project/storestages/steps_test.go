@@ -81,7 +81,7 @@ func (m *model) noteExpect(t Txn, i, length int) {
 func TestWorkloadSendsEachShapeAndMostlyCommits(t *testing.T) {
 	for i, stage := range Project().Stages {
 		r := rand.New(rand.NewPCG(1, 2))
-		w, c := stage.Workload(r).(*workload), &labs.Client{Member: nodes.Member{ID: "c1", Zone: "n1"}, Rand: r}
+		w, c := stage.Workload(r).(*workload), &labs.Client{ID: "c1", Zone: "n1", Rand: r}
 		w.clients[c.ID] = &clientState{}
 		m, s := &model{map[string][]int64{}, map[string]int{}, map[string]bool{}, map[string]bool{}}, &script{phase: history.Safety}
 		aborts := 0

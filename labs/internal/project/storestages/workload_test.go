@@ -9,7 +9,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/nodes"
 	"faultlab/nodes/wire"
 )
 
@@ -17,7 +16,7 @@ import (
 func TestWorkloadMatchesHandout(t *testing.T) {
 	for i, stage := range Project().Stages {
 		r := rand.New(rand.NewPCG(1, 2))
-		w, c := stage.Workload(r), &labs.Client{Member: nodes.Member{ID: "c1", Zone: "n1"}, Rand: r}
+		w, c := stage.Workload(r), &labs.Client{ID: "c1", Zone: "n1", Rand: r}
 		sent, numbers, writers := map[txnID]Txn{}, map[string]int{}, map[int64]txnID{}
 		resends, across, epoch := 0, 0, 1
 		for n := range 1000 {
@@ -70,7 +69,7 @@ func TestWorkloadMatchesHandout(t *testing.T) {
 // TestAFewFailedRequestsDoNotPreventMoves uses a node that refuses 1 in 20 transactions, which A1 and R1 allow.
 func TestAFewFailedRequestsDoNotPreventMoves(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	w, c := Project().Stages[4].Workload(r), &labs.Client{Member: nodes.Member{ID: "c1", Zone: "n1"}, Rand: r}
+	w, c := Project().Stages[4].Workload(r), &labs.Client{ID: "c1", Zone: "n1", Rand: r}
 	n, epoch := 0, 1
 	for _, step := range []struct {
 		phase history.Phase
@@ -95,7 +94,7 @@ func TestAFewFailedRequestsDoNotPreventMoves(t *testing.T) {
 
 func TestTheFinalPhaseStartsWithAnUnacknowledgedMove(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	w, c := Project().Stages[4].Workload(r), &labs.Client{Member: nodes.Member{ID: "c1", Zone: "n1"}, Rand: r}
+	w, c := Project().Stages[4].Workload(r), &labs.Client{ID: "c1", Zone: "n1", Rand: r}
 	for s := (&script{phase: history.Recovery}); s.End < 2*moveEvery; {
 		request, _ := w.Next(c, s.phase)
 		w.Done(c, s.call(request.Body, nil))
@@ -118,7 +117,7 @@ func TestRefusingARareRequestViolatesR1(t *testing.T) {
 		"old moves":            func(t Txn, _ bool) bool { return t.Ops == nil },
 	} {
 		r := rand.New(rand.NewPCG(1, 2))
-		w, c := Project().Stages[4].Workload(r), &labs.Client{Member: nodes.Member{ID: "c1", Zone: "n1"}, Rand: r}
+		w, c := Project().Stages[4].Workload(r), &labs.Client{ID: "c1", Zone: "n1", Rand: r}
 		s, sent := &script{phase: history.Recovery}, map[txnID]bool{}
 		for request, ok := w.Next(c, s.phase); ok; request, ok = w.Next(c, s.phase) {
 			txn, isTxn := request.Body.(Txn)
@@ -143,7 +142,7 @@ func TestRefusingARareRequestViolatesR1(t *testing.T) {
 func TestAnAbortedTransactionIsResentOnceItWouldCommit(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	w, s := newWorkload(nil, mix{}), &script{}
-	c := &labs.Client{Member: nodes.Member{ID: "c1"}, Rand: r}
+	c := &labs.Client{ID: "c1", Rand: r}
 	w.clients[c.ID] = &clientState{}
 	guarded := w.submit(c, []Op{expect("A/1", 1), add("A/2", 7)})
 	w.Done(c, s.call(guarded, TxnAborted{}))
