@@ -40,8 +40,11 @@ func newPrio() *histogram.Histogram {
 	return h
 }
 
+//lint:ignore SA1019 the library prefers a post-quantum algorithm, but this one is part of the protocol and of stored shares
+const kemID = hpke.KEM_X25519_HKDF_SHA256
+
 func suite() hpke.Suite {
-	return hpke.NewSuite(hpke.KEM_X25519_HKDF_SHA256, hpke.KDF_HKDF_SHA256, hpke.AEAD_AES128GCM)
+	return hpke.NewSuite(kemID, hpke.KDF_HKDF_SHA256, hpke.AEAD_AES128GCM)
 }
 
 // A key is an HPKE key pair, together with the seed from which it is derived.
@@ -51,7 +54,7 @@ type key struct {
 }
 
 func newKey(seed []byte) key {
-	open, private := hpke.KEM_X25519_HKDF_SHA256.Scheme().DeriveKeyPair(seed)
+	open, private := kemID.Scheme().DeriveKeyPair(seed)
 	data, err := open.MarshalBinary()
 	must(err)
 	return key{seed, data, private}
@@ -103,7 +106,7 @@ func Split(r *rand.Rand, id string, keys map[nodes.ID][]byte, buckets []int) (s 
 		}
 	}
 	for i, node := range s.To {
-		key, err := hpke.KEM_X25519_HKDF_SHA256.Scheme().UnmarshalBinaryPublicKey(keys[node])
+		key, err := kemID.Scheme().UnmarshalBinaryPublicKey(keys[node])
 		must(err)
 		sender, err := suite().NewSender(key, nil)
 		must(err)
