@@ -2,6 +2,7 @@ package gosim
 
 import (
 	"go/build"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -55,20 +56,37 @@ func (f buildFlags) pointFlags(goroot string, raced ...string) buildFlags {
 	return append(append(program, standard...), atomic)
 }
 
-// byImportPath repeats each -gcflags with the import paths that its pattern matches, unless the pattern is one of import
-// paths. Go 1.27 chooses the flags of a package that only tests import before it knows anything else about the package, so
-// the patterns std, work and ./... miss that package.
+// byImportPath repeats each -gcflags with import paths, for the packages that only tests import. Go 1.27 chooses the flags
+// of such a package when it knows only its import path, so the patterns std, work and ./... miss it.
 func (f buildFlags) byImportPath(listed []listedTest, dir string) (all buildFlags) {
+	imported := map[string]bool{} // without the tests
+	for _, l := range listed {
+		if len(l.Match) > 0 && l.ForTest == "" {
+			for _, path := range append(l.Deps, l.ImportPath) {
+				imported[path] = true
+			}
+		}
+	}
 	for _, flag := range f {
 		all = append(all, flag)
 		pattern, flags, hasPattern := strings.Cut(flag.value, "=")
 		if flag.name != "gcflags" || !hasPattern {
 			continue
 		}
+		patterns := map[string]bool{}
 		for _, l := range listed {
-			if l.ForTest == "" && l.matches(pattern, dir) {
-				all = append(all, buildFlag{"gcflags", l.ImportPath + "=" + flags})
+			path, _, _ := strings.Cut(l.ImportPath, " ") // "p [q.test]" is p, compiled for the tests of q
+			if imported[path] || !l.matches(pattern, dir) {
+				continue
 			}
+			// Go compiles each pattern again for each package, so the standard library gets only a few.
+			if root, _, _ := strings.Cut(path, "/"); l.Standard && root != "vendor" {
+				path = root + "/..."
+			}
+			patterns[path] = true
+		}
+		for _, path := range slices.Sorted(maps.Keys(patterns)) {
+			all = append(all, buildFlag{"gcflags", path + "=" + flags})
 		}
 	}
 	return all
@@ -82,7 +100,7 @@ func (l listedTest) matches(pattern, dir string) bool {
 	folder, withSubfolders := strings.CutSuffix(pattern, "/...")
 	folder, _ = filepath.Abs(absolute(dir, folder))
 	below, err := filepath.Rel(folder, l.Dir)
-	return err == nil && (below == "." || withSubfolders && filepath.IsLocal(below))
+	return err == nil && l.Module.Main && (below == "." || withSubfolders && filepath.IsLocal(below))
 }
 
 // isStandardRoot reports whether name is the first element of an import path in the standard library.

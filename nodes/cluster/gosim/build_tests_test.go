@@ -80,10 +80,14 @@ func TestCompilerFlagsReachAPackageThatOnlyTestsImport(t *testing.T) {
 	dir := module(t, `
 -- helper/helper.go --
 package helper
-import "unsafe"
+import (_ "example.com/m"; "unsafe")
 func Misalign() **int { return (**int)(unsafe.Add(unsafe.Pointer(new([2]*int)), 1)) }
--- m_test.go --
+-- m.go --
 package m
+-- inner_test.go --
+package m
+-- m_test.go --
+package m_test
 import ("example.com/m/helper"; "testing")
 func TestMisalign(t *testing.T) { t.Log(helper.Misalign()) }
 `)

@@ -11,7 +11,7 @@ import (
 const raceMessage = "fatal error: data race"
 
 // raceAccesses matches the kinds of the two accesses, and the stack of the earlier one.
-var raceAccesses = regexp.MustCompile(`(?s)goroutine \d+ \[([a-z ]+)\][^\n]*:\n.*?\nearlier ([a-z ]+) by another goroutine:\n(.*)`)
+var raceAccesses = regexp.MustCompile(`(?s)goroutine \d+ \[([a-z ]+)\]:\n.*?\nearlier ([a-z ]+) by another goroutine:\n(.*)`)
 
 // withRace completes the crash if the output reports a data race.
 func (c Crash) withRace(output string) Crash {
