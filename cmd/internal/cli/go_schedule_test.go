@@ -43,7 +43,7 @@ func TestBuildGoTestsWithEachSchedulingPolicy(t *testing.T) {
 	folders, _ := filepath.Glob("runs/go-test/*-1-to-40")
 	goLab(t, "replay "+folders[0], Failed)
 
-	goLab(t, "go test ./bad -run Flaky --seeds 20 --save old", Failed)
+	goLab(t, "go test ./bad -run Flaky --seeds 60 --save old", Failed)
 	const saved = "old/bad-TestFlaky.yaml" // earlier versions wrote no --schedule
 	put(t, saved, strings.Replace(contents(t, saved), ", --schedule, mixed", "", 1))
 	goLab(t, "regress old", Failed, "--schedule rare")

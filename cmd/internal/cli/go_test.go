@@ -47,9 +47,11 @@ func goLab(t *testing.T, line string, status int, texts ...string) string {
 	return out
 }
 
+// TestFlaky fails with about 13% of seeds. Each change of its binary moves those seeds, and 60 seeds miss them in one of
+// 4,000 builds.
 func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 	inGoModule(t)
-	out := goLab(t, "go test ./... --seeds 12 --format json --format junit=lab.xml --format markdown=lab.md", Failed)
+	out := goLab(t, "go test ./... --seeds 60 --format json --format junit=lab.xml --format markdown=lab.md", Failed)
 	var r gotest.Results
 	if err := json.Unmarshal([]byte(out), &r); err != nil {
 		t.Fatal(err)
@@ -116,7 +118,7 @@ func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 	}
 
 	flaky := tests["TestFlaky"]
-	if flaky.Verdict != history.Fail || flaky.Failed == flaky.Runs || flaky.Runs != 12 {
+	if flaky.Verdict != history.Fail || flaky.Failed == flaky.Runs || flaky.Runs != 60 {
 		t.Fatalf("the flaky test %s", flaky.Rate())
 	}
 	if command := flaky.Groups[0].Command; !strings.Contains(contents(t, "lab.md"), command) {
@@ -132,7 +134,7 @@ func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 	if again := goLab(t, hang.Command, Failed); !strings.Contains(again, hang.Excerpt) {
 		t.Errorf("in another folder, %s printed\n%s\nwant\n%s", hang.Command, again, hang.Excerpt)
 	}
-	goLab(t, "go test ./bad -run Flaky --seeds 12 --jobs 1 --format text --format github", Failed, flaky.Rate(), "::error title=")
+	goLab(t, "go test ./bad -run Flaky --seeds 60 --jobs 1 --format text --format github", Failed, flaky.Rate(), "::error title=")
 }
 
 func TestBuildGoTestsWithTheFlagsOfGoTest(t *testing.T) {
@@ -262,15 +264,15 @@ func TestBuildAndRunTheRegressionOfAGoTest(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	goLab(t, "go test ./bad -run Flaky --seeds 20 --env FIXED=no --save regress --store runs", Failed, "saved: "+file)
+	goLab(t, "go test ./bad -run Flaky --seeds 60 --env FIXED=no --save regress --store runs", Failed, "saved: "+file)
 	goLab(t, "regress regress", Failed, "failed with seed", "goroutine 1 was first")
 	edit("promise:", "open: not fixed yet\npromise:")
-	goLab(t, "go test ./bad -run Flaky --seed next --seeds 20 --known regress --store runs", Held,
-		"1 known to fail", "seeds 21 to 40")
+	goLab(t, "go test ./bad -run Flaky --seed next --seeds 60 --known regress --store runs", Held,
+		"1 known to fail", "seeds 61 to 120")
 	goLab(t, "regress regress --measure", Held, "fail (known)", "fresh seeds hit the bug")
 	edit("FIXED=no", "FIXED=yes")
 	goLab(t, "regress regress", Held, "pass (was open)", "power 99")
-	goLab(t, "go test ./bad -run Flaky --seeds 20 --known regress", Failed, "which now passes")
+	goLab(t, "go test ./bad -run Flaky --seeds 60 --known regress", Failed, "which now passes")
 	edit("seeds:", "seedz:")
 	goLab(t, "regress regress", Usage, "seedz")
 	edit("seedz:", "seeds:")
