@@ -7,7 +7,7 @@ require (
 	github.com/beevik/etree v1.8.1 // parses the XML of identity's SAML responses, in the form that goxmldsig verifies
 	github.com/cloudflare/circl v1.7.0 // Prio3 for private-analytics, and HPKE with caller-supplied randomness
 	github.com/cockroachdb/datadriven v1.0.3 // reads and regenerates the test scripts of nodes/nodestest
-	github.com/compose-spec/compose-go/v2 v2.18.0 // reads compose files as docker compose does
+	github.com/compose-spec/compose-go/v2 v2.16.2 // reads compose files as docker compose does; later releases refuse or reinterpret files that lab has accepted
 	github.com/containerd/errdefs v1.0.0 // classifies the Docker client's errors, such as not found
 	github.com/coreos/go-oidc/v3 v3.22.0 // in tests, an independent verifier of identity's ID tokens
 	github.com/cpuguy83/dockercfg v0.3.2 // the logins of docker login, for pulls

@@ -37,21 +37,15 @@ func (ds documents) errorf(field, hint, format string, args ...any) error {
 }
 
 func (ds documents) locate(field, hint string) position {
-	n, _ := ds.nearest(field, hint)
-	return n.at
-}
-
-// nearest returns the node at the position of [documents.locate], and whether that node is the field itself.
-func (ds documents) nearest(field, hint string) (best *node, exact bool) {
-	best, least := ds[len(ds)-1].root, 2*len(field)+1
+	best, least := ds[len(ds)-1].root.at, 2*len(field)+1
 	seen := map[*node]bool{}
 	var search func(n *node, rest string)
 	search = func(n *node, rest string) {
 		n, rest = descend(n, rest)
-		at, missing := n, 2*len(rest)
+		at, missing := n.at, 2*len(rest)
 		if rest == "" && hint != "" {
 			if item := containing(n, hint); item != nil {
-				at = item
+				at = item.at
 			} else {
 				missing++
 			}
@@ -71,7 +65,7 @@ func (ds documents) nearest(field, hint string) (best *node, exact bool) {
 			search(d.root, field)
 		}
 	}
-	return best, least == 0
+	return best
 }
 
 // bases returns the services that a service may extend.

@@ -127,12 +127,7 @@ func (l *loading) warnRestartPolicy(s types.ServiceConfig, field string) {
 		l.ignore(field+"."+parent+"condition", "an invalid "+parent+"condition", fmt.Sprintf(
 			"%q is invalid, so lab always restarts the service: use any, on-failure or none", policy.Condition))
 	}
-	own := s.Restart // compose-go may have replaced the written value with that of the policy
-	if written, found := l.documents.nearest(field+".restart", ""); found && restartPolicy.MatchString(written.text) {
-		own = written.text
-	} else if !found {
-		own = ""
-	}
+	own := s.Restart
 	applyDeploy(&s)
 	alike := own == s.Restart || own == types.RestartPolicyUnlessStopped && s.Restart == types.RestartPolicyAlways
 	warn(own != "" && !alike, "restart", "lab ignores this key, because deploy.restart_policy replaces it")

@@ -9,15 +9,12 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/compose-spec/compose-go/v2/loader"
-	"github.com/compose-spec/compose-go/v2/schema"
 	"github.com/compose-spec/compose-go/v2/types"
-	"github.com/compose-spec/compose-go/v2/validation"
 	"github.com/sirupsen/logrus"
 
 	"faultlab/internal/spelling"
@@ -264,39 +261,9 @@ func compile(
 			p, err = nil, errors.New("the value has the wrong form")
 		}
 	}()
-	skip := func(o *loader.Options) {
+	return loader.LoadWithContext(ctx, details, set, func(o *loader.Options) {
 		o.SkipConsistencyCheck, o.SkipResolveEnvironment, o.SkipResolveLabels = true, true, true
-	}
-	p, err = loader.LoadWithContext(ctx, details, set, skip)
-	if err == nil || !memoryOutOfRange.MatchString(err.Error()) {
-		return p, err
-	}
-	// compose-go cannot skip one check, so validate the model without its amounts of memory.
-	unchecked := func(o *loader.Options) { o.SkipValidation = true }
-	model, err := loader.LoadModelWithContext(ctx, details, set, skip, unchecked)
-	if err != nil {
-		return nil, err
-	}
-	deleteMemory(model["services"])
-	if err := cmp.Or(schema.Validate(model), validation.Validate(model)); err != nil {
-		return nil, err
-	}
-	return loader.LoadWithContext(ctx, details, set, skip, unchecked)
-}
-
-// memoryOutOfRange matches compose-go's errors for values that lab accepts, such as mem_limit: -1 for no limit.
-var memoryOutOfRange = regexp.MustCompile(`: invalid value \S+: (must not be negative|mem_swappiness must be a percentage)`)
-
-// deleteMemory deletes the keys of memoryOutOfRange from a part of a model.
-func deleteMemory(part any) {
-	fields, _ := part.(map[string]any)
-	for key, value := range fields {
-		_, isMapping := value.(map[string]any)
-		if !isMapping && slices.Contains([]string{"mem_limit", "mem_reservation", "mem_swappiness", "shm_size", "memory"}, key) {
-			delete(fields, key)
-		}
-		deleteMemory(value)
-	}
+	})
 }
 
 // warnAboutText adds the warnings about text that is valid but probably not intended.

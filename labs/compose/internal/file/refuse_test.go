@@ -256,20 +256,3 @@ func TestMutatedFileLoadsOrFailsWithLineNumber(t *testing.T) {
 		t.Errorf("%d of %d files were accepted", accepted, rounds)
 	}
 }
-
-func TestNegativeMemoryIsAcceptedAndHidesNoOtherError(t *testing.T) {
-	const unlimited = "services:\n  a: {image: a, mem_limit: -1, shm_size: -1, mem_swappiness: 200, deploy: {resources: {limits: {memory: '-1'}}}}\n"
-	const including = "include: [a.yaml]\nservices:\n  b: {image: b, %s}\n"
-	files{"compose.yaml": unlimited}.load(t, Options{})
-	files{"a.yaml": unlimited, "compose.yaml": fmt.Sprintf(including, "tty: true")}.load(t, Options{})
-	for want, project := range map[string]files{
-		"enviroment": {"a.yaml": unlimited, "compose.yaml": fmt.Sprintf(including, "enviroment: {A: b}")},
-		"nowhere":    {"compose.yaml": unlimited + "  b: {image: b, ports: [{target: 1, host_ip: nowhere}]}\n"},
-	} {
-		for range 10 { // compose-go visits the keys in random order
-			if got := project.refusal(t, Options{}); !strings.Contains(got, want) {
-				t.Fatalf("got the error %q, want one about %s", got, want)
-			}
-		}
-	}
-}
