@@ -17,6 +17,7 @@ func TestDiagramWorksInBrowser(t *testing.T) {
 		check func(viewer)
 	}{
 		{"slice", checkSlice}, {"all events", checkAllEvents}, {"filters", checkFilters}, {"zoom", checkZoom}, {"keyboard", checkKeyboard},
+		{"layout", checkLayout},
 	} {
 		t.Run(test.name, func(t *testing.T) { test.check(view(t, b, lostWrite(""), pageLimits)) })
 	}
@@ -196,6 +197,21 @@ func checkKeyboard(v viewer) {
 	v.wantSelected("boot")
 	v.Press("Home", "ArrowLeft")
 	v.wantSelected("leader")
+}
+
+// checkLayout checks that a switch moves the buttons at once. A click misses a button that moves only with the next frame.
+func checkLayout(v viewer) {
+	var top struct{ Before, AtOnce, Drawn float64 }
+	v.Eval(`(async top => {
+		const before = top();
+		document.querySelector(".d-all").click();
+		const atOnce = top();
+		await new Promise(requestAnimationFrame);
+		return {before, atOnce, drawn: top()};
+	})(() => document.querySelector(".d-fit").getBoundingClientRect().top)`, &top)
+	if top.Drawn == top.Before || top.Drawn != top.AtOnce {
+		v.t.Errorf("the top of the button Fit: %+v", top)
+	}
 }
 
 func checkMarkup(t *testing.T, b *browsertest.Browser) {

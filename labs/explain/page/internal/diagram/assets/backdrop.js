@@ -30,6 +30,7 @@ function layOut() {
     y += L.heights[i];
   }
   L.height = Math.max(Math.ceil(y) + 6, 120);
+  ui.canvas.style.height = L.height + "px"; // now, so that the buttons below do not move with the next frame
   ui.foot.classList.toggle("d-tall", L.height > innerHeight - 200); // the buttons and the caption stay in sight
 }
 
