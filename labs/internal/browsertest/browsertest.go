@@ -29,6 +29,7 @@ type connection struct {
 	session  string
 	lastID   int
 	loaded   bool
+	noScript bool
 	errors   []string
 	warnings []string
 	requests []string

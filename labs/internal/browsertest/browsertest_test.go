@@ -1,6 +1,7 @@
 package browsertest
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -24,5 +25,17 @@ func TestErrorsAndRequestsAreReported(t *testing.T) {
 	b.OpenHTML(page)
 	if errors := strings.Join(b.Errors(), "\n"); strings.Contains(errors, "thrown") {
 		t.Errorf("a script ran: %s", errors)
+	}
+}
+
+func TestCentreIsMeasuredAfterPendingFrame(t *testing.T) {
+	b := Start(t)
+	b.OpenHTML(`<button>moves</button>`)
+	for i := range 5 {
+		before := b.Centre("button")
+		b.Eval(fmt.Sprintf(`requestAnimationFrame(() => document.body.style.paddingTop = "%dpx")`, 100*(i+1)), nil)
+		if after := b.Centre("button"); after.Y != before.Y+100 {
+			t.Errorf("the button moved from %v to %v, want 100 pixels down", before, after)
+		}
 	}
 }

@@ -3,9 +3,13 @@ package browsertest
 // A Point is a position in the viewport, in CSS pixels.
 type Point struct{ X, Y float64 }
 
-// Centre scrolls the first element that matches a CSS selector into view, and returns its centre.
+// Centre scrolls the first element that matches a CSS selector into view, and returns its centre. It first waits for
+// the next frame, because a page may defer a change of its layout until then.
 func (b *Browser) Centre(selector string) (p Point) {
 	b.t.Helper()
+	if !b.noScript { // without scripts, the browser never calls back
+		b.Eval("new Promise(requestAnimationFrame)", nil)
+	}
 	b.Eval(`(e => {
 		e.scrollIntoView({block: "nearest", behavior: "instant"});
 		const r = e.getClientRects()[0];

@@ -71,6 +71,7 @@ func (b *Browser) Viewport(width, height int) {
 // Scripts switches the scripts of pages on or off. [Browser.Eval] works either way.
 func (b *Browser) Scripts(on bool) {
 	b.t.Helper()
+	b.noScript = !on
 	b.Call("Emulation.setScriptExecutionDisabled", Params{"value": !on}, nil)
 }
 
