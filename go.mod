@@ -53,7 +53,7 @@ require (
 	go.etcd.io/raft/v3 v3.6.0 // Raft without input or output of its own; nodes/raftlog says why this release
 	go.starlark.net v0.0.0-20260908191801-89a6a09411d5 // the programs that rollout ships: the same input gives the same result, in bounded steps; later commits count steps differently, which changes the replay of stored logs and the limit of users' checks
 	go.yaml.in/yaml/v3 v3.0.6 // parses plans, with the line and column of each error
-	go.yaml.in/yaml/v4 v4.0.0 // the parser of compose-go, used directly to find the line of an error
+	go.yaml.in/yaml/v4 v4.0.0-rc.4 // the parser of compose-go, used directly to find the line of an error; v4.0.0 refuses files that lab has accepted, such as [wget, -O, -]
 	golang.org/x/mod v0.44.0 // sumdb/tlog, the Merkle tree of the ledger's nodes; it also checks checker/merkle in tests; modfile reads students' go.mod
 	golang.org/x/net v0.65.0 // dns/dnsmessage, the wire format of the simulator's DNS server
 	golang.org/x/sys v0.51.0 // TCP_USER_TIMEOUT, the lock on a data folder, whether a process still lives
@@ -94,7 +94,7 @@ require (
 	github.com/google/go-cmp v0.7.0 // indirect
 	github.com/google/go-tpm v0.9.8 // indirect
 	github.com/google/uuid v1.6.0 // indirect
-	github.com/grpc-ecosystem/grpc-gateway/v2 v2.35.0 // indirect
+	github.com/grpc-ecosystem/grpc-gateway/v2 v2.33.0 // indirect
 	github.com/hashicorp/errwrap v1.1.0 // indirect
 	github.com/hashicorp/go-immutable-radix v1.3.1 // indirect
 	github.com/hashicorp/go-metrics v0.7.0 // indirect

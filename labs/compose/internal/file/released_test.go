@@ -10,8 +10,8 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 )
 
-// Releases of lab have accepted these files with these meanings. compose-go v2.18.0 refuses or reinterprets each of them,
-// so this test must pass before go.mod names a later release than v2.16.2.
+// Releases of lab have accepted these files with these meanings. compose-go v2.18.0 or yaml v4.0.0 refuses or
+// reinterprets each of them, which is why go.mod names earlier releases.
 func TestUnusualValuesKeepTheirReleasedMeaning(t *testing.T) {
 	home, err := os.UserHomeDir()
 	if err != nil {
@@ -19,6 +19,7 @@ func TestUnusualValuesKeepTheirReleasedMeaning(t *testing.T) {
 	}
 	memory := func(s types.ServiceConfig) any { return int64(s.MemLimit) }
 	variables := func(s types.ServiceConfig) any { return strings.Join(s.Environment.ToMapping().Values(), " ") }
+	command := func(s types.ServiceConfig) any { return strings.Join(s.Command, " ") }
 	source := func(s types.ServiceConfig) any { return s.Volumes[0].Source }
 	for _, test := range []struct {
 		settings string
@@ -26,6 +27,11 @@ func TestUnusualValuesKeepTheirReleasedMeaning(t *testing.T) {
 		got      func(types.ServiceConfig) any
 		want     any
 	}{
+		{settings: "command: [wget, -O, -, a]", got: command, want: "wget -O - a"},
+		{settings: "command: [get, a:]", got: command, want: "get a:"},
+		{settings: "command: [cat, <<]", got: command, want: "cat <<"},
+		{settings: `command: ["it\'s"]`, got: command, want: "it's"},
+		{settings: "command: ['a'#comment\n    ]", got: command, want: "a"},
 		{settings: "mem_limit: -1", got: memory, want: int64(-1)},
 		{settings: "mem_limit: '100000000.5'", got: memory, want: int64(100000000)},
 		{settings: "mem_limit: 1e9", got: memory, want: int64(0)},

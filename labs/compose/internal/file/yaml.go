@@ -3,6 +3,7 @@ package file
 import (
 	"errors"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -214,13 +215,23 @@ func checkKey(key *yaml.Node, at position, earlier int) error {
 
 func invisible(r rune) bool { return r != ' ' && unicode.In(r, unicode.Zs, unicode.Cf) }
 
+// mark matches a position in an error of the YAML parser, which does not export the types of those errors.
+var mark = regexp.MustCompile(`(?: at )?line (\d+)(?:, column \d+)?: `)
+
 // syntaxError rewrites an error of the YAML parser. It names the likely cause if the line shows one.
 func syntaxError(path, text string, err error) error {
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
-	cause := loadError(err)
-	last, message := firstInvalidLine(lines, cause), cause.Message
-	if start := cause.ContextMark.Line; cause.ContextMsg != "" && start < last {
-		message += " (" + cause.ContextMsg + " that starts on line " + strconv.Itoa(start) + ")"
+	last := firstInvalidLine(lines, err)
+	parts := mark.Split(strings.TrimPrefix(err.Error(), "yaml: "), -1)
+	message := parts[len(parts)-1]
+	if marks := mark.FindAllStringSubmatch(err.Error(), -1); len(marks) == 2 {
+		start, _ := strconv.Atoi(marks[0][1])
+		if end, _ := strconv.Atoi(marks[1][1]); end < last { // some errors count lines from 0
+			start++
+		}
+		if start < last {
+			message += " (" + parts[0] + " that starts on line " + strconv.Itoa(start) + ")"
+		}
 	}
 	for i := last; i >= max(1, last-1); i-- {
 		if cause := visibleCause(lines[i-1]); cause != "" {
@@ -230,16 +241,8 @@ func syntaxError(path, text string, err error) error {
 	return position{path, last}.errorf("invalid YAML: %s", message)
 }
 
-// loadError returns the parts of an error of the YAML parser.
-func loadError(err error) *yaml.LoadError {
-	if cause, ok := errors.AsType[*yaml.LoadError](err); ok {
-		return cause
-	}
-	return &yaml.LoadError{Message: strings.TrimPrefix(err.Error(), "yaml: ")}
-}
-
 // firstInvalidLine returns the length of the shortest prefix of lines for which the parser returns the same error.
-func firstInvalidLine(lines []string, want *yaml.LoadError) int {
+func firstInvalidLine(lines []string, want error) int {
 	low, high := 1, len(lines)
 	for low < high {
 		middle := (low + high) / 2
@@ -247,7 +250,7 @@ func firstInvalidLine(lines []string, want *yaml.LoadError) int {
 		for decoder := yaml.NewDecoder(strings.NewReader(strings.Join(lines[:middle], "\n") + "\n")); err == nil; {
 			err = decoder.Decode(new(yaml.Node))
 		}
-		if got := loadError(err); got.Message == want.Message && got.Mark == want.Mark {
+		if err.Error() == want.Error() {
 			high = middle
 		} else {
 			low = middle + 1
