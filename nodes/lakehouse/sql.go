@@ -99,7 +99,7 @@ func (n *now) allows(action sqlite3.AuthorizerActionCode, first, second, _, _ st
 // impure lists the SQLite functions whose result does not depend on their arguments alone.
 var impure = []string{
 	"random", "randomblob", "date", "time", "datetime", "julianday", "unixepoch", "strftime", "timediff", "current_date", "current_time",
-	"current_timestamp", "changes", "total_changes", "last_insert_rowid", "load_extension",
+	"current_timestamp", "changes", "total_changes", "last_insert_rowid", "load_extension", "uuid",
 }
 
 // total lists the functions that a predicate may call. None of them fails for any input, so a validated predicate can

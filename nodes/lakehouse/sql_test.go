@@ -3,8 +3,11 @@ package lakehouse
 import (
 	"math"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ncruces/go-sqlite3"
 
 	"faultlab/nodes/replicated"
 )
@@ -116,6 +119,36 @@ func TestImpureQueryIsRejected(t *testing.T) {
 	}
 	if rows, err := v.e.sql().query(v, "select count(*) from sales -- all"); err != nil || rows[0][0] != "300" {
 		t.Error("counting after the rejected queries: want 300 and no error, got", rows, err)
+	}
+}
+
+// A new release of SQLite may add functions, and a query may call every function that is not listed.
+func TestEveryNondeterministicFunctionIsListed(t *testing.T) {
+	db, err := sqlite3.Open(":memory:")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	// The omitted functions lack the flag, but depend only on their arguments and on the build of SQLite.
+	const scalars = `select name, flags from pragma_function_list where type = 's' and name not like 'ieee754%' and name not in
+		('match', 'sqlite_log', 'sqlite_version', 'sqlite_source_id', 'sqlite_compileoption_get', 'sqlite_compileoption_used')`
+	functions, _, err := db.Prepare(scalars)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer functions.Close()
+	found := 0
+	for functions.Step() {
+		if sqlite3.FunctionFlag(functions.ColumnInt(1))&sqlite3.DETERMINISTIC != 0 {
+			continue
+		}
+		found++
+		if name := functions.ColumnText(0); !slices.Contains(impure, name) {
+			t.Errorf("%s is not deterministic, but a query may call it", name)
+		}
+	}
+	if err := functions.Err(); err != nil || found == 0 {
+		t.Errorf("found %d nondeterministic functions: %v", found, err)
 	}
 }
 
