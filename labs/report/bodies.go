@@ -101,7 +101,12 @@ func next(dec *json.Decoder, field string) value {
 				key, _ := dec.Token()
 				name, _ = key.(string)
 			}
-			v.parts = append(v.parts, next(dec, name))
+			start := dec.InputOffset()
+			part := next(dec, name)
+			if dec.InputOffset() == start { // the text is invalid or cut short, and More would stay true
+				break
+			}
+			v.parts = append(v.parts, part)
 		}
 		dec.Token()
 	}
