@@ -46,6 +46,7 @@ its state across restarts.`,
 			o := &server.Options{
 				ServerName: "lab", Host: host, Port: number, JetStream: true, StoreDir: dir, Authorization: token,
 				NoSigs: true, DisableJetStreamBanner: true,
+				JetStreamLimits: server.JSLimitOpts{DefaultMaxConsumers: -1}, // each build of the workers leaves a consumer
 			}
 			s, err := server.NewServer(o)
 			if err != nil {

@@ -8,8 +8,13 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
 
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs/testdata/register"
@@ -26,22 +31,50 @@ func TestAServerOffLoopbackWithoutATokenWarns(t *testing.T) {
 	}
 }
 
-func TestATokenIsNeitherSavedNorPrinted(t *testing.T) {
+// serveNATS runs lab nats in a new working directory until the test ends, and returns the server's address.
+func serveNATS(t *testing.T, token string) string {
+	t.Helper()
 	t.Chdir(t.TempDir())
 	out, in := io.Pipe()
 	ctx, stop := context.WithCancel(t.Context())
 	go func() {
 		a := &app{name: "lab", out: in, err: in}
-		a.run(ctx, []string{"nats", "--listen", "127.0.0.1:0", "--token", "SECRET"})
+		a.run(ctx, []string{"nats", "--listen", "127.0.0.1:0", "--token", token})
 		in.Close()
 	}()
-	defer func() { stop(); io.Copy(io.Discard, out) }()
+	t.Cleanup(func() { stop(); io.Copy(io.Discard, out) })
 	line, _ := bufio.NewReader(out).ReadString('\n')
 	_, address, ok := strings.Cut(strings.TrimSpace(line), "nats://")
 	if !ok {
 		t.Fatalf("the server printed %q", line)
 	}
+	return address
+}
 
+// Each build of the workers leaves a consumer for two weeks, so a shared server collects many.
+func TestNATSServerHasNoLimitOnConsumers(t *testing.T) {
+	conn, err := nats.Connect(serveNATS(t, "T"), nats.Token("T"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	js, err := jetstream.New(conn)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stream, err := js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "tasks", Storage: jetstream.MemoryStorage})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range server.JSDefaultMaxConsumersPerStream + 1 {
+		if _, err := stream.CreateConsumer(t.Context(), jetstream.ConsumerConfig{Durable: strconv.Itoa(i)}); err != nil {
+			t.Fatalf("consumer %d: %v", i+1, err)
+		}
+	}
+}
+
+func TestATokenIsNeitherSavedNorPrinted(t *testing.T) {
+	address := serveNATS(t, "SECRET")
 	interrupted, cancel := context.WithCancel(t.Context())
 	cancel()
 	run := "run register --seeds 2 --format json --workers "
