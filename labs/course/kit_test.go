@@ -279,7 +279,7 @@ func TestKit(t *testing.T) {
 	fixedSeeds := uint64(24 + more)
 	first, seeds := rotation.Size(0, rotation.FirstSeed(2)), rotation.Size(fixedSeeds, 2)
 	runOf := func(seed uint64) kitRun {
-		sizes := [][]int{{3}, {3, 3}, {3}, {5, 1}}
+		sizes := [][]int{{3}, {3, 3}, {3, 3}, {5, 1}} // a bug in the retries of Ask needs two groups with several members
 		faults := []string{"all", "partition,power-loss", "partition,kill,pause,loss,duplicate,reorder,slow,clock"}
 		return kitRun{sizes: sizes[seed%4], nemesis: faults[seed%3], seconds: 30, seed: seed}
 	}
