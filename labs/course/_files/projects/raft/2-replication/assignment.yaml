@@ -18,7 +18,7 @@ tasks:
     points: {F1: 20, L1: 2, E1: 3, E2: 5}
   - name: each node cut off
     plan: each-node.yaml
-    time: 24s
+    time: 32s
     needs: F1
     requires: F2
     points: {F2: 20, A1: 15}

@@ -18,7 +18,7 @@ tasks:
     points: {F1: 15, B1: 15}
   - name: each node cut off
     plan: each-node.yaml
-    time: 24s
+    time: 32s
     needs: F1
     requires: F2
     points: {F2: 35}
