@@ -17,7 +17,7 @@ tasks:
   - name: coordinator down
     plan: coordinator-down.yaml
     time: 11s
-    seeds: {public: [1, 2], secret: 1} # a fault hits a commit in progress only with some seeds
+    seeds: {public: [1, 2], secret: {{if .Go}}3{{else}}1{{end}}} # a fault hits a commit in progress with about half of the seeds
     needs: F1
     requires: F2
     points: {A1: 10}

@@ -1,5 +1,5 @@
-# Slow links stretch the transactions in progress. Then one member of each group crashes and stays down.
+# One member of each group crashes while slow links stretch its transactions in progress. Both members stay down.
 format: 1
 faults:
-  - {kind: slow, form: all, at: 0s, for: 700ms, nodes: [n1, n2, n3, n4, n5, n6], quality: {delay: 30ms}}
-  - {kind: kill, form: minority, at: 600ms, for: 10s, nodes: [n1, n5]}
+  - {kind: slow, at: 0s, for: 1s, links: [n1>n4, n1>n5, n1>n6, n5>n1, n5>n2, n5>n3], quality: {delay: 400ms}}
+  - {kind: kill, form: minority, at: 900ms, for: 10s, nodes: [n1, n5]}
