@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/atomicfile"
 )
 
 // This file writes the history of a run while the run proceeds, and reads such a folder.
@@ -138,7 +139,7 @@ func (w *journalWriter) write(dir string, run *Run) error {
 	w.written = j.Recorded
 	// The schedule of a day takes megabytes, so a long schedule is written less often.
 	w.next = w.next.Add(time.Duration(len(j.Schedule)) * time.Millisecond)
-	return rewrite(filepath.Join(dir, runFile), func(to io.Writer) error { return writeJSON(to, j) })
+	return atomicfile.Write(filepath.Join(dir, runFile), func(to io.Writer) error { return writeJSON(to, j) })
 }
 
 // appendLines appends the lines with the indexes from to end-1 to a file.
@@ -167,7 +168,7 @@ func (w *journalWriter) handOver(run *Run, name, dir string) bool {
 	case w.written != recorded{len(h.Ops), len(h.Events)}:
 		return false
 	case name == historyFile && hasLateReplies(h):
-		return writeFile(to, func(out io.Writer) error { return w.amend(out, from, h.Ops) }) == nil
+		return atomicfile.Write(to, func(out io.Writer) error { return w.amend(out, from, h.Ops) }) == nil
 	}
 	return os.Link(from, to) == nil
 }

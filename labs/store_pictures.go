@@ -7,6 +7,8 @@ import (
 	"io"
 	"path/filepath"
 	"strings"
+
+	"faultlab/internal/atomicfile"
 )
 
 // This file renders the checkers' pictures of failures into a run folder.
@@ -24,7 +26,7 @@ func (run *Run) Draw(dir string) error {
 			run.undrawn[j.ID] = err.Error()
 			continue
 		}
-		if err := rewrite(filepath.Join(dir, j.ID+".html"), func(w io.Writer) error { _, err := w.Write(page); return err }); err != nil {
+		if err := atomicfile.Replace(filepath.Join(dir, j.ID+".html"), page); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,6 @@
 package labs
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs/internal/coverfiles"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -35,15 +35,12 @@ func saveFolder(path string, write func(dir string) error) (string, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return "", err
 	}
-	tmp, err := os.MkdirTemp(filepath.Dir(path), ".unfinished-")
+	tmp, err := atomicfile.Folder(filepath.Dir(path))
 	if err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(tmp) // does nothing after a successful rename
 	if err := write(tmp); err != nil {
-		return "", err
-	}
-	if err := os.Chmod(tmp, 0o755); err != nil {
 		return "", err
 	}
 	return Place(tmp, path)
@@ -92,7 +89,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 		if f.write == nil || run.journal.handOver(run, f.name, dir) {
 			continue
 		}
-		if err := writeFile(filepath.Join(dir, f.name), f.write); err != nil {
+		if err := atomicfile.Write(filepath.Join(dir, f.name), f.write); err != nil {
 			return err
 		}
 	}
@@ -105,18 +102,18 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 		}
 	}
 	if run.hasMergedLog() {
-		if err := writeFile(filepath.Join(dir, MergedLogFile), run.writeMergedLog); err != nil {
+		if err := atomicfile.Write(filepath.Join(dir, MergedLogFile), run.writeMergedLog); err != nil {
 			return err
 		}
 	}
 	if run.recorded != nil {
-		if err := writeFile(filepath.Join(dir, TraceFile), run.recorded.trace().Write); err != nil {
+		if err := atomicfile.Write(filepath.Join(dir, TraceFile), run.recorded.trace().Write); err != nil {
 			return err
 		}
 	}
 	if c, records := run.Cluster.(checkpointer); records {
 		write := func(w io.Writer) error { return writeJSON(w, c.Checkpoints()) }
-		if err := writeFile(filepath.Join(dir, checkpointsFile), write); err != nil {
+		if err := atomicfile.Write(filepath.Join(dir, checkpointsFile), write); err != nil {
 			return err
 		}
 	}
@@ -191,34 +188,14 @@ func writeJSON(w io.Writer, v any) error {
 	return err
 }
 
-func writeFile(path string, write func(io.Writer) error) error {
-	f, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	w := bufio.NewWriterSize(f, 1<<16)
-	err = write(w)
-	return errors.Join(err, w.Flush(), f.Close())
-}
-
-// rewrite atomically replaces one file of a run folder.
-func rewrite(path string, write func(io.Writer) error) error {
-	tmp := path + ".unfinished"
-	if err := writeFile(tmp, write); err != nil {
-		os.Remove(tmp)
-		return err
-	}
-	return os.Rename(tmp, path)
-}
-
 // Report regenerates report.html of a saved run, and returns its path.
 func Report(dir string, page func(io.Writer) error) (string, error) {
 	path := filepath.Join(dir, reportFile)
-	return path, rewrite(path, page)
+	return path, atomicfile.Write(path, page)
 }
 
 // SavePlan writes the faults of a run into its folder as a plan, and returns its path.
 func SavePlan(dir string, run *Run, lab Lab) (string, error) {
 	path := filepath.Join(dir, planFile)
-	return path, rewrite(path, nemesis.Plan{Faults: run.Plan(lab), Actions: run.Options.Actions}.WriteYAML)
+	return path, atomicfile.Write(path, nemesis.Plan{Faults: run.Plan(lab), Actions: run.Options.Actions}.WriteYAML)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"faultlab/checker/history"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 	"faultlab/nodes/coverage"
 )
@@ -150,8 +151,7 @@ func (c *Campaign) Save(dir string) error {
 	if err != nil {
 		return err
 	}
-	tmp := filepath.Join(dir, File+".unfinished")
-	return errors.Join(os.WriteFile(tmp, text, 0o666), os.Rename(tmp, filepath.Join(dir, File)))
+	return atomicfile.Replace(filepath.Join(dir, File), text)
 }
 
 // UnmarshalJSON reads a campaign. It removes the credentials that older versions left in Command.

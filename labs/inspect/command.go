@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -167,7 +168,7 @@ func (r *Replay) CopyDisks(ctx context.Context, at time.Duration, ids []nodes.ID
 	if name := filepath.Base(path); name == "." || name == ".." {
 		return "", FolderError{errors.New("name a new folder")}
 	}
-	tmp, err := os.MkdirTemp(filepath.Dir(path), ".unfinished-")
+	tmp, err := atomicfile.Folder(filepath.Dir(path))
 	if err != nil {
 		return "", FolderError{err}
 	}
@@ -184,7 +185,7 @@ func (r *Replay) CopyDisks(ctx context.Context, at time.Duration, ids []nodes.ID
 			err = errors.Join(err, os.RemoveAll(filepath.Join(tmp, filepath.Base(string(id)))))
 		}
 	}
-	if err := errors.Join(err, os.Chmod(tmp, 0o755)); err != nil {
+	if err != nil {
 		return "", err
 	}
 	folder, err = labs.Place(tmp, path)

@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"faultlab/cmd/internal/atomicfile"
+	"faultlab/internal/atomicfile"
 	"faultlab/nodes/settlement"
 )
 

@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 )
 

@@ -11,9 +11,9 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 	"faultlab/labs/explain"
 	"faultlab/labs/explain/page"

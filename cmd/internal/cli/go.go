@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/checker/history"
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/gotest"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
@@ -23,6 +22,7 @@ import (
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/gosim"
 )

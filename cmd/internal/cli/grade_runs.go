@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 	"faultlab/labs/grade"
 )
@@ -110,7 +110,15 @@ func (k *runKeeper) copyProgram(built string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return path, errors.Join(atomicfile.Replace(path, content), os.Chmod(path, 0o755))
+	program, err := atomicfile.Create(path, 0o777)
+	if err != nil {
+		return "", err
+	}
+	defer program.Discard()
+	if _, err := program.Write(content); err != nil {
+		return "", err
+	}
+	return path, program.Commit()
 }
 
 func (k *runKeeper) writeIndex() error {

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/gotest"
 	"faultlab/cmd/internal/hitrate"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/gosim"
 )

@@ -3,9 +3,7 @@ package cli
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim"
@@ -53,7 +51,7 @@ type debugger struct {
 
 	mu      sync.Mutex // an interrupted simulation may go on in the background
 	started bool       // start-up is over
-	file    *os.File
+	file    *atomicfile.File
 	calls   *bufio.Writer // nil unless calls are being traced
 	stopped *stop         // nil until the time of --stop-at
 }
@@ -102,7 +100,7 @@ func (d *debugger) attach(
 	ctx context.Context, o *labs.Options, saved *nodes.Checkpoints, cancel context.CancelFunc,
 ) (err error) {
 	if d.trace {
-		if d.file, err = os.CreateTemp(d.dir, ".unfinished-"); err != nil {
+		if d.file, err = atomicfile.Create(filepath.Join(d.dir, traceFile), 0o666); err != nil {
 			return usage.Errorf("--trace: cannot write to %s: %w", d.dir, usage.Cause(err))
 		}
 		d.calls = bufio.NewWriterSize(d.file, 1<<16)
@@ -154,11 +152,12 @@ func (d *debugger) closeTrace() (path string, err error) {
 			return
 		}
 		path = filepath.Join(d.dir, traceFile)
-		if err = errors.Join(d.calls.Flush(), d.file.Chmod(0o644), d.file.Close()); err == nil {
-			err = os.Rename(d.file.Name(), path)
+		defer d.file.Discard()
+		if err = d.calls.Flush(); err == nil {
+			err = d.file.Commit()
 		}
-		if d.calls = nil; err != nil {
-			os.Remove(d.file.Name())
+		d.calls = nil
+		if err != nil {
 			err = usage.Errorf("cannot write %s: %w", path, usage.Cause(err))
 		}
 	})

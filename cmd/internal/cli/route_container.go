@@ -36,6 +36,7 @@ type caller struct {
 	// OneStream is true if standard output and standard error are one file. Two streams of the engine would not keep the
 	// order of the lines.
 	OneStream bool
+	Umask     int          // applies to the files that the container writes into the caller's folders
 	Key       bool         // standard input has the key of secret seeds
 	Sandbox   *sandboxHost // nil unless the command isolates programs
 }
@@ -55,6 +56,7 @@ func (a *app) adoptCaller() error {
 			runtime.GOARCH, own, c.Name, c.Version)}
 	}
 	a.name, a.screen, a.progress, a.agreed = c.Name, c.Screen, c.Progress, c.Agreed
+	setUmask(c.Umask)
 	if c.OneStream {
 		a.err = a.out
 	}
@@ -170,8 +172,9 @@ func (a *app) furnish(ctx context.Context, w *docker.Workspace, line []string, n
 	}
 	self := caller{
 		Name: a.name, Version: versionID(), Screen: a.screen, Progress: a.progress, Agreed: needs.confirm != nil,
-		OneStream: isOneStream(os.Stdout, os.Stderr), Key: needs.key != nil,
+		OneStream: isOneStream(os.Stdout, os.Stderr), Key: needs.key != nil, Umask: setUmask(0o077),
 	}
+	setUmask(self.Umask) // only setting the umask returns it
 	if needs.sandbox {
 		self.Sandbox, err = hostSandbox(w, engine.User, needs.outputs)
 		if err != nil {

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/scaling"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/nodes"
 )
 

@@ -11,11 +11,11 @@ import (
 	"sync"
 	"time"
 
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/hitrate"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 )
 

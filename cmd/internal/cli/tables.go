@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/mdtable"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )

@@ -20,10 +20,10 @@ import (
 	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
 
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/internal/pool"
 	"faultlab/labs"
 	"faultlab/labs/grade"

@@ -12,11 +12,11 @@ import (
 	"slices"
 	"strings"
 
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 	"faultlab/labs/grade"
 )

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs/grade"
 )
 

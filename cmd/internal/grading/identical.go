@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"faultlab/cmd/internal/atomicfile"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs/grade"
 )
 

@@ -6,11 +6,9 @@ package output
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -19,6 +17,7 @@ import (
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
 )
@@ -74,8 +73,8 @@ type Writer struct {
 // A sink is one format and its destination.
 type sink struct {
 	format
-	path string   // "" for standard output
-	file *os.File // a temporary file, renamed when it is complete
+	path string // "" for standard output
+	file *atomicfile.File
 }
 
 // Open validates the requested formats, and checks that every file can be written. stdout must be an [escape.Writer].
@@ -109,12 +108,10 @@ func (o *Writer) Open(stdout io.Writer, s terminal.Screen) (err error) {
 		case toFile && path == "":
 			return usage.Errorf("--format %s: the file name is missing", want)
 		case toFile:
-			file, err := os.CreateTemp(filepath.Dir(path), ".unfinished-")
-			if err == nil {
-				if info, e := os.Stat(path); e == nil && info.IsDir() {
-					err = errors.Join(errors.New("it is a folder"), file.Close(), os.Remove(file.Name()))
-				}
+			if info, err := os.Stat(path); err == nil && info.IsDir() {
+				return usage.Errorf("--format %s: cannot write %s: it is a folder", want, path)
 			}
+			file, err := atomicfile.Create(path, 0o666)
 			if err != nil {
 				return usage.Errorf("--format %s: cannot write %s: %w", want, path, usage.Cause(err))
 			}
@@ -143,8 +140,7 @@ func (o *Writer) Open(stdout io.Writer, s terminal.Screen) (err error) {
 func (o *Writer) Discard() {
 	for i := range o.sinks {
 		if f := o.sinks[i].file; f != nil {
-			f.Close()
-			os.Remove(f.Name())
+			f.Discard()
 			o.sinks[i].file = nil
 		}
 	}
@@ -206,9 +202,8 @@ func (o *Writer) each(print func(format, io.Writer, terminal.Screen) error) erro
 			continue
 		}
 		_, err := escape.NewWriter(s.file).Write(text.Bytes())
-		err = errors.Join(err, s.file.Chmod(0o644), s.file.Close())
 		if err == nil {
-			err = os.Rename(s.file.Name(), s.path)
+			err = s.file.Commit()
 		}
 		if err != nil {
 			return usage.Errorf("cannot write %s: %w", s.path, usage.Cause(err))

@@ -15,9 +15,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/hitrate"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/internal/flagtext"
 	"faultlab/labs"
 	"faultlab/nemesis"

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 )
 
@@ -57,9 +57,7 @@ func (s Store) AddCovered(c Covered, set *labs.Set) (newProbes []string, err err
 	if err != nil {
 		return nil, err
 	}
-	path := filepath.Join(s.Dir, set.Lab, coveredFile)
-	tmp := path + ".unfinished"
-	if err := errors.Join(os.WriteFile(tmp, text, 0o666), os.Rename(tmp, path)); err != nil {
+	if err := atomicfile.Replace(filepath.Join(s.Dir, set.Lab, coveredFile), text); err != nil {
 		return nil, s.writeError(err)
 	}
 	return newProbes, nil

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"faultlab/cmd/internal/atomicfile"
+	"faultlab/internal/atomicfile"
 )
 
 // This file keeps saved runs apart from the files of the user's project.
@@ -29,7 +29,6 @@ const ignoreRules = `# lab wrote this file. It keeps saved runs out of commits.
 .unfinished-*
 /*/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]T[0-9][0-9][0-9][0-9][0-9][0-9]Z-*
 /*/` + coveredFile + `
-/*/` + coveredFile + `.unfinished
 `
 
 // Default returns the results directory in the working directory. It is "store", unless the user's project has a file or

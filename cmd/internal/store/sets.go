@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/atomicfile"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
 	"faultlab/nodes/host"
@@ -51,12 +52,12 @@ func (s Store) rangePath(lab string, first uint64, n int) string {
 // createFolder atomically creates a folder with the files that fill writes. It returns path, or a similar path if that
 // one is taken.
 func (s Store) createFolder(path string, fill func(dir string) error) (string, error) {
-	tmp, err := os.MkdirTemp(filepath.Dir(path), ".unfinished-")
+	tmp, err := atomicfile.Folder(filepath.Dir(path))
 	if err != nil {
 		return "", s.writeError(err)
 	}
 	defer os.RemoveAll(tmp)
-	if err := errors.Join(fill(tmp), os.Chmod(tmp, 0o755)); err != nil {
+	if err := fill(tmp); err != nil {
 		return "", s.writeError(err)
 	}
 	if path, err = labs.Place(tmp, path); err != nil {
