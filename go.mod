@@ -7,7 +7,7 @@ require (
 	github.com/beevik/etree v1.8.1 // parses the XML of identity's SAML responses, in the form that goxmldsig verifies
 	github.com/cloudflare/circl v1.7.0 // Prio3 for private-analytics, and HPKE with caller-supplied randomness
 	github.com/cockroachdb/datadriven v1.0.3 // reads and regenerates the test scripts of nodes/nodestest
-	github.com/compose-spec/compose-go/v2 v2.16.2 // reads compose files as docker compose does; later releases refuse or reinterpret files that lab has accepted
+	github.com/compose-spec/compose-go/v2 v2.18.0 // reads compose files as docker compose does
 	github.com/containerd/errdefs v1.0.0 // classifies the Docker client's errors, such as not found
 	github.com/coreos/go-oidc/v3 v3.22.0 // in tests, an independent verifier of identity's ID tokens
 	github.com/cpuguy83/dockercfg v0.3.2 // the logins of docker login, for pulls
@@ -20,13 +20,14 @@ require (
 	github.com/gomodule/redigo v1.9.3 // the Redis adapter's client: it never retries, and compiles much faster than go-redis
 	github.com/google/btree v1.1.3 // ordered maps of the designs; a snapshot clones one in constant time
 	github.com/google/go-containerregistry v0.22.1 // reads image archives, and pulls images for the simulator without Docker
-	github.com/google/nftables v0.3.0 // cuts and loses packets in a node's network namespace
+	github.com/google/nftables v0.4.0 // cuts and loses packets in a node's network namespace
 	github.com/hanwen/go-fuse/v2 v2.12.1 // nodes/powerfs, a disk that can lose power under any program
 	github.com/hashicorp/golang-lru/v2 v2.0.7 // the baseline cache in cdn's figures
 	github.com/hashicorp/memberlist v0.7.0 // gossip among real nodes, a hint for nodes.Watcher
 	github.com/jackc/pgx/v5 v5.14.1 // the PostgreSQL adapter's client; its package pgconn never retries
 	github.com/landlock-lsm/go-landlock v0.11.3 // confines untrusted programs to their own files
-	github.com/mattn/go-shellwords v1.0.12 // splits the stored command of a Go test; compose-go needs this release, and later ones change the escapes in a service's command
+	github.com/mattn/go-shellwords v1.0.17 // splits the stored command of a Go test; compose-go splits a service's command with it, so this is the release that Docker Compose ships
+	github.com/moby/buildkit v0.35.2 // parses the Dockerfile of a simulated Go service, and expands its variables
 	github.com/moby/go-archive v0.3.3 // build contexts and copies of volumes, with owners and links as Docker keeps them
 	github.com/moby/moby/api v1.57.1 // the types of the engine's client
 	github.com/moby/moby/client v0.6.4 // Docker calls that testcontainers-go lacks: pause, signals, volumes, labels
@@ -37,7 +38,7 @@ require (
 	github.com/nats-io/nkeys v0.5.1 // the keys of those credentials
 	github.com/ncruces/go-sqlite3 v0.39.1 // the lakehouse's SQL engine, and the oracle for its query results
 	github.com/opencontainers/image-spec v1.1.1 // names the platform of a pull or a build
-	github.com/parquet-go/parquet-go v0.34.2 // the files in which the lakehouse keeps rows
+	github.com/parquet-go/parquet-go v0.34.3 // the files in which the lakehouse keeps rows
 	github.com/rabbitmq/amqp091-go v1.17.0 // the RabbitMQ adapter's client
 	github.com/russellhaering/goxmldsig v1.6.2 // signatures in XML, with a clock that can be set
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // tests validate the generated schemas of protocols
@@ -51,9 +52,9 @@ require (
 	go.etcd.io/etcd/api/v3 v3.7.5 // etcd's gRPC stub and its typed errors, which tell a rejected request from an unknown outcome
 	go.etcd.io/etcd/client/v3 v3.7.5 // the etcd adapter's client
 	go.etcd.io/raft/v3 v3.6.0 // Raft without input or output of its own; nodes/raftlog says why this release
-	go.starlark.net v0.0.0-20260908191801-89a6a09411d5 // the programs that rollout ships: the same input gives the same result, in bounded steps; later commits count steps differently, which changes the replay of stored logs and the limit of users' checks
+	go.starlark.net v0.0.0-20261021141710-4f4267fb140d // users' models, and the programs that rollout ships: the same input gives the same result, in bounded steps
 	go.yaml.in/yaml/v3 v3.0.6 // parses plans, with the line and column of each error
-	go.yaml.in/yaml/v4 v4.0.0-rc.4 // the parser of compose-go, used directly to find the line of an error; v4.0.0 refuses files that lab has accepted, such as [wget, -O, -]
+	go.yaml.in/yaml/v4 v4.0.0 // the parser of compose-go, used directly to find the line of an error
 	golang.org/x/mod v0.44.0 // sumdb/tlog, the Merkle tree of the ledger's nodes; it also checks checker/merkle in tests; modfile reads students' go.mod
 	golang.org/x/net v0.65.0 // dns/dnsmessage, the wire format of the simulator's DNS server
 	golang.org/x/sys v0.51.0 // TCP_USER_TIMEOUT, the lock on a data folder, whether a process still lives
@@ -77,7 +78,8 @@ require (
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
 	github.com/containerd/errdefs/pkg v0.3.0 // indirect
 	github.com/containerd/log v0.2.0 // indirect
-	github.com/containerd/platforms v0.2.1 // indirect
+	github.com/containerd/platforms v1.0.0-rc.5 // indirect
+	github.com/containerd/typeurl/v2 v2.3.0 // indirect
 	github.com/coreos/go-semver v0.3.1 // indirect
 	github.com/coreos/go-systemd/v22 v22.8.0 // indirect
 	github.com/docker/cli v29.10.2+incompatible // indirect
@@ -94,7 +96,7 @@ require (
 	github.com/google/go-cmp v0.7.0 // indirect
 	github.com/google/go-tpm v0.9.8 // indirect
 	github.com/google/uuid v1.6.0 // indirect
-	github.com/grpc-ecosystem/grpc-gateway/v2 v2.33.0 // indirect
+	github.com/grpc-ecosystem/grpc-gateway/v2 v2.35.0 // indirect
 	github.com/hashicorp/errwrap v1.1.0 // indirect
 	github.com/hashicorp/go-immutable-radix v1.3.1 // indirect
 	github.com/hashicorp/go-metrics v0.7.0 // indirect
@@ -125,6 +127,8 @@ require (
 	github.com/parquet-go/bitpack v1.1.1 // indirect
 	github.com/parquet-go/jsonlite v1.5.7 // indirect
 	github.com/pierrec/lz4/v4 v4.2.1 // indirect
+	github.com/pkg/errors v0.9.1 // indirect
+	github.com/planetscale/vtprotobuf v0.6.1-0.20240319094008-0393e58bdf10 // indirect
 	github.com/pmezard/go-difflib v1.0.0 // indirect
 	github.com/power-devops/perfstat v0.0.0-20260916203055-22a1a467d9f0 // indirect
 	github.com/sean-/seed v0.0.0-20170313163322-e2103e2c3529 // indirect

@@ -18,6 +18,9 @@ const (
 	maxNesting      = 10_000
 )
 
+// callSteps is the number of steps that the interpreter counts when a call returns.
+const callSteps = 10
+
 // ErrTooMuchWork ends a thread that exceeds the limit.
 var ErrTooMuchWork = fmt.Errorf("built-ins and operators handled more than the limit of %d elements", maxCallElements)
 
@@ -39,24 +42,27 @@ func (m *meter) charge(work int) error {
 // meterFunctions returns the functions that [instrument] inserts.
 func meterFunctions() starlark.StringDict {
 	all := starlark.StringDict{}
-	// addedSteps is the number of interpreter steps that the inserted call takes. The program does not pay for them.
-	define := func(name string, addedSteps uint64, f func(*meter, starlark.Tuple) (starlark.Value, error)) {
+	define := func(name string, f func(*meter, starlark.Tuple) (starlark.Value, error)) {
 		all[name] = starlark.NewBuiltin(name, func(
 			thread *starlark.Thread, _ *starlark.Builtin, args starlark.Tuple, _ []starlark.Tuple,
-		) (starlark.Value, error) {
-			thread.Steps -= addedSteps
-			return f(meterOf(thread), args)
+		) (_ starlark.Value, err error) {
+			defer recoverAs(&err, name)
+			v, err := f(meterOf(thread), args)
+			if err == nil {
+				thread.Steps -= callSteps // the program does not pay for an inserted call
+			}
+			return v, err
 		})
 	}
-	define(meterCall, 2, func(_ *meter, args starlark.Tuple) (starlark.Value, error) { return metered(args[0]), nil })
-	define(meterValue, 2, func(m *meter, args starlark.Tuple) (starlark.Value, error) {
+	define(meterCall, func(_ *meter, args starlark.Tuple) (starlark.Value, error) { return metered(args[0]), nil })
+	define(meterValue, func(m *meter, args starlark.Tuple) (starlark.Value, error) {
 		return args[0], m.charge(deepSize(args[0]))
 	})
-	define(meterCopy, 2, func(m *meter, args starlark.Tuple) (starlark.Value, error) {
+	define(meterCopy, func(m *meter, args starlark.Tuple) (starlark.Value, error) {
 		return args[0], m.charge(ownSize(args[0]))
 	})
 	for _, op := range operators {
-		define(meterOperator(op), 1, func(m *meter, args starlark.Tuple) (starlark.Value, error) {
+		define(meterOperator(op), func(m *meter, args starlark.Tuple) (starlark.Value, error) {
 			if err := m.charge(operatorWork(op, args[0], args[1])); err != nil {
 				return nil, err
 			}
@@ -69,7 +75,7 @@ func meterFunctions() starlark.StringDict {
 	}
 	// In x += y, the interpreter applies the operator, because it may change x in place. These functions return y.
 	for op := syntax.PLUS_EQ; op <= syntax.GTGT_EQ; op++ {
-		define(meterOperator(op), 3, func(m *meter, args starlark.Tuple) (starlark.Value, error) {
+		define(meterOperator(op), func(m *meter, args starlark.Tuple) (starlark.Value, error) {
 			switch x := args[0].Type(); {
 			case x == "list" && op == syntax.PLUS_EQ:
 				return args[1], m.charge(ownSize(args[1]))
@@ -131,7 +137,8 @@ func metered(f starlark.Value) starlark.Value {
 	}
 	return starlark.NewBuiltin(b.Name(), func(
 		thread *starlark.Thread, _ *starlark.Builtin, args starlark.Tuple, named []starlark.Tuple,
-	) (starlark.Value, error) {
+	) (_ starlark.Value, err error) {
+		defer recoverAs(&err, b.Name())
 		if err := meterOf(thread).charge(builtinWork(b, args, named)); err != nil {
 			return nil, err
 		}

@@ -21,6 +21,26 @@ func Compile(file *syntax.File, predeclared starlark.StringDict) (*starlark.Prog
 	return starlark.FileProgram(file, predeclared.Has)
 }
 
+// Init runs the top level of a compiled program. A panic becomes an error.
+func Init(thread *starlark.Thread, program *starlark.Program, predeclared starlark.StringDict) (_ starlark.StringDict, err error) {
+	defer recoverAs(&err, "the interpreter")
+	return program.Init(thread, predeclared)
+}
+
+// Call calls a function of a compiled program. A panic becomes an error.
+func Call(thread *starlark.Thread, f starlark.Value, args starlark.Tuple) (_ starlark.Value, err error) {
+	defer recoverAs(&err, "the interpreter")
+	return starlark.Call(thread, f, args, nil)
+}
+
+// recoverAs turns a panic into an error. Built-ins and operators defer it themselves, because only then does the
+// interpreter add the program's line to the error.
+func recoverAs(err *error, name string) {
+	if cause := recover(); cause != nil {
+		*err = fmt.Errorf("%s failed: %v", name, cause)
+	}
+}
+
 // Reset gives a thread its full budget of work.
 func Reset(thread *starlark.Thread) { thread.SetLocal(meterKey, &meter{}) }
 

@@ -72,7 +72,7 @@ func volumeMount(v types.ServiceVolumeConfig) (m gosim.Mount, err error) {
 	case types.VolumeTypeTmpfs:
 		m.Volatile = true
 		if v.Tmpfs != nil && v.Tmpfs.Mode != 0 {
-			m.Mode = new(v.Tmpfs.Mode)
+			m.Mode = new(uint32(v.Tmpfs.Mode))
 		}
 	default:
 		m.NoCopy = v.Volume != nil && v.Volume.NoCopy

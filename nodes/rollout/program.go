@@ -14,8 +14,12 @@ import (
 
 const (
 	// MaxSteps is the maximum number of Starlark steps that a program may take for one request. Steps are the measure
-	// of running time, because they are the same on every machine.
-	MaxSteps = 10_000
+	// of running time, because they are the same on every machine. The interpreter counts 10 steps for an iteration of
+	// a loop, for the start of a function and for the end of a call.
+	//
+	// Stored logs have programs that were accepted with at most 10,000 bytecode instructions. An instruction accounts
+	// for fewer than 7 steps on average, so a lower limit could change the replay of such a log.
+	MaxSteps = 70_000
 	// MaxProgram is the maximum size of a program, in bytes.
 	MaxProgram = 64 << 10
 	// MaxFlags is the maximum number of flags of a version that a server can run.
@@ -63,7 +67,7 @@ func execMetered(thread *starlark.Thread, text string) (starlark.StringDict, err
 		return nil, err
 	}
 	starmeter.Reset(thread)
-	globals, err := compiled.Init(thread, predeclared)
+	globals, err := starmeter.Init(thread, compiled, predeclared)
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +131,7 @@ func (p *Program) run(input, variant string, flags Flags) (output string, steps 
 	p.thread.Uncancel()
 	p.thread.Steps = 0
 	starmeter.Reset(&p.thread)
-	v, err := starlark.Call(&p.thread, p.answer, starlark.Tuple{starlark.String(input), starlark.String(variant), flags.dict}, nil)
+	v, err := starmeter.Call(&p.thread, p.answer, starlark.Tuple{starlark.String(input), starlark.String(variant), flags.dict})
 	steps = int(p.thread.Steps)
 	if err != nil {
 		return "", steps, failed("%.200s", err)

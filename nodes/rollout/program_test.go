@@ -29,8 +29,8 @@ func TestFailingProgramIsIsolatedAndBounded(t *testing.T) {
 				t.Errorf("input %s: got output %q and error %v, want k1b7", c.input, output, err)
 			case c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)):
 				t.Errorf("input %s: got error %v, want the failure that this input causes", c.input, err)
-			case steps == 0 || steps > MaxSteps+1:
-				t.Errorf("input %s: got %d steps, want 1 to MaxSteps+1", c.input, steps)
+			case steps == 0 || steps > MaxSteps+10:
+				t.Errorf("input %s: got %d steps, want 1 to MaxSteps+10", c.input, steps)
 			}
 		}
 	}
@@ -55,6 +55,22 @@ func TestWorkAndOutputOfProgramAreLimited(t *testing.T) {
 		}
 		if _, _, err := p.Answer("", "a", FlagsOf(nil)); err == nil {
 			t.Errorf("program that returns %s: got no error, want a limit to be exceeded", result)
+		}
+	}
+}
+
+// Each top level has just under 10,000 bytecode instructions, of the kinds that take the most steps.
+func TestProgramsOfStoredLogsStillLoad(t *testing.T) {
+	for _, top := range []string{
+		"x = sorted(range(4900), key = lambda i: 0)",
+		"def f(): return f\nx = [f" + strings.Repeat("()", 100) + " for i in range(31)]",
+	} {
+		text := top + "\ndef answer(input, variant, flags): return 1\n"
+		if _, err := load(text, execLogged); err != nil {
+			t.Errorf("replay %.40q: %v", top, err)
+		}
+		if _, err := Load(text); err != nil {
+			t.Errorf("load %.40q: %v", top, err)
 		}
 	}
 }

@@ -104,7 +104,7 @@ type transition struct {
 func (p *Program) apply(state, op, result string) (t transition, err error) {
 	args := func() starlark.Tuple { return starlark.Tuple{decode(state), decode(op), decode(result)} }
 	thread := newThread()
-	v, err := starlark.Call(thread, p.step, args(), nil)
+	v, err := starmeter.Call(thread, p.step, args())
 	const callCost = 20
 	t.cost = callCost + int(thread.ExecutionSteps()) + starmeter.Elements(thread) + len(state) + len(result)
 	if why, ok := errors.AsType[rejection](err); ok {

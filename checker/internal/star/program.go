@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	maxSource    = 1 << 20   // bytes of a file
-	maxCallSteps = 1_000_000 // of one call of a function, and of the top level of the file
+	maxSource    = 1 << 20    // bytes of a file
+	maxCallSteps = 10_000_000 // of one call of a function, and of the top level; an iteration of a loop takes 10
 )
 
 // ErrBug is in the chain of every error that the model's own code causes.
@@ -131,7 +131,7 @@ func Load(name string, source []byte) (*Program, error) {
 		return nil, p.syntaxError(text, err)
 	}
 	thread := newThread()
-	globals, err := compiled.Init(thread, builtins)
+	globals, err := starmeter.Init(thread, compiled, builtins)
 	if err != nil {
 		return nil, p.explain(err, thread, 1, "")
 	}
@@ -262,7 +262,7 @@ func newThread() *starlark.Thread {
 // call calls a function of the Starlark file. Any error is reported as a bug in the model.
 func (p *Program) call(f *starlark.Function, args ...starlark.Value) (starlark.Value, error) {
 	thread := newThread()
-	v, err := starlark.Call(thread, f, args, nil)
+	v, err := starmeter.Call(thread, f, args)
 	if err == nil && starmeter.TooLarge(v) {
 		err = fmt.Errorf("its result is invalid: %w, or is too large", errTooDeep)
 	}

@@ -2,6 +2,7 @@ package file
 
 import (
 	"context"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -52,6 +53,9 @@ func reword(path []*node, message string) string {
 	switch n := len(path); {
 	case n > 3 && path[n-3].key == "environment" && path[n-3].kind == yaml.SequenceNode:
 		return fieldName(path[:n-1]) + `: write an item of the list as "- NAME=VALUE", or remove the dashes`
+	case n > 3 && path[n-3].kind == yaml.SequenceNode && strings.HasSuffix(message, "must be a string") &&
+		strings.HasPrefix(message, fieldName(path[:n-1])+" "):
+		return fmt.Sprintf("%s: YAML reads the item with %q as a mapping: put the item in quotes", fieldName(path[:n-1]), last.key+":")
 	case !strings.Contains(message, field):
 		return field + ": " + message
 	case last.key == "" && strings.HasPrefix(message, field+" "):

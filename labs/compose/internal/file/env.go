@@ -14,6 +14,9 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 )
 
+// dotenvLine matches the position in an error of package dotenv.
+var dotenvLine = regexp.MustCompile(`line \d+: `)
+
 // readEnv adds the variables of an env file to the mapping "into". Variable references in values are looked up first in
 // the mapping "outer", and then in "into".
 func (l *loading) readEnv(path string, into, outer types.Mapping) error {
@@ -58,7 +61,7 @@ func (l *loading) readEnv(path string, into, outer types.Mapping) error {
 			maps.Copy(variables, parsed)
 			start = end + 1
 		} else if last {
-			return at.errorf("%s", mark.ReplaceAllString(firstLine(err.Error()), ""))
+			return at.errorf("%s", dotenvLine.ReplaceAllString(firstLine(err.Error()), ""))
 		}
 	}
 	maps.Copy(into, variables)

@@ -127,10 +127,6 @@ func (l *loading) warnRestartPolicy(s types.ServiceConfig, field string) {
 		l.ignore(field+"."+parent+"condition", "an invalid "+parent+"condition", fmt.Sprintf(
 			"%q is invalid, so lab always restarts the service: use any, on-failure or none", policy.Condition))
 	}
-	own := s.Restart
-	applyDeploy(&s)
-	alike := own == s.Restart || own == types.RestartPolicyUnlessStopped && s.Restart == types.RestartPolicyAlways
-	warn(own != "" && !alike, "restart", "lab ignores this key, because deploy.restart_policy replaces it")
 }
 
 // warnFileAccess warns if a service sets the mode or the owner of a config or secret that is a file of the host.

@@ -166,8 +166,6 @@ func TestDroppedPartsOfARestartPolicyAreNamed(t *testing.T) {
 		"deploy: {restart_policy: {max_attempts: 2}}":                         "deploy.restart_policy.max_attempts",
 		"deploy: {restart_policy: {condition: any, max_attempts: 2}}":         "deploy.restart_policy.max_attempts",
 		"deploy: {restart_policy: {condition: on_failure}}":                   "an invalid deploy.restart_policy.condition",
-		"deploy: {restart_policy: {condition: none}}, restart: always":        "restart",
-		"deploy: {restart_policy: {condition: none}}, restart: '${R-always}'": "restart",
 		"deploy: {update_config: {order: start-first}}":                       "deploy.update_config",
 	} {
 		f := files{"compose.yaml": "services:\n  s: {image: x, " + settings + "}\n"}.load(t, Options{})

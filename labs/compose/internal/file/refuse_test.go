@@ -49,9 +49,14 @@ func TestLoadErrorNamesTheLine(t *testing.T) {
 		{service + "    user: \xe9\n", "4: the line is not valid UTF-8"},
 		{"```yaml\n" + service, "1: the line is a Markdown code fence"},
 		{service + "    environment: {1: x}\n", `4: the key "1" must be in quotes`},
+		{service + "    command: [wget, -O, -, a]\n", `4: invalid YAML: found character that cannot start any token: put the dash in quotes`},
+		{service + `    command: ["it\'s"]`, "4: invalid YAML: found unknown escape character: between double quotes, write '"},
+		{service + "    command: [get, a:]\n", `4: services.a.command: YAML reads the item with "a:" as a mapping`},
 		{strings.Repeat("#", maxFileSize+1), " the file is larger than the limit of 1 MiB"},
 
 		// The compose specification
+		{service + "    mem_limit: -1\n", "4: services.a.mem_limit: invalid value -1"},
+		{service + "    mem_limit: '100000000.5'\n", "4: services.a.mem_limit: invalid size"},
 		{service + "    enviroment: {}\n", `4: unknown key "services.a.enviroment": did you mean "environment"?`},
 		{service + "    healthcheck:\n      intervall: 1s\n",
 			`5: unknown key "services.a.healthcheck.intervall": did you mean "interval"?`},

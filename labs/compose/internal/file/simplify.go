@@ -71,16 +71,8 @@ func applyDeploy(s *types.ServiceConfig) {
 	if reserved := d.Resources.Reservations; reserved != nil {
 		s.MemReservation = cmp.Or(reserved.MemoryBytes, s.MemReservation)
 	}
-	switch policy := d.RestartPolicy; {
-	case policy == nil:
-	case policy.Condition == "none" || policy.Condition == types.RestartPolicyNo:
-		s.Restart = types.RestartPolicyNo
-	case policy.Condition != types.RestartPolicyOnFailure:
-		s.Restart = types.RestartPolicyAlways
-	case policy.MaxAttempts != nil:
-		s.Restart = fmt.Sprintf("%s:%d", types.RestartPolicyOnFailure, *policy.MaxAttempts)
-	default:
-		s.Restart = types.RestartPolicyOnFailure
+	if d.RestartPolicy != nil { // compose-go has moved a condition to Restart; the default condition is "any"
+		s.Restart = cmp.Or(s.Restart, types.RestartPolicyAlways)
 	}
 }
 

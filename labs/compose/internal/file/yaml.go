@@ -215,34 +215,52 @@ func checkKey(key *yaml.Node, at position, earlier int) error {
 
 func invisible(r rune) bool { return r != ' ' && unicode.In(r, unicode.Zs, unicode.Cf) }
 
-// mark matches a position in an error of the YAML parser, which does not export the types of those errors.
-var mark = regexp.MustCompile(`(?: at )?line (\d+)(?:, column \d+)?: `)
-
 // syntaxError rewrites an error of the YAML parser. It names the likely cause if the line shows one.
 func syntaxError(path, text string, err error) error {
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
-	last := firstInvalidLine(lines, err)
-	parts := mark.Split(strings.TrimPrefix(err.Error(), "yaml: "), -1)
-	message := parts[len(parts)-1]
-	if marks := mark.FindAllStringSubmatch(err.Error(), -1); len(marks) == 2 {
-		start, _ := strconv.Atoi(marks[0][1])
-		if end, _ := strconv.Atoi(marks[1][1]); end < last { // some errors count lines from 0
-			start++
-		}
-		if start < last {
-			message += " (" + parts[0] + " that starts on line " + strconv.Itoa(start) + ")"
-		}
+	cause := loadError(err)
+	last, message := firstInvalidLine(lines, cause), cause.Message
+	if start := cause.ContextMark.Line; cause.ContextMsg != "" && start < last {
+		message += " (" + cause.ContextMsg + " that starts on line " + strconv.Itoa(start) + ")"
 	}
 	for i := last; i >= max(1, last-1); i-- {
 		if cause := visibleCause(lines[i-1]); cause != "" {
 			return position{path, i}.errorf("%s", cause)
 		}
 	}
-	return position{path, last}.errorf("invalid YAML: %s", message)
+	return position{path, last}.errorf("invalid YAML: %s%s", message, remedy(lines, cause.Mark))
+}
+
+// bareDash matches a dash that is a whole item of a list in brackets.
+var bareDash = regexp.MustCompile(`^-\s*([,\]]|$)`)
+
+// remedy returns advice for the syntax error at a mark, or "". Some YAML parsers accept these forms, so files have them.
+func remedy(lines []string, at yaml.Mark) string {
+	if at.Line < 1 || at.Line > len(lines) {
+		return ""
+	}
+	line := []rune(lines[at.Line-1])
+	column := min(max(at.Column-1, 0), len(line))
+	before, rest := string(line[:column]), string(line[column:])
+	switch {
+	case bareDash.MatchString(rest) && strings.TrimSpace(before) != "":
+		return `: put the dash in quotes, as in [wget, -O, "-"]`
+	case strings.HasPrefix(rest, `\`):
+		return `: between double quotes, write ' without a backslash, and \\ for a backslash`
+	}
+	return ""
+}
+
+// loadError returns the parts of an error of the YAML parser.
+func loadError(err error) *yaml.LoadError {
+	if cause, ok := errors.AsType[*yaml.LoadError](err); ok {
+		return cause
+	}
+	return &yaml.LoadError{Message: strings.TrimPrefix(err.Error(), "yaml: ")}
 }
 
 // firstInvalidLine returns the length of the shortest prefix of lines for which the parser returns the same error.
-func firstInvalidLine(lines []string, want error) int {
+func firstInvalidLine(lines []string, want *yaml.LoadError) int {
 	low, high := 1, len(lines)
 	for low < high {
 		middle := (low + high) / 2
@@ -250,7 +268,7 @@ func firstInvalidLine(lines []string, want error) int {
 		for decoder := yaml.NewDecoder(strings.NewReader(strings.Join(lines[:middle], "\n") + "\n")); err == nil; {
 			err = decoder.Decode(new(yaml.Node))
 		}
-		if err.Error() == want.Error() {
+		if got := loadError(err); got.Message == want.Message && got.Mark == want.Mark {
 			high = middle
 		} else {
 			low = middle + 1
