@@ -15,12 +15,12 @@ import (
 // Judge judges a run by its schedule and history alone, so that a run loaded from disk gets its original verdicts. It
 // sets the fields Judged, Verdict, Whole, Reason, Chance, Ineffective and Warnings. Advisory results affect no verdict.
 func (run *Run) Judge(lab Lab) {
-	defer run.collectWarnings(lab)
 	run.Judged, run.Verdict, run.Whole, run.Chance = nil, history.NotJudged, history.NotJudged, false
 	run.Ineffective = ""
 	if run.abort != "" {
 		why, _, _ := strings.Cut(run.abort, "\n")
 		run.unjudgedAs(lab, "the run ended with an error: "+why, "aborted")
+		run.collectWarnings(lab)
 		return
 	}
 	run.unserved = run.findUnservedTypes(lab)
@@ -39,6 +39,7 @@ func (run *Run) Judge(lab Lab) {
 	}
 	run.Unfit = j.unfit
 	j.measure()
+	run.collectWarnings(lab)
 	j.judgeWhole()
 	run.RuleOutPass(run.noPass)
 	run.voidIfDisputed()

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/checker/history"
+	"faultlab/internal/warning"
 	"faultlab/labs/internal/judging"
 )
 
@@ -15,8 +17,19 @@ const (
 	warningsKept   = 200 // per Sum
 )
 
-// A Warning names something that a verdict ignores. It does not change the verdict.
+// A WarningKind decides how a [Warning] affects the verdict.
+type WarningKind = warning.Kind
+
+// The kinds of warning. The zero value is WarningInconclusive.
+const (
+	WarningInconclusive = warning.Inconclusive // a violation may be hidden, so the run is unknown
+	WarningGap          = warning.Gap          // a set of 20 or more runs is unknown if all of them have the warning
+	WarningInformation  = warning.Information  // no violation can be hidden
+)
+
+// A Warning names something that no check judges.
 type Warning struct {
+	Kind   WarningKind
 	Clause string // the same for all seeds, so that a multi-seed run can count the runs that have it
 	Detail string // about one run; may be empty
 	Cases  int    // how often it applies in the run, if a multi-seed run should add that up; otherwise 0
@@ -51,7 +64,7 @@ func (run *Run) collectWarnings(lab Lab) {
 	for _, j := range run.Judged {
 		clauses, details := judging.Warnings(j.Evidence)
 		for _, clause := range clauses {
-			add(Warning{Clause: clause, Detail: details[clause]})
+			add(Warning{Kind: WarningInformation, Clause: clause, Detail: details[clause]})
 		}
 	}
 	for _, find := range lab.Warnings {
@@ -59,6 +72,31 @@ func (run *Run) collectWarnings(lab Lab) {
 			add(w)
 		}
 	}
+}
+
+// judgeWarnings objects to each warning that may hide a violation, unless the run has failed.
+func (j *judgment) judgeWarnings() {
+	run := j.run
+	if run.Verdict == history.Fail {
+		return
+	}
+	var reasons []string
+	for _, w := range run.Warnings {
+		if w.Kind == WarningInconclusive {
+			reasons = append(reasons, w.String())
+		}
+	}
+	for _, e := range run.History.Events {
+		if w, is := e.Event.(warning.Event); is && w.WarningKind() == WarningInconclusive {
+			reasons = appendNew(reasons, warningText(e.Node+" "+w.Warning()))
+		}
+	}
+	for _, call := range run.UnsupportedCalls {
+		if call.Critical && !run.Doubted() {
+			reasons = append(reasons, call.String()+", so the run did not test how it stores data on Linux; use a real kernel")
+		}
+	}
+	j.inconclusive(strings.Join(reasons[:min(len(reasons), maxNamed)], "; "))
 }
 
 // warningText returns the text as one line of bounded length.
@@ -112,14 +150,14 @@ func (run *Run) warningErrors() map[string]ErrorCounts {
 	return all
 }
 
-// commonWarnings returns Sum.CommonWarnings for this run alone.
-func (run *Run) commonWarnings() (clauses []string) {
+// clauses returns the sorted clauses of the selected warnings.
+func (run *Run) clauses(selects func(Warning) bool) (clauses []string) {
 	for _, w := range run.Warnings {
-		if w.IfAllRuns {
+		if selects(w) {
 			clauses = append(clauses, w.Clause)
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(clauses)))
+	return union(clauses, nil)
 }
 
 // addWarnings adds to s.Warnings. It keeps the first clauses in sorted order, so the order of the runs does not matter.
@@ -159,13 +197,16 @@ func (s *Sum) addWarningErrors(more map[string]ErrorCounts) {
 	maps.DeleteFunc(s.WarningErrors, func(clause string, _ ErrorCounts) bool { return s.Warnings[clause] == 0 })
 }
 
-// addCommonWarnings narrows s.CommonWarnings to those of further runs. first says that s had no run before.
-func (s *Sum) addCommonWarnings(more []string, first bool) {
-	var common []string
-	for _, clause := range more {
-		if first || slices.Contains(s.CommonWarnings, clause) {
-			common = append(common, clause)
+// addCommonWarnings narrows s.CommonWarnings and s.CommonGaps to those of further runs. first says that s had no run before.
+func (s *Sum) addCommonWarnings(warnings, gaps []string, first bool) {
+	narrow := func(before, more []string) (common []string) {
+		for _, clause := range more {
+			if first || slices.Contains(before, clause) {
+				common = append(common, clause)
+			}
 		}
+		return common
 	}
-	s.CommonWarnings = common
+	s.CommonWarnings = narrow(s.CommonWarnings, warnings)
+	s.CommonGaps = narrow(s.CommonGaps, gaps)
 }

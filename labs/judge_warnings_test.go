@@ -1,6 +1,7 @@
 package labs
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
 	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
 )
 
 func TestRunCollectsTheWarningsOfCheckersAndOfTheLab(t *testing.T) {
@@ -27,8 +29,61 @@ func TestRunCollectsTheWarningsOfCheckersAndOfTheLab(t *testing.T) {
 	if got := run.countedWarnings(); !maps.Equal(got, map[string]int{"a write was late": 1, "drops were excused": 1}) {
 		t.Errorf("the counted warnings are %v", got)
 	}
-	if got := run.commonWarnings(); !slices.Equal(got, []string{"no fault hit db"}) {
+	if got := run.clauses(func(w Warning) bool { return w.IfAllRuns }); !slices.Equal(got, []string{"no fault hit db"}) {
 		t.Errorf("the common warnings are %q", got)
+	}
+}
+
+// warned is an event that is a warning of some kind.
+type warned struct{ kind WarningKind }
+
+func (warned) Warning() string            { return "lost its detector" }
+func (w warned) WarningKind() WarningKind { return w.kind }
+
+func TestOnlyAWarningThatMayHideAViolationRulesOutAPass(t *testing.T) {
+	events := func(kind WarningKind) *history.History {
+		return &history.History{Events: []history.Event{{Node: "n1", Event: warned{kind}}}}
+	}
+	for name, c := range map[string]struct {
+		run    Run
+		reason string
+	}{
+		"information":       {Run{Warnings: []Warning{{Kind: WarningInformation, Clause: "x"}}}, ""},
+		"a gap":             {Run{Warnings: []Warning{{Kind: WarningGap, Clause: "x"}}}, ""},
+		"inconclusive":      {Run{Warnings: []Warning{{Kind: WarningInconclusive, Clause: "x", Detail: "y"}}}, "x: y"},
+		"no kind":           {Run{Warnings: []Warning{{Clause: "x"}}}, "x"},
+		"a harmless event":  {Run{History: events(WarningInformation)}, ""},
+		"a hiding event":    {Run{History: events(WarningInconclusive)}, "n1 lost its detector"},
+		"a harmless call":   {Run{UnsupportedCalls: []nodes.UnsupportedCall{{What: "bpf", Failed: true}}}, ""},
+		"a call for a lock": {Run{UnsupportedCalls: []nodes.UnsupportedCall{{What: "futex", Critical: true}}}, "used futex"},
+	} {
+		run := &c.run
+		run.Verdict = history.Pass
+		run.History = cmp.Or(run.History, &history.History{})
+		j := &judgment{run: run}
+		j.judgeWarnings()
+		if (run.Verdict == history.Pass) != (c.reason == "") || !strings.Contains(fmt.Sprint(j.objections), c.reason) {
+			t.Errorf("%s: the verdict is %s, with %v", name, run.Verdict, j.objections)
+		}
+	}
+}
+
+func TestLargeSetIsUnknownIfEveryRunHasTheSameGap(t *testing.T) {
+	covered := Line{Verdict: history.Pass}
+	missed := Line{Verdict: history.Pass, gaps: []string{"no fault hit db"}}
+	for name, c := range map[string]struct {
+		runs []Line
+		want history.Verdict
+	}{
+		"a small set":        {slices.Repeat([]Line{missed}, largeSet-1), history.Pass},
+		"a large set":        {slices.Repeat([]Line{missed}, largeSet), history.Undetermined},
+		"one run without it": {append(slices.Repeat([]Line{missed}, largeSet), covered), history.Pass},
+	} {
+		s := &Set{Runs: c.runs, Seeds: len(c.runs)}
+		s.judge(nil, false)
+		if s.Verdict != c.want {
+			t.Errorf("%s: the verdict is %s (%s)", name, s.Verdict, s.Reason)
+		}
 	}
 }
 

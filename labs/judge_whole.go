@@ -41,6 +41,7 @@ func (j *judgment) judgeWhole() {
 		j.object(objection{verdict: verdict, text: text})
 	}
 	j.judgeCompletion()
+	j.judgeWarnings()
 	succeeded := func(op history.Op) bool { return op.Outcome == history.OK }
 	hasClients := j.lab.Workload != nil || len(run.History.Ops) > 0
 	shrunkFailure := run.Options.load.partial() && run.Verdict == history.Fail // it may need no request at all
@@ -110,6 +111,9 @@ func (j *judgment) judgeFaults() {
 	windows := run.History.Windows
 	if run.Traits().policy().OwnFaults {
 		windows = excused(j.lab.ground(run.Topology, run.Options), windows, plan)
+		for i := range windows {
+			windows[i].Took = windows[i].Took && !run.callsNeverWorked(windows[i])
+		}
 	}
 	required := run.Schedule
 	if !plan && !slices.ContainsFunc(run.Options.Nemesis, namesClientFault) { // they only accompany other faults

@@ -167,7 +167,7 @@ type Lab struct {
 	// Untested, if not nil, returns the reason why a completed run missed the behavior that its faults were meant to
 	// test, or "". A non-empty reason makes the run's verdict unknown.
 	Untested func(*Run) string
-	// Warnings holds functions that name what the verdict of a judged run ignores. They are also called for a saved run.
+	// Warnings holds functions that name what no check of a run judges. They are called after the checks, also for a saved run.
 	Warnings []func(*Run) []Warning
 	// MayFail, if not nil, selects the operations that need not succeed in a correct system, such as invalid requests.
 	// They are no sign that the system caused a lack of samples.

@@ -167,8 +167,30 @@ func (a AdminNeverWorked) Warning() string {
 	return fmt.Sprintf("was the last target of %s, which never succeeded in %d calls: %s", a.Function, a.Calls, a.Error)
 }
 
-// warnOfCalls records an event for each function that failed in several calls and succeeded in none. Other faults excuse
-// each failure, so a broken function would otherwise go unnoticed.
+// WarningKind returns WarningGap. The function's faults count as faults without effect; see [Run.callsNeverWorked].
+func (AdminNeverWorked) WarningKind() WarningKind { return WarningGap }
+
+// callsNeverWorked reports whether a fault called a function that failed in several calls and succeeded in none. No other
+// fault excuses that, because a broken function would otherwise go unnoticed.
+func (run *Run) callsNeverWorked(w history.Window) bool {
+	if w.Kind != nemesis.Custom || w.Why == "" {
+		return false
+	}
+	called := map[string]bool{}
+	for _, e := range run.History.Events {
+		switch event := e.Event.(type) {
+		case AdminCall:
+			called[event.Function] = called[event.Function] || w.Start <= event.Called && event.Called <= w.End
+		case AdminNeverWorked:
+			if called[event.Function] {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// warnOfCalls records an event for each function that failed in several calls and succeeded in none.
 func (e *engine) warnOfCalls() {
 	calls, last, worked := map[string]int{}, map[string]history.Event{}, map[string]bool{}
 	for _, event := range e.h.Events {

@@ -1,9 +1,11 @@
 package labs
 
 import (
+	"cmp"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/warning"
 	"faultlab/labs/internal/logs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -13,6 +15,12 @@ import (
 
 // Event records an event of a node. Event, Reached and Log make the engine the observer of its cluster.
 func (e *engine) Event(at time.Duration, node nodes.ID, event any) {
+	if w, is := event.(warning.Event); is && !e.run.Traits().Services { // a design takes any event for its own node's
+		if w.WarningKind() == warning.Inconclusive {
+			e.run.noPass = cmp.Or(e.run.noPass, string(node)+" "+w.Warning())
+		}
+		return
+	}
 	e.h.Events = append(e.h.Events, history.Event{At: at, Node: string(node), Event: event})
 	e.cueEvent(event)
 	if e.tracer != nil {

@@ -148,6 +148,7 @@ type Line struct {
 	warningCases  map[string]int               // see Sum.WarningCases
 	warningErrors map[string]ErrorCounts       // see Sum.WarningErrors
 	common        []string                     // see Sum.CommonWarnings
+	gaps          []string                     // see Sum.CommonGaps
 	unsupported   []string                     // see [Run.Unsupported]
 	interrupted   bool                         // see Run.Stopped
 	chance        bool                         // Reason says only that generated faults never took effect
@@ -174,9 +175,10 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
 		Signatures: run.Signatures(), Faults: len(run.Schedule), interrupted: run.Stopped,
 		Doubted: run.Doubted(), unsupported: run.Unsupported(), skipped: run.Skipped,
-		warnings: run.countedWarnings(), warningCases: run.warningCases(), common: run.commonWarnings(),
-		warningErrors: run.warningErrors(),
+		warnings: run.countedWarnings(), warningCases: run.warningCases(), warningErrors: run.warningErrors(),
 	}
+	line.common = run.clauses(func(w Warning) bool { return w.IfAllRuns })
+	line.gaps = run.clauses(func(w Warning) bool { return w.Kind == WarningGap })
 	line.missed = run.missedRequiredFaults(lab)
 	line.ineffective = run.Ineffective != ""
 	line.whyNotJudged = map[string]string{}

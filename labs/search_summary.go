@@ -49,6 +49,8 @@ type Sum struct {
 	WarningErrors map[string]ErrorCounts `json:"warning_errors,omitempty"`
 	// CommonWarnings has the sorted clauses of the warnings with IfAllRuns that all runs have.
 	CommonWarnings []string `json:"common_warnings,omitempty"`
+	// CommonGaps has the sorted clauses of the warnings of the kind WarningGap that all runs have.
+	CommonGaps []string `json:"common_gaps,omitempty"`
 }
 
 // A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also
@@ -179,7 +181,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		sum.addWarnings(l.warnings)
 		sum.addWarningCases(l.warningCases)
 		sum.addWarningErrors(l.warningErrors)
-		sum.addCommonWarnings(l.common, i == 0)
+		sum.addCommonWarnings(l.common, l.gaps, i == 0)
 		sum.addSamples(l.samples)
 		sum.addExempt(l.exempt)
 		sum.addPorcupine(l.porcupine)
@@ -397,7 +399,7 @@ func (s *Sum) Add(other *Sum) error {
 		s.Faults, s.Reached = map[string]Hit{}, map[string]int{}
 	}
 	if other.Runs > 0 {
-		s.addCommonWarnings(other.CommonWarnings, s.Runs == 0)
+		s.addCommonWarnings(other.CommonWarnings, other.CommonGaps, s.Runs == 0)
 	}
 	s.Runs, s.Passed, s.Drilled = s.Runs+other.Runs, s.Passed+other.Passed, s.Drilled+other.Drilled
 	s.Known = appendNew(slices.Clip(s.Known), other.Known...)

@@ -157,7 +157,7 @@ func (run *Run) faultEffects() map[string]bool {
 	windows, unblocked := run.History.Windows, map[string]bool{}
 	for _, w := range windows {
 		name := faultName(w.Kind, w.Form)
-		if w.Took || shadowed(w, windows) {
+		if w.Took && !run.callsNeverWorked(w) || shadowed(w, windows) {
 			took[name] = true
 		}
 		unblocked[name] = unblocked[name] || !blockedByTypes(w, windows)
@@ -244,6 +244,9 @@ func (s *Sum) coverageGaps() (reasons []string) {
 	took := func(spec string) bool { return s.Faults[spec].Took > 0 }
 	if s.Runs >= largeSet && len(faults) > 0 && !slices.ContainsFunc(faults, took) {
 		reasons = append(reasons, fmt.Sprintf("no fault took effect in any of %d runs", s.Runs))
+	}
+	if s.Runs >= largeSet && len(s.CommonGaps) > 0 {
+		reasons = append(reasons, fmt.Sprintf("in each of %d runs, %s", s.Runs, strings.Join(s.CommonGaps, ", and ")))
 	}
 	if why := unmet(s.Guarantees); why != "" {
 		reasons = append(reasons, why)

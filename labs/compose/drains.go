@@ -183,7 +183,7 @@ func (d description) excusedWarnings(run *labs.Run) (warnings []labs.Warning) {
 			if len(fault.Nodes) > 0 {
 				detail += " on " + strings.Join(fault.Nodes, ", ")
 			}
-			warnings = append(warnings, labs.Warning{Clause: clause, Detail: detail})
+			warnings = append(warnings, labs.Warning{Kind: labs.WarningInformation, Clause: clause, Detail: detail})
 		}
 		warnings[i].Cases++
 	}

@@ -129,7 +129,7 @@ func (d description) unreadableDependency(run *labs.Run) string {
 func (d description) dependenciesWithoutHTTP(run *labs.Run) (all []labs.Warning) {
 	for _, name := range d.Settings.Dependencies {
 		if why := whyUnreadable(run, name); why != "" {
-			all = append(all, labs.Warning{Clause: why})
+			all = append(all, labs.Warning{Kind: labs.WarningInformation, Clause: why})
 		}
 	}
 	return all

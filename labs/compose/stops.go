@@ -53,7 +53,7 @@ func killedStopWarnings(run *labs.Run) (warnings []labs.Warning) {
 		if i < 0 {
 			i = len(warnings)
 			detail := fmt.Sprintf("first at %s; %s", judging.Seconds(e.At), kill.Remedy())
-			warnings = append(warnings, labs.Warning{Clause: clause, Detail: detail})
+			warnings = append(warnings, labs.Warning{Kind: labs.WarningInformation, Clause: clause, Detail: detail})
 		}
 		warnings[i].Cases++
 	}

@@ -37,7 +37,7 @@ func (d description) uncheckedClaims(*labs.Run) []labs.Warning {
 	}
 	slices.Sort(fields)
 	clause := "the checks of " + strings.Join(fields, ", ") + " are not judged, because the run has no workload"
-	return []labs.Warning{{Clause: clause, IfAllRuns: true}}
+	return []labs.Warning{{Kind: labs.WarningInformation, Clause: clause, IfAllRuns: true}}
 }
 
 // suspectJobs warns of each service that lab took for a finished job, although a fault may have caused its exit.
@@ -56,8 +56,9 @@ func (d description) suspectJobs(run *labs.Run) (all []labs.Warning) {
 			when = fmt.Sprintf("%s after %s", judging.Seconds(e.At-w.End), w.Kind)
 		}
 		all = append(all, labs.Warning{
+			Kind: labs.WarningInconclusive,
 			Clause: e.Node + " exited by itself with status 0 during or after a fault, and stayed down " +
-				"(list a one-shot job in x-lab.spare)",
+				"(list a one-shot job in x-lab.spare, or give a worker restart: always)",
 			Detail: fmt.Sprintf("at %s, %s", judging.Seconds(e.At), when) + quoteLastLine(job.Log),
 		})
 	}
@@ -86,6 +87,10 @@ func (d description) missedDependencies(run *labs.Run) (all []labs.Warning) {
 	if preset == "none" {
 		return nil
 	}
+	kind := labs.WarningInformation // the user has chosen other faults
+	if preset != "" && d.Simulated && len(d.Settings.Nemesis) == 0 && len(run.Options.Nemesis) == 1 {
+		kind = labs.WarningGap
+	}
 	for _, name := range d.Settings.Dependencies {
 		var tried, hit, targeted bool
 		for _, w := range run.History.Windows {
@@ -100,7 +105,9 @@ func (d description) missedDependencies(run *labs.Run) (all []labs.Warning) {
 			targeted = targeted || w.Took && (preset == "" || w.Kind == nemesis.Custom)
 		}
 		if !hit && (tried || !targeted) {
-			all = append(all, labs.Warning{Clause: "no HTTP or half-open fault hit the dependency " + name, IfAllRuns: true})
+			all = append(all, labs.Warning{
+				Kind: kind, Clause: "no HTTP or half-open fault hit the dependency " + name, IfAllRuns: true,
+			})
 		}
 	}
 	return all
@@ -111,7 +118,7 @@ func (d description) ignoredSettings(*labs.Run) []labs.Warning {
 	if len(d.Ignored) == 0 {
 		return nil
 	}
-	return []labs.Warning{{Clause: "lab ignores these compose settings: " + strings.Join(d.Ignored, ", "), IfAllRuns: true}}
+	return []labs.Warning{{Kind: labs.WarningInformation, Clause: "lab ignores these compose settings: " + strings.Join(d.Ignored, ", "), IfAllRuns: true}}
 }
 
 // ignoredKeys returns description.Ignored, once the services are prepared.

@@ -16,7 +16,7 @@ import (
 	"faultlab/nodes/cluster/docker"
 )
 
-func TestExitWithStatusZeroHasAWarningOnlyIfAFaultMayHaveCausedIt(t *testing.T) {
+func TestExitWithStatusZeroRulesOutAPassOnlyIfAFaultMayHaveCausedIt(t *testing.T) {
 	const warning = "worker exited by itself with status 0"
 	for name, c := range map[string]struct {
 		victim                     nodes.ID
@@ -34,7 +34,8 @@ func TestExitWithStatusZeroHasAWarningOnlyIfAFaultMayHaveCausedIt(t *testing.T) 
 			run := mustDo(t, lab, o)
 			expectText(t, logOf(run, "worker"), "lab: finished with status 0")
 			text := fmt.Sprint(run.Warnings)
-			if run.Verdict != history.Pass || strings.Contains(text, warning) != (c.detail != "") {
+			suspect := c.detail != ""
+			if (run.Verdict == history.Pass) == suspect || strings.Contains(run.Reason, warning) != suspect {
 				t.Errorf("the verdict is %s, and the warnings are %s", run.Verdict, text)
 			}
 			expectText(t, text, c.detail)
@@ -97,7 +98,7 @@ func TestIgnoredSettingsAreAWarningOfASavedRunToo(t *testing.T) {
 	for _, lab := range []labs.Lab{s.Lab(), saved} {
 		run.Judge(lab)
 		const want = "lab ignores these compose settings: cpus, deploy.restart_policy.max_attempts, ulimits.nproc"
-		if !slices.Contains(run.Warnings, labs.Warning{Clause: want, IfAllRuns: true}) {
+		if !slices.Contains(run.Warnings, labs.Warning{Kind: labs.WarningInformation, Clause: want, IfAllRuns: true}) {
 			t.Errorf("the warnings are %s", run.Warnings)
 		}
 	}

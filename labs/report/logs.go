@@ -12,6 +12,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/excerpt"
 	"faultlab/internal/spelling"
+	"faultlab/internal/warning"
 	"faultlab/labs"
 	"faultlab/labs/internal/logs"
 	"faultlab/nemesis"
@@ -33,9 +34,6 @@ const (
 
 // A notice is an event that the page lists, such as a change of leader.
 type notice interface{ Notice() string }
-
-// A warning is an event that no fault caused, such as the exit of a server.
-type warning interface{ Warning() string }
 
 // A logView is the log lines of all services in the order of time, with the faults, events and operations among them.
 type logView struct {
@@ -66,7 +64,7 @@ type serverEvent struct {
 // eventRow returns the row of an event that the page shows.
 func eventRow(e history.Event) (logRow, bool) {
 	switch body := e.Event.(type) {
-	case warning:
+	case warning.Event:
 		return newLogRow(e.At, e.Node, body.Warning(), "warning"), true
 	case notice:
 		return newLogRow(e.At, e.Node, body.Notice(), "event"), true
@@ -77,7 +75,7 @@ func eventRow(e history.Event) (logRow, bool) {
 // finalWarnings returns the first warnings that were recorded after the end of a run. They are about the whole run.
 func finalWarnings(h *history.History) (all []string) {
 	for _, e := range h.Events {
-		if w, is := e.Event.(warning); is && e.At >= h.End && len(all) < maxBroken {
+		if w, is := e.Event.(warning.Event); is && e.At >= h.End && len(all) < maxBroken {
 			all = append(all, excerpt.Printable(e.Node+" "+w.Warning()))
 		}
 	}

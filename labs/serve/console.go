@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/warning"
 	"faultlab/labs"
 	"faultlab/labs/internal/groups"
 	"faultlab/nemesis"
@@ -174,7 +175,7 @@ func (c *Console) beat(helm *labs.Helm) {
 	}
 	for _, e := range events[c.events:] {
 		switch event := e.Event.(type) {
-		case interface{ Warning() string }:
+		case warning.Event:
 			c.o.Say(e.Node + " " + event.Warning())
 		case interface{ Notice() string }:
 			if !first { // the status that Ready shows has the outcome

@@ -10,6 +10,7 @@ import (
 	"faultlab/cmd/internal/escape"
 	"faultlab/internal/errorcount"
 	"faultlab/internal/policy"
+	"faultlab/internal/warning"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/gosim"
@@ -24,9 +25,6 @@ const (
 	maxMarkdownWarnings = 30 // a page has more room than a terminal
 )
 
-// A warningEvent is an event that the summary of a run shows as a warning.
-type warningEvent interface{ Warning() string }
-
 // eventWarnings returns three lists of lines: the services whose durability was not tested, the server events that no
 // fault caused, such as an unexpected exit, and the repairs.
 func eventWarnings(run *labs.Run) [][]string {
@@ -39,7 +37,7 @@ func eventWarnings(run *labs.Run) [][]string {
 		case gosim.Unsupported: // they have a line of their own
 		case docker.Unwritten:
 			unwritten = append(unwritten, "warning: "+e.Node+" "+w.Warning())
-		case warningEvent:
+		case warning.Event:
 			line := fmt.Sprintf("warning: at %.1f s, %s", e.At.Seconds(), strings.TrimSpace(e.Node+" "+w.Warning()))
 			exit, isExit := w.(docker.Exited)
 			if e.Node == "" { // many exits precede a repair, and must not hide it
@@ -61,7 +59,9 @@ func runWarnings(run *labs.Run, eventLimit, limit int) (lines []string) {
 	}
 	var others []string
 	for _, w := range run.Warnings {
-		others = append(others, "warning: "+w.String())
+		if w.Kind != labs.WarningInconclusive || !strings.Contains(run.Reason, w.Clause) { // the verdict has printed it
+			others = append(others, "warning: "+w.String())
+		}
 	}
 	return append(lines, firstWarnings(others, limit, more)...)
 }

@@ -12,8 +12,8 @@ const (
 	detailsKey = "warning_details" // by clause
 )
 
-// WithWarning returns a copy of the evidence with one more warning. The clause must be the same for all seeds, because
-// a multi-seed run counts the runs that have it.
+// WithWarning returns a copy of the evidence with one more warning, which is information: a checker that may have missed a
+// violation returns unknown instead. The clause must be the same for all seeds, because a set counts the runs that have it.
 func WithWarning(evidence map[string]any, clause string) map[string]any {
 	return WithDetailedWarning(evidence, clause, "")
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/internal/tracetext"
+	"faultlab/internal/warning"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/postmortem"
 )
@@ -117,6 +118,9 @@ func (e Exited) Warning() string {
 	}
 	return text
 }
+
+// WarningKind returns warning.Information, because the recovery guarantee judges exits.
+func (Exited) WarningKind() warning.Kind { return warning.Information }
 
 // Cause identifies the exit across seeds, like nodes.Broken.Cause.
 func (e Exited) Cause() string { return postmortem.Cause(strings.Join(e.Log, "\n")) }

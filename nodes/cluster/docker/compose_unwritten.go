@@ -11,6 +11,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"faultlab/internal/warning"
 	"faultlab/nodes"
 )
 
@@ -30,6 +31,9 @@ type Unwritten struct {
 	More    int        `json:"more,omitempty"`    // the number of further such paths
 	Writers []nodes.ID `json:"writers,omitempty"` // the services that did write to a volume
 }
+
+// WarningKind returns warning.Information.
+func (Unwritten) WarningKind() warning.Kind { return warning.Information }
 
 // Warning describes the event in a phrase that follows the service's name.
 func (u Unwritten) Warning() string {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"faultlab/internal/warning"
 	"faultlab/nodes/cluster/gosim/internal/overlay"
 )
 
@@ -22,7 +23,12 @@ type RaceLimit struct {
 }
 
 // Warning describes the event in one line for the run's report.
-func (l RaceLimit) Warning() string { return "reported that " + RaceLimitMark + l.Why }
+func (l RaceLimit) Warning() string {
+	return "reported that " + RaceLimitMark + l.Why + "; use a shorter run or -racepkg"
+}
+
+// WarningKind returns warning.Inconclusive.
+func (RaceLimit) WarningKind() warning.Kind { return warning.Inconclusive }
 
 // ParseRace returns "true", "false" or [RaceEffects] for a value of -race. The empty text means false.
 func ParseRace(text string) (value string, valid bool) {

@@ -3,7 +3,6 @@ package gosim
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
@@ -54,9 +53,6 @@ func startNodes(ctx context.Context, spec nodes.Spec, program Program, root *Roo
 	for _, id := range spec.Topology.IDs() {
 		services = append(services, Service{ID: id, Program: program, Root: root, Mounts: []Mount{{Target: nodeFolder}}})
 	}
-	if spec.Observer != nil {
-		spec.Observer = withoutWarnings{spec.Observer}
-	}
 	if c.Cluster, err = newCluster(spec, system, services, Options{Exited: c.exitedByItself}); err != nil {
 		return nil, err
 	}
@@ -78,18 +74,6 @@ func startNodes(ctx context.Context, spec nodes.Spec, program Program, root *Roo
 		}
 	}
 	return c, nil
-}
-
-// withoutWarnings is an observer that drops [Unsupported] and [RaceLimit] events, so that they appear only in the log.
-// Checkers would take any event as a sign that the lab's built-in node is running.
-type withoutWarnings struct{ nodes.Observer }
-
-func (o withoutWarnings) Event(at time.Duration, id nodes.ID, event any) {
-	switch event.(type) {
-	case Unsupported, RaceLimit:
-	default:
-		o.Observer.Event(at, id, event)
-	}
 }
 
 // Boot schedules the program of a node to start at the current virtual time. It does nothing if the program is already

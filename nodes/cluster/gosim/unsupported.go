@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"time"
 
+	"faultlab/internal/warning"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
@@ -29,6 +30,10 @@ type Unsupported struct {
 func (u Unsupported) Warning() string {
 	return "used " + u.What + ", which the simulator does not support"
 }
+
+// WarningKind returns warning.Information. The program sees an error, as on an older kernel. The record of the call
+// decides the cases that affect a verdict; see nodes.UnsupportedCall.
+func (Unsupported) WarningKind() warning.Kind { return warning.Information }
 
 // An unsupportedCall is the record of one machine's uses of one call.
 type unsupportedCall struct {

@@ -57,6 +57,7 @@ func (cs Checks) ExplainedErrors(run *labs.Run) []labs.Warning {
 		return nil
 	}
 	return []labs.Warning{{
+		Kind:   labs.WarningInformation,
 		Clause: "checks had errors during a fault, a recovery or a start",
 		Detail: fmt.Sprintf("%s, most often %q", judging.Count(len(all), "call"), commonest(all)),
 		Cases:  len(all),

@@ -12,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"faultlab/internal/warning"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -95,6 +96,9 @@ type Unreadable struct {
 
 // Warning describes the event as a phrase that follows the name of the service.
 func (u Unreadable) Warning() string { return u.Why }
+
+// WarningKind returns warning.Information, because the event already makes the guarantee H1 unknown.
+func (Unreadable) WarningKind() warning.Kind { return warning.Information }
 
 // Events returns a value of each type of event.
 func Events() []any { return []any{Assertion{}, Unreadable{}} }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/warning"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/outage"
 	"faultlab/nemesis"
@@ -42,6 +43,9 @@ func (r Repaired) Warning() string {
 	}
 	return r.Summary() + " on " + judging.List(r.Services)
 }
+
+// WarningKind returns warning.Information. The user has declared the repair, and R1 judges the outage after it.
+func (Repaired) WarningKind() warning.Kind { return warning.Information }
 
 // repairs returns the outages that ended with a successful repair.
 func repairs(h *history.History) (all []history.Window) {
