@@ -205,7 +205,7 @@ func setNames(from types.ServiceConfig, config *container.Config, host *containe
 	return nil
 }
 
-// publish adds the published ports of a service to the container options o.
+// publish adds the published ports of a service to the container options o. A port without an address binds to loopback.
 func (c *Compose) publish(s *service, o *client.ContainerCreateOptions) error {
 	o.Config.ExposedPorts, o.HostConfig.PortBindings = network.PortSet{}, network.PortMap{}
 	for _, p := range s.config.Ports {
@@ -219,7 +219,7 @@ func (c *Compose) publish(s *service, o *client.ContainerCreateOptions) error {
 			continue
 		}
 		binding := network.PortBinding{HostPort: p.Published}
-		if err := binding.HostIP.UnmarshalText([]byte(p.HostIP)); err != nil {
+		if err := binding.HostIP.UnmarshalText([]byte(cmp.Or(p.HostIP, loopback().String()))); err != nil {
 			return fmt.Errorf("ports: %w", err)
 		}
 		o.HostConfig.PortBindings[port] = append(o.HostConfig.PortBindings[port], binding)
