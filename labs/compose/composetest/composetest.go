@@ -13,10 +13,9 @@
 //		c.Check("kv")
 //	}
 //
-// The package needs a Docker engine on the same Linux machine, and skips the test without one. If the environment
-// variable LAB_DOCKER is set, the test fails instead. No TestMain is needed: the helper containers run a copy of the test
-// binary, which this package takes over before any test starts. [Simulate] runs Go services in the simulator, and needs
-// no Docker.
+// The package needs a Docker engine on the same Linux machine. Without one the test fails, unless
+// [Options.SkipWithoutDocker] is set. No TestMain is needed: the helper containers run a copy of the test binary, which
+// this package takes over before any test starts. [Simulate] runs Go services in the simulator, and needs no Docker.
 //
 // Functions that can fail call t.Fatal, so only the test's own goroutine may call them. [Cluster.Call] and the methods
 // of [Call] are safe for concurrent use. docs/guides/go-test.md is the manual.
@@ -47,6 +46,9 @@ type Options struct {
 	Seed uint64
 	// Store is the folder in which a failed test saves its run folder. The default is a new temporary folder, which is kept.
 	Store string
+	// SkipWithoutDocker skips the test on a machine that cannot run the containers. By default the test fails there. The
+	// option has no effect if the environment variable LAB_DOCKER is set.
+	SkipWithoutDocker bool
 
 	// These fields apply only to Start.
 	Overrides       []string          // further compose files
@@ -93,9 +95,7 @@ func Start(t testing.TB, path string, o *Options) *Cluster {
 	system, err := compose.Load(t.Context(), append([]string{path}, o.Overrides...), compose.Options{
 		Set: o.Set, AllowHostAccess: o.AllowHostAccess, Manual: true, Note: func(text string) { t.Log("lab:", text) },
 	})
-	if err != nil {
-		t.Fatalf("composetest: %v", err)
-	}
+	stopAfter(t, err, *o)
 	return start(t, system, *o)
 }
 
@@ -132,16 +132,24 @@ func start(t testing.TB, system *compose.System, o Options) *Cluster {
 		c.run, c.err = labs.Do(context.Background(), c.lab, run)
 	}()
 	err := c.do(func(*labs.Helm) error { return nil })
-	if errors.As(err, new(*docker.Cannot)) && os.Getenv("LAB_DOCKER") == "" {
-		fmt.Fprintf(os.Stderr, "SKIPPED: %s needs Docker: %v\n", t.Name(), err) // go test shows a skip only with -v
-		t.Skipf("SKIPPED: this test needs Docker: %v", err)
-	}
-	if err != nil {
-		t.Fatalf("composetest: %v", err)
-	}
+	stopAfter(t, err, o)
 	c.recorder.Now = c.containers.Elapsed
 	t.Cleanup(c.cleanUp)
 	return c
+}
+
+// stopAfter ends the test if the containers could not be started. It does nothing if err is nil.
+func stopAfter(t testing.TB, err error, o Options) {
+	t.Helper()
+	switch needsDocker := errors.As(err, new(*docker.Cannot)); {
+	case needsDocker && o.SkipWithoutDocker && os.Getenv("LAB_DOCKER") == "":
+		fmt.Fprintf(os.Stderr, "SKIPPED: %s needs Docker: %v\n", t.Name(), err) // go test shows a skip only with -v
+		t.Skipf("SKIPPED: this test needs Docker: %v", err)
+	case needsDocker && !o.SkipWithoutDocker:
+		t.Fatalf("composetest: %v\nto skip the test on such a machine, set Options.SkipWithoutDocker", err)
+	case err != nil:
+		t.Fatalf("composetest: %v", err)
+	}
 }
 
 // chooseSeed returns the seed of LAB_SEED if that is set, and otherwise the given seed, or 1 for 0.

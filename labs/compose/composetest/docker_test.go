@@ -45,16 +45,26 @@ type spy struct {
 
 func (s *spy) Errorf(format string, args ...any) { s.errors += fmt.Sprintf(format, args...) + "\n" }
 
-func TestATestIsSkippedWithoutDocker(t *testing.T) {
-	t.Setenv("LAB_DOCKER", "")
+func (s *spy) Fatalf(format string, args ...any) {
+	s.Errorf(format, args...)
+	s.SkipNow() // it ends the test without failing it
+}
+
+func TestStartFailsWithoutDockerUnlessASkipIsRequested(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "none"))
-	var inner *testing.T
-	t.Run("no engine", func(t *testing.T) {
-		inner = t
-		composetest.Start(t, composeFile, nil)
-	})
-	if !inner.Skipped() {
-		t.Error("the test was not skipped")
+	for _, c := range []struct {
+		variable       string
+		request, fails bool
+	}{{"", false, true}, {"", true, false}, {"1", true, true}} {
+		t.Setenv("LAB_DOCKER", c.variable)
+		s := &spy{}
+		t.Run("no engine", func(t *testing.T) {
+			s.TB = t
+			composetest.Start(s, composeFile, &composetest.Options{SkipWithoutDocker: c.request})
+		})
+		if !s.Skipped() || (s.errors != "") != c.fails {
+			t.Errorf("%+v: ended early: %t; errors: %q", c, s.Skipped(), s.errors)
+		}
 	}
 }
 
