@@ -1,49 +1,68 @@
-package store
+// Package ownrun tells the run folders that this user's lab has saved from those that were received. The owner of the
+// files proves nothing, because whoever unpacks an archive owns them. So each saved folder gets a mark outside the folder,
+// in the user's cache.
+package ownrun
 
 import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
-
-	"faultlab/labs"
 )
 
-// IsOwn reports whether this user's lab saved the run in this folder. A folder that was moved, or whose run.json was
-// changed, does not count. The owner of the files proves nothing, because whoever unpacks an archive owns them.
-func IsOwn(dir string) bool { return IsOwnAs(dir, "") }
+// A Folder is a run folder.
+type Folder struct {
+	Dir string
+	// File is the file in Dir that names the programs, or "" if that file still changes. A mark does not hold for another
+	// content.
+	File string
+	// Alias is the absolute path by which the lab that saved the folder knew it, as in a container. "" stands for the
+	// folder's real path.
+	Alias string
+}
 
-// IsOwnAs is like [IsOwn] for a lab that knew the folder by another absolute path, as in a container. An empty alias stands
-// for the folder's real path.
-func IsOwnAs(dir, alias string) bool {
-	path, err := ownerMark(dir, alias)
+// Mark records that this user saved the folder. It ignores errors: without the mark, lab only requires consent.
+func (f Folder) Mark() {
+	if path, err := f.markPath(); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+		_ = os.WriteFile(path, nil, 0o600)
+	}
+}
+
+// IsMarked reports whether this user's lab saved the folder. A folder that was moved or copied does not count.
+func (f Folder) IsMarked() bool {
+	path, err := f.markPath()
 	if err == nil {
 		_, err = os.Stat(path)
 	}
 	return err == nil
 }
 
-// markOwn records that this user saved the run in dir. It ignores errors: without the mark, lab only asks a question.
-func markOwn(dir string) {
-	if path, err := ownerMark(dir, ""); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
-		_ = os.WriteFile(path, nil, 0o600)
-	}
-}
-
-// ownerMark returns the path of an empty file in the user's cache that is named after a run folder and its run.json.
-func ownerMark(dir, alias string) (string, error) {
+// markPath returns the path of an empty file that is named after the folder's path and the content of its File.
+func (f Folder) markPath() (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", err
 	}
-	if dir, err = filepath.Abs(dir); err != nil {
+	dir, err := filepath.Abs(f.Dir)
+	if err != nil {
 		return "", err
 	}
 	if dir, err = filepath.EvalSymlinks(dir); err != nil {
 		return "", err
 	}
-	run, err := labs.ReadFile(filepath.Join(dir, "run.json"))
-	name := fmt.Sprintf("%x", sha256.Sum256(append([]byte(cmp.Or(alias, dir)+"\x00"), run...)))
-	return filepath.Join(cache, "faultlab", "runs", name), err
+	h := sha256.New()
+	io.WriteString(h, cmp.Or(f.Alias, dir)+"\x00")
+	if f.File != "" {
+		content, err := os.ReadFile(filepath.Join(dir, f.File))
+		if err != nil {
+			return "", err
+		}
+		h.Write(content)
+	}
+	return filepath.Join(cache, "faultlab", "runs", fmt.Sprintf("%x", h.Sum(nil))), nil
 }
+
+// Run returns the Folder of a finished run.
+func Run(dir string) Folder { return Folder{Dir: dir, File: "run.json"} }

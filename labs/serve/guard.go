@@ -4,15 +4,13 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
-	"net"
 	"net/http"
-	"net/netip"
 	"strings"
 )
 
-// This file has the access checks. Even a server that listens only on loopback can be reached by any page in a local browser,
-// through DNS rebinding or a cross-site form. So the Host header must name this machine, and a request that changes anything
-// must come from a page of this server. If other machines can connect, a token is required instead of the Host check.
+// This file has the access checks. Even a server that listens only on loopback can be reached by every user of the machine, and
+// by any page in a local browser. So each request needs the token, and a request that changes anything must come from a page of
+// this server.
 
 // guarded returns a handler that sets the security headers, and passes a request to next only if it passes the access checks.
 func (s *Server) guarded(next http.Handler) http.Handler {
@@ -31,12 +29,7 @@ func (s *Server) guarded(next http.Handler) http.Handler {
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 		h.Set("Cache-Control", "private, no-cache")
-		if s.o.Token == "" && !local(r.Host) {
-			s.refuse(w, http.StatusMisdirectedRequest, "This server accepts requests for localhost and 127.0.0.1, not for "+
-				r.Host+". To use it from another machine, start it with --listen and its address.")
-			return
-		}
-		if s.o.Token != "" && !s.known(w, r) {
+		if !s.known(w, r) {
 			return
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, 1<<20)
@@ -55,19 +48,6 @@ const (
 	picturePolicy = "sandbox allow-scripts; default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:; font-src data:; form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
 )
 
-// local reports whether a Host header names the loopback interface.
-func local(host string) bool {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	host = strings.TrimSuffix(strings.ToLower(strings.Trim(host, "[]")), ".")
-	if host == "localhost" || strings.HasSuffix(host, ".localhost") {
-		return true
-	}
-	ip, err := netip.ParseAddr(host)
-	return err == nil && ip.Unmap().IsLoopback()
-}
-
 // cookie returns the name of the cookie that holds the token. The name depends on the token, because all ports of a host share
 // their cookies.
 func (s *Server) cookie() string {
@@ -78,7 +58,9 @@ func (s *Server) cookie() string {
 // known reports whether a request has the token in a cookie or as Authorization: Bearer. Otherwise it writes the response. A
 // request with the token in its URL, as lab serve prints it, gets the cookie and a redirect to the same URL without the token.
 func (s *Server) known(w http.ResponseWriter, r *http.Request) bool {
-	right := func(token string) bool { return subtle.ConstantTimeCompare([]byte(token), []byte(s.o.Token)) == 1 }
+	right := func(token string) bool {
+		return token != "" && subtle.ConstantTimeCompare([]byte(token), []byte(s.o.Token)) == 1
+	}
 	if c, err := r.Cookie(s.cookie()); err == nil && right(c.Value) {
 		return true
 	}

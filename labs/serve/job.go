@@ -296,7 +296,7 @@ func (s *Server) beginAgain(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, http.StatusForbidden, sentence(err.Error()))
 		return
 	}
-	j, err := s.do(do, dir)
+	j, err := s.do(do, dir, "--trust") // the allow-list is the consent to the run's programs
 	if err != nil {
 		s.refuse(w, http.StatusTooManyRequests, sentence(err.Error()))
 		return

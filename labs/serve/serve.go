@@ -32,7 +32,7 @@ import (
 type Options struct {
 	Store string // the results directory
 	Labs  []labs.Lab
-	Token string // required in every request; if "", only loopback host names are served
+	Token string // required in every request; if "", every request is refused
 	// Allow lists the programs, program arguments, images and server settings (NAME=VALUE) that a request may name,
 	// directly or through a stored run. Names are compared exactly. By default a request can name none.
 	Allow []string

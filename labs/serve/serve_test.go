@@ -2,6 +2,7 @@ package serve
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,11 +76,18 @@ func served(t testing.TB, o Options) *httptest.Server {
 	o.Again = func(run *labs.Run, dir string) string {
 		return fmt.Sprintf("lab run %s --seed %d", run.Lab, run.Options.Seed)
 	}
+	signedIn := o.Token == "" // the test is not about the token, so each request gets it
+	o.Token = cmp.Or(o.Token, "secret")
 	s, err := New(o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	web := httptest.NewServer(s)
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if signedIn {
+			r.Header.Set("Authorization", "Bearer "+o.Token)
+		}
+		s.ServeHTTP(w, r)
+	}))
 	t.Cleanup(func() {
 		s.stop() // so that pages which are told of changes end
 		web.Close()
@@ -290,11 +298,6 @@ func ask(t *testing.T, method, url, host string, headers ...string) *http.Respon
 func TestCrossOriginRequestsAreRejected(t *testing.T) {
 	begun := 0
 	web := served(t, Options{Store: store(t), Begin: func(context.Context, []string, io.Writer) error { begun++; return nil }})
-	for host, want := range map[string]int{"": 200, "localhost:99": 200, "127.0.0.1": 200, "[::1]:7077": 200, "evil.example": 421, "127.0.0.1.evil.example:7077": 421, "10.0.0.1": 421} {
-		if got := ask(t, "GET", web.URL, host).StatusCode; got != want {
-			t.Errorf("asked as %q: status %d", host, got)
-		}
-	}
 	own := strings.TrimPrefix(web.URL, "http://")
 	for _, c := range []struct {
 		title   string
@@ -316,10 +319,10 @@ func TestCrossOriginRequestsAreRejected(t *testing.T) {
 	}
 }
 
-func TestNonLoopbackListenerRequiresToken(t *testing.T) {
+func TestEveryRequestNeedsTheToken(t *testing.T) {
 	web := served(t, Options{Store: store(t), Token: "right"})
 	for path, want := range map[string]int{"/": 401, "/style.css": 401, "/?token=wrong": 401, "/?token=": 401} {
-		if got := ask(t, "GET", web.URL+path, "lab.example").StatusCode; got != want {
+		if got := ask(t, "GET", web.URL+path, "localhost").StatusCode; got != want {
 			t.Errorf("%s: status %d", path, got)
 		}
 	}

@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"strings"
 	"time"
@@ -103,15 +105,17 @@ func (a *app) doCampaign(ctx context.Context, lab labs.Lab, o labs.Options, f ru
 	}
 	err = l.Lead(ctx, conn)
 	bar.Clear()
+	if errors.As(err, new(*fs.PathError)) && now.Failed > 0 {
+		a.unsaved.note(usage.Errorf("cannot write to the store %s: %w", st.Dir, usage.Cause(err)))
+		return cmp.Or[error](f.output.PrintCampaign(now, dir), silentExit{Failed})
+	}
 	if err != nil {
 		if now.Failed+now.Doubted > 0 { // the error must not hide them
 			err = errors.Join(err, f.output.PrintCampaign(now, dir))
 		}
 		return serverError(err)
 	}
-	if err := st.SetLatest(dir); err != nil {
-		return err
-	}
+	a.unsaved.note(st.SetLatest(dir))
 	return a.showCampaign(now, dir, &f.output)
 }
 

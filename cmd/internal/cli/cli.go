@@ -91,6 +91,9 @@ type app struct {
 	debug    bool // print the stack of an internal error
 	agreed   bool // the user has agreed to execute the programs of the saved run; see caller
 
+	trustsFolder bool            // --trust of a command that runs a saved run again
+	unsaved      *unsavedResults // set by run
+
 	fakeCompose func(nodes.Spec) (labs.Cluster, error) // in tests, replaces the containers and the client of a compose file
 
 	closers []io.Closer // are closed when the command ends
@@ -107,7 +110,8 @@ func (a *app) run(ctx context.Context, args []string) int {
 	// Output can contain untrusted text from nodes, files and student submissions, so all output is escaped here.
 	stderr := escape.NewWriter(a.err)
 	a.out, a.err = escape.NewWriter(a.out), stderr
-	err := a.execute(ctx, args)
+	a.unsaved = &unsavedResults{}
+	err := a.unsaved.conclude(a.execute(ctx, args))
 	if err == nil {
 		return Held
 	}

@@ -84,6 +84,7 @@ build in which the bug is fixed.`,
 	flags.StringVar(&st.Dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
 	jobsFlag(c, new(int))
 	addHostAccessFlag(c, &f.hostAccess)
+	a.addTrustFlag(c)
 	return c
 }
 
@@ -149,21 +150,19 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 	if run.Failed() && movesToSimulator(lab, run.Options) {
 		x.Notes = append(x.Notes, "lab replay --on sim repeats its faults in the simulator, where explain can do both.")
 	}
-	folder, err := pages.writeLast(x)
-	if err != nil {
-		if out.HumanReadable() && !out.Quiet {
-			out.PrintExplanation(x, "", nil) // the replays may have taken minutes
-		}
-		return err
-	}
+	folder := a.unsaved.folder(pages.writeLast(x))
 	if err := out.PrintExplanation(x, folder, a.nextQuestions(x, lab, st, folder)); err != nil {
 		return err
 	}
 	return verdictError(run.Verdict)
 }
 
-// nextQuestions returns the commands that look further into an explained run, which is saved in folder.
+// nextQuestions returns the commands that look further into an explained run, which is saved in folder unless that
+// is "".
 func (a *app) nextQuestions(x *explain.Explanation, lab labs.Lab, st store.Store, folder string) (commands []string) {
+	if folder == "" {
+		return nil
+	}
 	steps, traits := x.Story.Steps, x.Run.Traits()
 	if x.Run.Failed() && movesToSimulator(lab, x.Run.Options) {
 		commands = append(commands, a.replayLine(lab, folder)+" --on "+onSim)

@@ -174,7 +174,7 @@ func TestExplainIntoUnwritableFolder(t *testing.T) {
 		t.Errorf("the last run is %s after:\n%s", lastRun(t), out)
 	}
 	wantAll(t, out, "was violated", "page: "+filepath.Join(lastRun(t), "explain.html"))
-	wantAll(t, explainTyped(t, Usage, "explain --no-shrink --budget 0.01 "+original), "need power-loss", "cannot write the explanation")
+	wantAll(t, explainTyped(t, Failed, "explain --no-shrink --budget 0.01 "+original), "need power-loss", "cannot write the explanation")
 }
 
 func TestExplainInterrupted(t *testing.T) {

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -170,7 +169,7 @@ func (a *app) doGoTest(ctx context.Context, o gotest.Options, f *goTestFlags) (e
 		f.output.Formats = append(f.output.Formats, output.TestEvents)
 	}
 	f.output.Verbose, f.output.GoTests = o.Verbose && !f.output.Quiet, true
-	if err := f.output.Open(a.out, a.screen); err != nil {
+	if err := a.openOutput(&f.output); err != nil {
 		return err
 	}
 	defer f.output.Discard()
@@ -206,9 +205,9 @@ func (a *app) doGoTest(ctx context.Context, o gotest.Options, f *goTestFlags) (e
 	if r.Results, err = a.runGoTests(ctx, suite, o, f.output.Quiet); err != nil {
 		return err
 	}
-	var unsaved error
-	r.Notes, unsaved = a.saveGoTests(r.Results, o, f, covered)
-	if err := errors.Join(f.output.PrintGoTests(r), unsaved); err != nil {
+	r.Notes, err = a.saveGoTests(r.Results, o, f, covered)
+	a.unsaved.note(err)
+	if err := f.output.PrintGoTests(r); err != nil {
 		return err
 	}
 	return verdictError(r.Verdict)
@@ -278,7 +277,7 @@ func (a *app) saveGoTests(r *gotest.Results, o gotest.Options, f *goTestFlags,
 			return nil, err
 		}
 		notes = append(notes, "folder:     "+dir)
-		if words, _ := storedGoTest([]string{dir}); words != nil {
+		if stored, _ := storedGoTest([]string{dir}); stored != nil {
 			notes = append(notes, "see why:    "+a.commandLine("explain", dir))
 		}
 	}

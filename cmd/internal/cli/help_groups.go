@@ -65,7 +65,7 @@ var flagGroups = map[string][]group{
 	},
 	"explain": {
 		{"Analysis", "check budget no-shrink no-certainty jobs"},
-		{"Compose files", "allow-host-access"},
+		{"System under test", "allow-host-access trust"},
 		{"Output", "store json quiet verbose"},
 	},
 	"shrink": {
@@ -75,7 +75,7 @@ var flagGroups = map[string][]group{
 		{"Output", "store format quiet verbose"},
 	},
 	"replay": {
-		{"System under test", "on set allow-host-access"},
+		{"System under test", "on set allow-host-access trust"},
 		{"Checks", "check exact"},
 		{"Debugging", "stop-at trace node"},
 		{"Output", "store format quiet verbose"},

@@ -176,6 +176,7 @@ func (a *app) questionCommand(q question) *cobra.Command {
 		c.Flags().AddFlag(all.Lookup(name))
 	}
 	addHostAccessFlag(c, &f.hostAccess)
+	a.addTrustFlag(c)
 	return c
 }
 

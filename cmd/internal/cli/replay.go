@@ -98,6 +98,7 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
 	c.Flags().StringVar(&st.Dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
 	overrideSettingsFlag(c, &f.set)
 	addHostAccessFlag(c, &f.hostAccess)
+	a.addTrustFlag(c)
 	verboseOutputFlags(c, &out)
 	checkFlag(c, &f.check, "as in the saved run")
 	return c
@@ -173,10 +174,10 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 		return err
 	}
 	run, err := a.do(ctx, lab, o, out, !f.debug.stops, st)
-	trace, unwritten := r.debugger.closeTrace()
+	trace := a.unsaved.folder(r.debugger.closeTrace())
 	// Any change of timing can hide a bug from a few requests, so only the full load shows a fix.
 	full, restore := r.options.WithFullLoad()
-	asSaved := f.exact || f.debug.stops || trace != "" || o.Real
+	asSaved := f.exact || f.debug.stops || f.debug.trace || o.Real
 	restore = restore && !asSaved && r.saved.Failed()
 	if restore && err == nil && !run.Failed() && !run.Stopped {
 		r.restored = true
@@ -184,8 +185,6 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	}
 	stop := r.debugger.reached()
 	switch {
-	case unwritten != nil:
-		return unwritten
 	case stop != nil:
 		return r.showStop(stop, trace, out, terminal.NewPrinter(a.out, a.screen))
 	case err != nil:
@@ -201,20 +200,15 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 		run.Skipped = append(run.Skipped, r.confirmation.dropped...)
 		r.confirmation.judge(run)
 	}
-	folder, err := st.Save(run, lab)
-	if err != nil {
-		return err
-	}
-	if err := st.SetLatest(folder); err != nil {
-		return err
-	}
+	folder := a.unsaved.folder(st.Save(run, lab))
+	a.unsaved.note(st.SetLatest(folder))
 	notes, same, err := r.compare(run, folder, a.screen.Width)
 	if err != nil {
 		return err
 	}
 	result := runResult(run, lab, folder, st.Command(o.Seed), notes...)
 	result.Next = a.afterFailure(lab, o, folder)
-	if r.confirmation != nil && o.On == onSim {
+	if r.confirmation != nil && o.On == onSim && folder != "" {
 		result.Command = a.replayLine(lab, folder)
 	} else {
 		result.Next.Next = "" // the run may be shrunk already, which its folder does not record
@@ -225,7 +219,7 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	if err := out.PrintRun(result); err != nil {
 		return err
 	}
-	if f.exact && (!same || run.Stopped) {
+	if f.exact && folder != "" && (!same || run.Stopped) {
 		fmt.Fprintf(a.err, "lab: --exact: %s\n", notes[0])
 		return silentExit{Failed}
 	}
@@ -261,6 +255,9 @@ func (r *replay) compare(run *labs.Run, folder string, width int) (notes []strin
 	}
 	if r.restored {
 		return []string{"the shrunk run's requests no longer fail, so this replay has the full load"}, false, nil
+	}
+	if folder == "" {
+		return []string{"the replay could not be saved, so it was not compared with the saved run"}, false, nil
 	}
 	differ, err := compare(r.dir, folder)
 	if err != nil {

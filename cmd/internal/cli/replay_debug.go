@@ -159,6 +159,7 @@ func (d *debugger) closeTrace() (path string, err error) {
 		d.calls = nil
 		if err != nil {
 			err = usage.Errorf("cannot write %s: %w", path, usage.Cause(err))
+			path = ""
 		}
 	})
 	return path, err

@@ -19,9 +19,15 @@ import (
 
 // This file lets lab replay and lab explain take a failure that lab go test has stored.
 
-// storedGoTest returns the arguments of lab go test that repeat a stored failure. args names a folder from --store, which
-// stands for its first failure, or one of its logs. For any other args, storedGoTest returns nil.
-func storedGoTest(args []string) ([]string, error) {
+// A goTestFailure is a failure that lab go test has stored.
+type goTestFailure struct {
+	dir   string   // has the results file
+	words []string // the arguments of lab go test that repeat the failure
+}
+
+// storedGoTest returns a stored failure. args names a folder from --store, which stands for its first failure, or one of its
+// logs. For any other args, storedGoTest returns nil.
+func storedGoTest(args []string) (*goTestFailure, error) {
 	if len(args) == 0 {
 		return nil, nil
 	}
@@ -62,13 +68,13 @@ func storedGoTest(args []string) ([]string, error) {
 	defaults := []string{
 		"--machine", machine, "--latency", gotest.SeededMachine, "--schedule", cmp.Or(r.Schedule, gotest.RareSchedule),
 	}
-	return append(defaults, words[slices.Index(words, "test")+1:]...), nil
+	return &goTestFailure{dir, append(defaults, words[slices.Index(words, "test")+1:]...)}, nil
 }
 
-// replayGoTest runs lab go test with the words of [storedGoTest], for the command c.
-func (a *app) replayGoTest(c *cobra.Command, from string, words []string) (err error) {
+// replayGoTest runs lab go test to repeat a stored failure, for the command c.
+func (a *app) replayGoTest(c *cobra.Command, from string, stored *goTestFailure) (err error) {
 	f := &goTestFlags{}
-	o, err := f.parse(a.goTestCommand(f), words)
+	o, err := f.parse(a.goTestCommand(f), stored.words)
 	if err != nil {
 		return usage.Errorf("%s: %w", from, err)
 	}
@@ -79,6 +85,7 @@ func (a *app) replayGoTest(c *cobra.Command, from string, words []string) (err e
 		switch on := flag.Value.String() == "true"; flag.Name {
 		case hostAccessFlag:
 			hostAccess = on
+		case trustFlag:
 		case "quiet":
 			f.output.Quiet = on
 		case "verbose":
@@ -92,6 +99,9 @@ func (a *app) replayGoTest(c *cobra.Command, from string, words []string) (err e
 		}
 	})
 	if err := cmp.Or(err, permitBuildFlags(from, o.Build, hostAccess)); err != nil {
+		return err
+	}
+	if err := a.confirmGoTest(c.Context(), stored.dir, stored.words); err != nil {
 		return err
 	}
 	return a.doGoTest(c.Context(), o, f)

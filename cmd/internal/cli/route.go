@@ -19,6 +19,7 @@ import (
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/ownrun"
 	"faultlab/labs"
 	"faultlab/labs/compose"
 	"faultlab/nodes/cluster/docker"
@@ -189,10 +190,13 @@ func (r *router) inspectTest(ctx context.Context, _ []string) {
 }
 
 func (r *router) inspectSavedRun(ctx context.Context, args []string) {
-	if words, _ := storedGoTest(args); words != nil {
+	if stored, _ := storedGoTest(args); stored != nil {
 		f := &goTestFlags{}
-		if o, err := f.parse(r.goTestCommand(f), words); err == nil {
+		if o, err := f.parse(r.goTestCommand(f), stored.words); err == nil {
 			r.addGoTests(o.Flags)
+		}
+		if r.needs != nil {
+			r.needs.confirm = func() error { return r.confirmGoTest(ctx, stored.dir, stored.words) }
 		}
 		return
 	}
@@ -218,7 +222,7 @@ func (r *router) inspectSavedRun(ctx context.Context, args []string) {
 	}
 	path, _ := filepath.Abs(dir) // runInContainer reports a missing working directory
 	r.needs.folders = append(r.needs.folders, path)
-	if r.keyboard != nil && !store.IsOwn(dir) && !store.IsOwnAs(dir, docker.ContainerPath(path)) {
+	if !isOwn(ownrun.Run(dir)) {
 		r.needs.confirm = func() error { return r.confirmPrograms(ctx, dir, saved, lab, r.hostAccess, false) }
 	}
 }

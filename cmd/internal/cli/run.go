@@ -181,7 +181,7 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	if f.print {
 		return a.printPlan(c.Context(), lab, o, f.Seeds)
 	}
-	if err := f.output.Open(a.out, a.screen); err != nil {
+	if err := a.openOutput(&f.output); err != nil {
 		return err
 	}
 	defer f.output.Discard()
@@ -263,8 +263,12 @@ func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds
 	return nemesis.Plan{Faults: s, Actions: o.Actions}.WriteYAML(a.out)
 }
 
-// afterFailure returns the commands to suggest to the user for the failed run saved in folder.
+// afterFailure returns the commands to suggest to the user for the failed run saved in folder. There are none
+// if folder is "".
 func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) output.FollowUp {
+	if folder == "" {
+		return output.FollowUp{}
+	}
 	f := output.FollowUp{Explain: a.name + " explain " + shellQuote(folder),
 		Next: a.name + " shrink " + shellQuote(folder) + hostArgument(lab)}
 	if lab.Traits(o).Deterministic { // only then does explain start the system again
@@ -279,8 +283,11 @@ func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) output.F
 	return f
 }
 
-// replayLine returns the command that replays the run in a folder.
+// replayLine returns the command that replays the run in a folder, or "" if folder is "".
 func (a *app) replayLine(lab labs.Lab, folder string) string {
+	if folder == "" {
+		return ""
+	}
 	return a.name + " replay " + shellQuote(folder) + hostArgument(lab)
 }
 
@@ -311,6 +318,8 @@ func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, out *output.
 		fmt.Fprintf(a.err, "lab: to judge the history so far: %s\n", a.commandLine("check", journal.Dir()))
 	case neverStarted(run):
 		return nil, errInterrupted()
+	default:
+		a.unsaved.addJournal(journal)
 	}
 	return run, nil
 }
@@ -321,13 +330,8 @@ func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *outp
 	if err != nil {
 		return err
 	}
-	dir, err := st.Save(run, lab)
-	if err != nil {
-		return err
-	}
-	if err := st.SetLatest(dir); err != nil {
-		return err
-	}
+	dir := a.unsaved.folder(st.Save(run, lab))
+	a.unsaved.note(st.SetLatest(dir))
 	result := runResult(run, lab, dir, st.Command(o.Seed, o.Vary...), loadNotes(run, o.Clients, lab.Defaults.Rate)...)
 	result.Next = a.afterFailure(lab, o, dir)
 	if len(lab.Protocol) > 0 && run.Diagnostics != nil && run.Results().Operations.OK == 0 && !run.Stopped {

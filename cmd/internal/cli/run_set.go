@@ -36,7 +36,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		if unwantedPass || f.keep == "first" && !first.Wants(run) || neverStarted(run) {
 			return "", nil
 		}
-		return st.Save(run, lab)
+		return a.unsaved.folder(st.Save(run, lab)), nil
 	}
 	o.Brief = f.keep != "all"
 	o.Set.Cover, o.Set.FailFast = true, f.failFast
@@ -106,9 +106,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	var notes, newProbes []string
 	if f.during > 0 || f.Next {
 		newProbes, err = st.AddCovered(known, set)
-		if err != nil {
-			return err
-		}
+		a.unsaved.note(err)
 		notes = coverageNotes(set, took, newProbes)
 	}
 	set.Share = f.parsedPart
@@ -116,10 +114,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	set.Flags = maps.Collect(runspec.Shared(lab, o).Flags(runspec.Range | runspec.Free))
 	a.addRepeatCommands(lab, f, set.Sum)
 	set.Grouped = set.Sum.Groups()
-	dir, err := st.SaveSet(set)
-	if err != nil {
-		return err
-	}
+	dir := a.unsaved.folder(st.SaveSet(set))
 	last := dir
 	var worst labs.Line
 	for _, l := range set.Runs { // last ends as the first saved run with the worst verdict
@@ -127,9 +122,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 			worst, last = l, l.Folder
 		}
 	}
-	if err := st.SetLatest(last); err != nil {
-		return err
-	}
+	a.unsaved.note(st.SetLatest(last))
 	command := func(seed uint64) string {
 		i := slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Seed == seed })
 		return st.Command(seed, set.Runs[i].Vary...)

@@ -6,29 +6,74 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"faultlab/cmd/internal/escape"
-	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/gotest"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/ownrun"
 	"faultlab/labs"
 	"faultlab/labs/compose"
+	"faultlab/nodes/cluster/docker"
 )
 
-// confirmPrograms prints the programs that repeating the run in dir will execute. If a user is at the terminal and did
-// not make the folder, it returns an error unless the user agrees.
+// trustFlag gives the consent to the programs of a received run folder.
+const trustFlag = "trust"
+
+// addTrustFlag adds --trust to a command that runs a saved run again.
+func (a *app) addTrustFlag(c *cobra.Command) {
+	c.Flags().BoolVar(&a.trustsFolder, trustFlag, false,
+		"execute the programs of a run folder that you did not make, without asking")
+}
+
+// isOwn reports whether this user's lab saved a folder: on this system or in a container, and as a whole or in part.
+func isOwn(f ownrun.Folder) bool {
+	path, _ := filepath.Abs(f.Dir) // after an error, there is no mark either
+	for _, alias := range []string{"", docker.ContainerPath(path)} {
+		for _, file := range []string{f.File, ""} {
+			if (ownrun.Folder{Dir: f.Dir, File: file, Alias: alias}).IsMarked() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// confirmPrograms prints the programs that repeating the run in dir will execute. If the user did not make the folder, it
+// returns an error unless the user consents.
 func (a *app) confirmPrograms(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
 	hostAccess, quiet bool) error {
-	own := store.IsOwn(dir)
-	if own && quiet || a.agreed {
+	permitted := a.trustsFolder || isOwn(ownrun.Run(dir))
+	if permitted && quiet || a.agreed {
 		return nil
 	}
 	programs, err := savedPrograms(ctx, dir, saved, lab, hostAccess)
 	if err != nil || len(programs) == 0 {
 		return err
 	}
+	a.listPrograms(programs)
+	if permitted {
+		return nil
+	}
+	return a.requireConsent(ctx, dir)
+}
+
+// confirmGoTest is like confirmPrograms for a failure that lab go test has stored. It prints nothing if no consent is
+// needed.
+func (a *app) confirmGoTest(ctx context.Context, dir string, words []string) error {
+	if a.trustsFolder || a.agreed || isOwn(ownrun.Folder{Dir: dir, File: gotest.ResultsFile}) {
+		return nil
+	}
+	a.listPrograms([]string{"Go tests: " + shellWords(words)})
+	return a.requireConsent(ctx, dir)
+}
+
+func (a *app) listPrograms(programs []string) {
 	fmt.Fprintln(a.err, "lab: this run executes:")
 	here, _ := os.Getwd()
 	p := terminal.NewPrinter(a.err, a.screen)
@@ -38,8 +83,13 @@ func (a *app) confirmPrograms(ctx context.Context, dir string, saved *labs.Run, 
 		}
 		p.Prefixed("  ", escape.Line(line))
 	}
-	if own || a.keyboard == nil {
-		return nil
+}
+
+// requireConsent returns an error unless a user at the terminal agrees to execute the programs that were just listed.
+func (a *app) requireConsent(ctx context.Context, dir string) error {
+	if a.keyboard == nil {
+		return usage.Errorf("nothing was executed, because you did not make the run folder %s, or have moved it\n"+
+			"give --%s to execute its programs", dir, trustFlag)
 	}
 	fmt.Fprint(a.err, "You did not make this run folder. Execute its programs? [y/N] ")
 	var answer string
@@ -74,6 +124,9 @@ func savedPrograms(ctx context.Context, dir string, saved *labs.Run, lab labs.La
 	}
 	if image := saved.Options.Image; image != "" {
 		programs = append(programs, "nodes: image "+image)
+	}
+	if lab.System.Server != nil { // a setting may name a command that the server executes
+		programs = append(programs, strings.TrimSpace("nodes: "+lab.System.Name+" "+strings.Join(saved.Options.Settings.Words(), " ")))
 	}
 	for _, fault := range saved.Schedule {
 		build := cmp.Or(fault.Bin, fault.Image)

@@ -36,18 +36,23 @@ func TestReplayAsksBeforeItExecutesProgramsOfAReceivedFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		name, folder   string
+		name, args     string
 		keyboard       io.Reader
 		asks, executes bool
 	}{
-		{"own folder", own, strings.NewReader(""), false, true},
-		{"script", "received", nil, false, true},
-		{"yes", "received", strings.NewReader(" Yes\r\n"), true, true},
-		{"no", "received", strings.NewReader("\n"), true, false},
-		{"end of input", "received", strings.NewReader(""), true, false},
+		{"own folder", "replay " + own, strings.NewReader(""), false, true},
+		{"own folder in a script", "replay " + own, nil, false, true},
+		{"script", "replay received", nil, false, false},
+		{"quiet script", "replay received --quiet", nil, false, false},
+		{"host access", "replay received --allow-host-access", nil, false, false},
+		{"shrink", "shrink received", nil, false, false},
+		{"flag", "replay received --trust", nil, false, true},
+		{"yes", "replay received", strings.NewReader(" Yes\r\n"), true, true},
+		{"no", "replay received", strings.NewReader("\n"), true, false},
+		{"end of input", "replay received", strings.NewReader(""), true, false},
 	} {
 		os.Remove(executed)
-		status, stderr := run(c.keyboard, "replay", c.folder)
+		status, stderr := run(c.keyboard, strings.Fields(c.args)...)
 		_, err := os.Stat(executed)
 		if (err == nil) != c.executes || (status == Usage) == c.executes {
 			t.Errorf("%s: status %d, executed: %t, want %t", c.name, status, err == nil, c.executes)

@@ -50,16 +50,16 @@ func (a *app) loadInterruptibly(ctx context.Context, dir string) (*labs.Run, lab
 func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store,
 	do func(ctx context.Context, dir string) error) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) error {
-		if words, err := storedGoTest(args); err != nil {
+		if stored, err := storedGoTest(args); err != nil {
 			return err
-		} else if words != nil && (name == "replay" || name == "explain") {
-			return a.replayGoTest(c, args[0], words)
+		} else if stored != nil && (name == "replay" || name == "explain") {
+			return a.replayGoTest(c, args[0], stored)
 		}
 		dir, err := st.Find(args)
 		if err != nil {
 			return err
 		}
-		if err := out.Open(a.out, a.screen); err != nil {
+		if err := a.openOutput(out); err != nil {
 			return err
 		}
 		defer out.Discard()
@@ -71,8 +71,10 @@ func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store,
 				command += " --" + name + " " + shellQuote(flag.Value.String())
 			}
 		}
-		if allowed, _ := c.Flags().GetBool(hostAccessFlag); allowed {
-			command += " --" + hostAccessFlag
+		for _, name := range []string{hostAccessFlag, trustFlag} {
+			if given, _ := c.Flags().GetBool(name); given {
+				command += " --" + name
+			}
 		}
 		st.Command = func(uint64, ...uint64) string { return command }
 		_, stop := memory.Pace(1, memory.Generous)

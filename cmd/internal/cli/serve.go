@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -42,9 +44,9 @@ func (a *app) serveCommand() *cobra.Command {
 multi-seed runs and campaigns with the commands that reproduce them, and compares two runs side
 by side. You can also start runs, and inject faults by hand into a cluster under load.
 
-By default the server accepts only local connections. On another address, such as --listen :7077,
-every request needs the token in the printed URL. The environment variable LAB_TOKEN sets the
-token. Anyone who has it can start runs on this machine, unless --read-only is given.
+Every request needs the token in the printed URL. The environment variable LAB_TOKEN sets the
+token. Anyone who has it can start runs on this machine, unless --read-only is given. The server
+accepts only local connections, unless --listen names another address, such as :7077.
 
 A request can start built-in nodes and databases. Any other program, program argument or image
 must be named with --allow, even to replay a saved run.`,
@@ -88,19 +90,14 @@ func (a *app) doServe(ctx context.Context, f serveFlags, named bool) error {
 		return usage.Errorf("--listen %s: %w", f.listen, networkCause(err))
 	}
 	defer l.Close()
-	address, query := l.Addr().(*net.TCPAddr), ""
-	if !address.IP.IsLoopback() {
-		if o.Token = os.Getenv("LAB_TOKEN"); o.Token == "" {
-			o.Token = rand.Text()
-		}
-		query = "?token=" + o.Token
-	}
+	o.Token = cmp.Or(os.Getenv("LAB_TOKEN"), rand.Text())
 	s, err := serve.New(o)
 	if err != nil {
 		return usage.Errorf("--store %s: %w", f.store, usage.Cause(err))
 	}
 	defer s.Close()
-	fmt.Fprintf(a.out, "serving the runs in %s: http://%s/%s\n", f.store, publicAddress(address), query)
+	fmt.Fprintf(a.out, "serving the runs in %s: http://%s/?token=%s\n",
+		f.store, publicAddress(l.Addr().(*net.TCPAddr)), url.QueryEscape(o.Token))
 	server := newHTTPServer(s)
 	ended := context.AfterFunc(ctx, func() { server.Close() })
 	defer ended()

@@ -3,7 +3,6 @@ package cli
 import (
 	"bytes"
 	"io"
-	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -53,7 +52,7 @@ func TestARequestRunsOnlyProgramsThatTheCommandLineAllows(t *testing.T) {
 		{again, url.Values{"do": {"replay"}}},
 		{again, url.Values{"do": {"shrink"}}},
 	} {
-		answer, err := http.PostForm(address+c.route, c.form)
+		answer, err := browser.PostForm(address+c.route, c.form)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"net/http/cookiejar"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -18,7 +19,13 @@ import (
 	"faultlab/labs/testdata/register"
 )
 
-// serving starts lab serve, and returns its address and a function that stops it.
+// browser keeps the cookies with the tokens of the servers.
+var browser = func() *http.Client {
+	jar, _ := cookiejar.New(nil) // it fails only for invalid options
+	return &http.Client{Jar: jar}
+}()
+
+// serving starts lab serve, signs the browser in, and returns the server's address and a function that stops it.
 func serving(t *testing.T, args ...string) (address string, end func() int) {
 	t.Helper()
 	out, in := io.Pipe()
@@ -36,7 +43,14 @@ func serving(t *testing.T, args ...string) (address string, end func() int) {
 		t.Fatalf("it said %q, %v", line, err)
 	}
 	go io.Copy(io.Discard, lines)
-	return strings.TrimSuffix(address, "/"), func() int { stop(); return <-status }
+	bare, _, _ := strings.Cut(address, "/?token=")
+	if answer, err := http.Get(bare); err != nil || answer.Body.Close() != nil || answer.StatusCode != http.StatusUnauthorized {
+		t.Errorf("without the token: %v, %v", answer, err)
+	}
+	if answer, err := browser.Get(address); err != nil || answer.Body.Close() != nil || answer.StatusCode != http.StatusOK {
+		t.Fatalf("at the printed address: %v, %v", answer, err)
+	}
+	return bare, func() int { stop(); return <-status }
 }
 
 // servedPage reloads a page until it contains part.
@@ -44,7 +58,7 @@ func servedPage(t *testing.T, address, part string) string {
 	t.Helper()
 	text := ""
 	for range 600 {
-		answer, err := http.Get(address)
+		answer, err := browser.Get(address)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -61,7 +75,7 @@ func servedPage(t *testing.T, address, part string) string {
 
 func post(t *testing.T, address string, form url.Values) {
 	t.Helper()
-	answer, err := http.PostForm(address, form)
+	answer, err := browser.PostForm(address, form)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,10 +90,8 @@ func TestServeStartsRunFromPage(t *testing.T) {
 	dir := t.TempDir()
 	address, end := serving(t, "--store", dir)
 	post(t, address+"/new", url.Values{"lab": {"register"}, "nemesis": {"power-loss:all"}, "bug": {"ack-before-sync"}, "seed": {"3"}, "time": {"1m"}})
-	text := servedPage(t, address+"/job/1", "Open the report")
-	if !strings.Contains(text, "✗</span> fail") {
-		t.Errorf("the bug was not caught:\n%s", text)
-	}
+	servedPage(t, address+"/job/1", "Open the report")
+	servedPage(t, address+"/job/1", "✗</span> fail") // the index may show the run a moment later
 	servedPage(t, address, "seed 3")
 	post(t, address+"/new", url.Values{"lab": {"register"}, "time": {"no time"}})
 	servedPage(t, address+"/job/2", "expected a duration such as 90s or 2m")
@@ -126,7 +138,7 @@ func TestInteractiveFaultsAreReproducedByTheirPlan(t *testing.T) {
 func TestServeReportsInvalidStoreAndAddress(t *testing.T) {
 	address, end := serving(t, "--store", t.TempDir(), "--read-only")
 	defer end()
-	if answer, err := http.Get(address + "/new"); err != nil || answer.StatusCode != http.StatusNotFound {
+	if answer, err := browser.Get(address + "/new"); err != nil || answer.StatusCode != http.StatusNotFound {
 		t.Errorf("runs can be begun where they should not: %v %v", answer, err)
 	}
 	for _, c := range []struct{ args, want string }{

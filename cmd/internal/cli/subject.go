@@ -136,7 +136,7 @@ func runtimeOfProgram(bin string) string {
 }
 
 // restartable returns a copy of the run that is saved in dir with its subject as it is now, and the lab that runs it
-// again. It first asks for consent to the programs of a folder that another user made.
+// again. It first asks for consent to the programs of a folder that the user did not make.
 func (a *app) restartable(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
 	hostAccess, quiet bool) (*labs.Run, labs.Lab, error) {
 	if err := a.confirmPrograms(ctx, dir, saved, lab, hostAccess, quiet); err != nil {

@@ -138,7 +138,7 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 	if loading(); err != nil {
 		return err
 	}
-	if err := f.output.Open(a.out, a.screen); err != nil {
+	if err := a.openOutput(&f.output); err != nil {
 		return err
 	}
 	defer f.output.Discard()
@@ -343,22 +343,20 @@ func (u *upSession) saveStartUpLogs(run *labs.Run) string {
 
 // report saves a judged run with its plan, prints it, and adds its text and its report to e.
 func (u *upSession) report(run *labs.Run, e *serve.Ending) error {
-	folder, err := u.saveForReplay(u.store, run, u.lab)
-	if err != nil {
-		return err
-	}
-	if _, err := labs.SavePlan(folder, run, u.lab); err != nil {
-		return usage.Errorf("cannot write to the store %s: %w", u.store.Dir, usage.Cause(err))
-	}
-	if err := u.store.SetLatest(folder); err != nil {
-		return err
+	folder := u.unsaved.folder(u.saveForReplay(u.store, run, u.lab))
+	if folder != "" {
+		if _, err := labs.SavePlan(folder, run, u.lab); err != nil {
+			u.unsaved.note(usage.Errorf("cannot write to the store %s: %w", u.store.Dir, usage.Cause(err)))
+		}
+		u.unsaved.note(u.store.SetLatest(folder))
+		page, _ := os.ReadFile(filepath.Join(folder, "report.html")) // without it, the last page has no link
+		e.Report = string(page)
 	}
 	result := runResult(run, u.lab, folder, u.replayLine(u.lab, folder))
 	if u.simulated {
 		result.Next = u.afterFailure(u.lab, run.Options, folder)
 	}
-	page, _ := os.ReadFile(filepath.Join(folder, "report.html")) // without it, the last page has no link
-	e.Text, e.Report = result.Text(), string(page)
+	e.Text = result.Text()
 	return u.flags.output.PrintRun(result)
 }
 

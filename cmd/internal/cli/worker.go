@@ -168,14 +168,16 @@ func (w *worker) keep(run *labs.Run, lab labs.Lab, f runFlags) (string, error) {
 	}
 	st := store.Store{Dir: w.flags.store, Build: w.build, Started: time.Now()}
 	st.Command = func(seed uint64, vary ...uint64) string { return w.app.repeatCommand(lab, f, seed, vary) }
-	if err := st.Open(lab.Name); err != nil {
-		return "", err
-	}
-	folder, err := st.Save(run, lab)
+	folder, err := "", st.Open(lab.Name)
 	if err == nil {
-		w.say(fmt.Sprintf("seed %d failed: %s", run.Options.Seed, folder))
+		folder, err = st.Save(run, lab)
 	}
-	return folder, err
+	if err != nil { // the campaign must still learn of the failure
+		w.say(fmt.Sprintf("seed %d failed; %v", run.Options.Seed, err))
+		return "", nil
+	}
+	w.say(fmt.Sprintf("seed %d failed: %s", run.Options.Seed, folder))
+	return folder, nil
 }
 
 // task executes one task of a campaign (a multi-seed run distributed to workers), and returns its result.

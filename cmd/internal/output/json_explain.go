@@ -100,7 +100,10 @@ type placeJSON struct {
 }
 
 func newExplanationJSON(x *explain.Explanation, folder string) explanationJSON {
-	j := explanationJSON{Verdict: x.Original.Verdict, Folder: folder, Page: filepath.Join(folder, report.ExplanationFile)}
+	j := explanationJSON{Verdict: x.Original.Verdict, Folder: folder}
+	if folder != "" {
+		j.Page = filepath.Join(folder, report.ExplanationFile)
+	}
 	j.Notes = page.Notes(x)
 	if v := x.Violation; page.Failed(x) {
 		j.Violation = &violationJSON{v.ID, v.Name, v.Statement, page.Reason(x), v.Ops}

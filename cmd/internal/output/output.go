@@ -6,6 +6,7 @@ package output
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -61,6 +62,9 @@ type Writer struct {
 	Quiet   bool     // print no progress, and text results in one line
 	Verbose bool     // print every detail
 	GoTests bool     // the results will be those of lab go test
+
+	// Unwritten receives the error of each file that cannot be completed. If it is nil, printing returns such errors.
+	Unwritten func(error)
 
 	sinks  []sink
 	stdout io.Writer
@@ -183,8 +187,9 @@ func (o *Writer) PrintRegressions(results []regression.Result, v history.Verdict
 	return o.each(func(f format, w io.Writer, s terminal.Screen) error { return f.regress(w, s, r) })
 }
 
-// each calls the function print for every output destination, and finishes writing the output files.
-func (o *Writer) each(print func(format, io.Writer, terminal.Screen) error) error {
+// each calls the function print for every output destination, and finishes writing the output files. A file that
+// cannot be written does not stop the other outputs.
+func (o *Writer) each(print func(format, io.Writer, terminal.Screen) error) (unwritten error) {
 	for i := range o.sinks {
 		s := &o.sinks[i]
 		var text bytes.Buffer
@@ -206,9 +211,14 @@ func (o *Writer) each(print func(format, io.Writer, terminal.Screen) error) erro
 			err = s.file.Commit()
 		}
 		if err != nil {
-			return usage.Errorf("cannot write %s: %w", s.path, usage.Cause(err))
+			s.file.Discard()
+			unwritten = errors.Join(unwritten, usage.Errorf("cannot write %s: %w", s.path, usage.Cause(err)))
 		}
 		s.file = nil
 	}
-	return nil
+	if unwritten != nil && o.Unwritten != nil {
+		o.Unwritten(unwritten)
+		return nil
+	}
+	return unwritten
 }

@@ -56,6 +56,8 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 		reason = shortSetReason(reason, groupTitle(r.Groups[0]))
 	}
 	p.verdict(r.Verdict, reason)
-	p.Line("campaign:   " + r.folder)
+	if r.folder != "" {
+		p.Line("campaign:   " + r.folder)
+	}
 	return p.Err
 }

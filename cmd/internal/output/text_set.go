@@ -98,7 +98,9 @@ func (p *printer) set(r Set, table bool) {
 		}
 	}
 	p.verdict(set.Verdict, reason)
-	p.Line("summary:    " + r.Folder)
+	if r.Folder != "" {
+		p.Line("summary:    " + r.Folder)
+	}
 	p.reportPath(folder)
 }
 

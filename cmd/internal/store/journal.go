@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"faultlab/internal/ownrun"
 	"faultlab/labs"
 )
 
@@ -29,6 +30,7 @@ func (s Store) Journal(lab string, seed uint64, created func(dir string)) *Journ
 		defer j.mu.Unlock()
 		j.dir, j.previous = dir, s.latestTarget()
 		_ = s.SetLatest(dir) // the folder can be found without it
+		ownrun.Folder{Dir: dir}.Mark()
 		created(dir)
 	}
 	return j

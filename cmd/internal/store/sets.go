@@ -10,8 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/cmd/internal/gotest"
 	"faultlab/cmd/internal/usage"
 	"faultlab/internal/atomicfile"
+	"faultlab/internal/ownrun"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
 	"faultlab/nodes/host"
@@ -39,9 +41,13 @@ func (s Store) SaveCampaign(c *campaign.Campaign) (string, error) {
 	return s.createFolder(s.rangePath(c.Lab, c.Seed, c.Seeds), c.Save)
 }
 
-// SaveFiles saves the files that fill writes in a new folder for n consecutive seeds, and returns the folder.
+// SaveFiles saves the results of Go tests, which fill writes, in a new folder for n consecutive seeds. It returns the folder.
 func (s Store) SaveFiles(lab string, first uint64, n int, fill func(dir string) error) (string, error) {
-	return s.createFolder(s.rangePath(lab, first, n), fill)
+	dir, err := s.createFolder(s.rangePath(lab, first, n), fill)
+	if err == nil {
+		ownrun.Folder{Dir: dir, File: gotest.ResultsFile}.Mark()
+	}
+	return dir, err
 }
 
 // rangePath returns the folder for the results of n consecutive seeds.

@@ -8,11 +8,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/ownrun"
 	"faultlab/labs"
+	"faultlab/nemesis"
 )
 
 const latest = "latest" // in the results directory: a link to the last run
@@ -65,10 +68,11 @@ func (s Store) save(run *labs.Run, lab labs.Lab, path string) (string, error) {
 	page := reportWriter(run, reportOptions(run, s.Build, s.Command(run.Options.Seed, run.Options.Vary...)))
 	dir, err := run.Save(path, origin, lab.System, page)
 	if errors.As(err, new(*fs.PathError)) || errors.As(err, new(*os.LinkError)) {
-		return "", usage.Errorf("cannot write to the store %s: %w", s.Dir, err)
+		return "", s.writeError(err)
 	}
-	if err == nil && (run.Traits().UserCode() || run.Options.Real) {
-		markOwn(dir)
+	upgrades := slices.ContainsFunc(run.Schedule, func(f nemesis.Fault) bool { return f.Bin != "" || f.Image != "" })
+	if err == nil && (run.Traits().UserCode() || run.Options.Real || upgrades) {
+		ownrun.Run(dir).Mark()
 	}
 	return dir, err
 }
@@ -78,8 +82,11 @@ func (s Store) SaveAborted(run *labs.Aborted, lab labs.Lab) (string, error) {
 	return s.save(run.Run, lab, s.path(lab.Name, fmt.Sprint(run.Seed, "-error")))
 }
 
-// SetLatest records dir as the folder of the most recent run.
+// SetLatest records dir as the folder of the most recent run. It does nothing if dir is "".
 func (s Store) SetLatest(dir string) error {
+	if dir == "" {
+		return nil
+	}
 	to, err := filepath.Rel(s.Dir, dir)
 	if err != nil {
 		return err
@@ -87,6 +94,7 @@ func (s Store) SetLatest(dir string) error {
 	link, tmp := filepath.Join(s.Dir, latest), filepath.Join(s.Dir, fmt.Sprintf(".unfinished-latest-%d", os.Getpid()))
 	if err := os.Symlink(to, tmp); err != nil {
 		if err := os.WriteFile(tmp, []byte(to+"\n"), 0o666); err != nil { // no symbolic links: write the path to a file
+			os.Remove(tmp)
 			return s.writeError(err)
 		}
 	}

@@ -136,12 +136,12 @@ replay_script() {
 	for file in history.jsonl events.jsonl results.json; do cmp {here,there}/store/latest/$file; done
 	cd here
 	cp -rL store/latest saved
-	expect 1 replay saved | grep 'the same bytes'
-	expect 1 shrink saved --attempts 1 --budget 0 --save regress/bug
+	expect 1 replay saved --trust | grep 'the same bytes'
+	expect 1 shrink saved --trust --attempts 1 --budget 0 --save regress/bug
 	grep -r "on: sim" regress
 	expect 1 regress regress
 	sed -i 's/^count=0/count=$(date +%s)000/' node.sh
-	expect 0 replay saved | tr -s ' \n' ' ' | grep 'the program changed'
+	expect 0 replay saved --trust | tr -s ' \n' ' ' | grep 'the program changed'
 }
 
 try_worker() {
@@ -155,14 +155,15 @@ try_worker() {
 
 try_serve() {
 	cp -r first served
+	export LAB_TOKEN=secret
 	lab serve --listen 127.0.0.1:0 --store served --allow "${program:-faultlab/badecho}" >serve.log 2>&1 &
 	url=$(await 'cat serve.log' 'http://[0-9.:]+')
 	run=$(realpath --relative-to first first/latest)
-	if [ "$(curl -s -o page -w '%{http_code}' -d do=replay "$url/again/$run")" = 403 ]; then
+	if [ "$(curl -s --oauth2-bearer secret -o page -w '%{http_code}' -d do=replay "$url/again/$run")" = 403 ]; then
 		echo "lab: $(sed -n "s/&#39;/'/g; s/.*<p[^>]*>\(.\)\(.*\)\.<\/p>.*/\l\1\2/p" page | head -1)"
 		exit 254
 	fi
-	await "curl -s $url/job/1" 'Open the report'
+	await "curl -s --oauth2-bearer secret $url/job/1" 'Open the report'
 }
 
 try_grade() {
