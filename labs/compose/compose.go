@@ -46,9 +46,6 @@ type Options struct {
 	Manual bool
 	// PlanOnly means that the caller only draws a plan. Load then builds no image and starts no container.
 	PlanOnly bool
-	// OmitIgnored means that the caller shows the warnings of its runs, which name the ignored settings. Note then
-	// receives the notices about those settings only if the services fail to start.
-	OmitIgnored bool
 
 	Progress func(step string) // is called with each step of start-up, from any goroutine; may be nil
 	Note     func(text string) // is called with one-line notices for the user; may be nil
@@ -70,8 +67,7 @@ type System struct {
 	built       builtImages
 	simulation  *simulation // nil unless about.Simulated
 	noted       []string    // see noteOnce
-	omitted     []string    // see noteIgnored
-	noting      sync.Mutex  // guards noted and omitted, because simulated runs start in parallel
+	noting      sync.Mutex  // guards noted, because simulated runs start in parallel
 	fingerprint string
 
 	step currentStep // the last one that options.Progress has received
@@ -94,8 +90,6 @@ type description struct {
 	Command    []string `json:"command,omitempty"`     // see Options
 	FaultsOnly bool     `json:"faults_only,omitempty"` // there is no client and no workload
 
-	Uncalled []string `json:"uncalled,omitempty"` // the client's functions that lab has no use for
-
 	Harness  *harnessSetup `json:"harness,omitempty"`   // nil unless the services bring their own load and checks
 	LinksSDK bool          `json:"links_sdk,omitempty"` // a Go program has assertions, although the file does not say so
 
@@ -108,8 +102,6 @@ type description struct {
 	Programs map[string]string `json:"programs,omitempty"`
 	// Images has the digest of each image of a simulation, by the name of its service.
 	Images map[string]string `json:"images,omitempty"`
-
-	Ignored []string `json:"ignored,omitempty"` // the sorted names of the settings that the runtime does not apply
 
 	Flags flags `json:"flags,omitzero"`
 }

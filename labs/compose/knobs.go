@@ -83,7 +83,10 @@ func (s *System) reuseImages(from *System) error {
 
 // reuseSimulation describes the machines of the services, with the programs and images of another simulation.
 func (s *System) reuseSimulation(from *simulation) error {
-	s.simulation = &simulation{handed: from.handed, client: from.client, upgrades: from.upgrades, probe: from.probe}
+	s.simulation = &simulation{
+		handed: from.handed, client: from.client, upgrades: from.upgrades, probe: from.probe,
+		dockerfiles: maps.Clone(from.dockerfiles),
+	}
 	s.simulation.services = make([]gosim.Service, len(from.services))
 	s.simulation.plans = map[nodes.ID]*servicePlan{}
 	for i, before := range from.services {

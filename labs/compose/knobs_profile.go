@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"faultlab/internal/policy"
 	"faultlab/labs/compose/internal/file"
@@ -57,19 +58,24 @@ func (s *System) fixProfile(profile map[string]string) error {
 		}
 	}
 	s.about.Profile = map[string]*int64{}
-	read, _ := s.file.ClientNames(policy.RequestKnobPrefix)
+	read, complete := s.file.ClientNames(policy.RequestKnobPrefix)
 	for _, name := range slices.Concat(read, s.file.KnobNames) {
 		if workload.IsKnob(name) {
 			s.about.Profile[name] = nil
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(set)) {
-		if !workload.IsKnob(name) || slices.Contains(s.file.KnobNames, name) {
+		if !strings.HasPrefix(name, policy.RequestKnobPrefix) || slices.Contains(s.file.KnobNames, name) {
 			continue
 		}
 		value, err := parse(name, set[name])
-		s.about.Profile[name] = &value
-		if err != nil {
+		otherWorkload := workload.IsKnob(name) && !slices.ContainsFunc(knobs, func(k nodes.Knob) bool { return k.Name == name })
+		switch {
+		case err == nil:
+			s.about.Profile[name] = &value
+		case complete && !slices.Contains(read, name) && !otherWorkload:
+			return s.file.Errorf("x-lab.set."+name, "%w", err)
+		case workload.IsKnob(name):
 			s.about.Profile[name] = nil
 			s.options.Note(fmt.Sprintf("%s; it is only a variable, and does not change the requests", err))
 		}

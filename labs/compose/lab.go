@@ -82,7 +82,6 @@ func (d description) lab(w workload.Workload) labs.Lab {
 	d.addHarness(&lab)
 	d.addAssertions(&lab)
 	d.addChecks(&lab, w)
-	d.warnOfUncalled(&lab)
 	return lab
 }
 

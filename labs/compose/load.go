@@ -70,11 +70,7 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 		return nil, errors.Join(&labs.Invalid{Err: err}, s.Close())
 	}
 	for _, warning := range f.Warnings {
-		if slices.Contains(f.IgnoredWarnings, warning) {
-			s.noteIgnored(warning)
-		} else {
-			s.options.Note(warning)
-		}
+		s.options.Note(warning)
 	}
 	s.options.Clients = cmp.Or(o.Clients, s.about.clients())
 	if err := s.check(ctx); err != nil {
@@ -83,7 +79,9 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 	if err := s.fixProfile(profile); err != nil {
 		return nil, errors.Join(&labs.Invalid{Err: err}, s.Close())
 	}
-	s.about.Ignored = s.ignoredKeys()
+	if o.PlanOnly {
+		s.noteIgnored()
+	}
 	s.fingerprint = s.computeFingerprint()
 	return s, nil
 }
@@ -124,9 +122,6 @@ func (s *System) check(ctx context.Context) error {
 func (s *System) checkClient(ctx context.Context, validate func(field string) error) error {
 	if err := s.inspectClient(ctx); err != nil {
 		return err
-	}
-	if s.about.FaultsOnly && len(s.about.Config.Declared) > 0 {
-		s.options.Note("the client's checks are not evaluated, because the run has no workload")
 	}
 	if err := validate("x-lab.client"); err != nil {
 		return err
@@ -175,7 +170,7 @@ func (s *System) describe(h *harnessSetup, hint string) error {
 	}
 	if d.FaultsOnly {
 		d.Settings.Workload = ""
-		return nil
+		return s.checkClaimsHaveWorkload()
 	}
 	if len(receivers) == 0 {
 		return s.file.Errorf("x-lab.spare", "every service is exempt from faults; "+

@@ -124,8 +124,7 @@ func (s *System) buildImage(ctx context.Context, builder *goprogram.Builder, n n
 func (s *System) dropHealthCheck(name string) {
 	services := s.file.Project.Services
 	if service := services[name]; service.HealthCheck != nil {
-		s.noteIgnored("the image of an x-lab-go service has only its program, so its healthcheck does not run")
-		s.file.Ignored = append(s.file.Ignored, "healthcheck")
+		s.file.Ignored = append(s.file.Ignored, "healthcheck (the image of an x-lab-go service has only its program)")
 		service.HealthCheck = nil
 		services[name] = service
 	}

@@ -90,15 +90,14 @@ func TestComposeContainersSeeTheFieldsAsImagesInTheSimulatorDo(t *testing.T) {
 }
 
 func TestImagesKeepOneDiskAtTwoPathsThroughFaults(t *testing.T) {
-	s, notes := loadSimulated(t, withImage(busybox(t), `
+	s, _ := loadSimulated(t, withImage(busybox(t), `
   b:
     image: IMAGE
     working_dir: /backup
     command: sh -c 'echo "in $$(/bin/pwd) found=$$(ls /data | xargs)"; touch synced; sync; touch unsynced; sleep 1h'
     volumes: ["v:/data", "v:/backup"]
     tmpfs: ["/data/t:size=1m"]
-volumes: {v: {}}`), nil)
-	expectText(t, strings.Join(notes, "\n"), "ignores tmpfs.size", "shows the mount /data/t at each path")
+volumes: {v: {}}`)+"  ignore: [tmpfs.size, nested-mounts]", nil)
 	log := logOf(mustSimulate(t, s, 4*time.Second, "power-loss:b"), "b")
 	expectText(t, log, "in /backup found=t\n", "in /backup found=synced t")
 	if log := logOf(mustSimulate(t, s, 4*time.Second, "wipe:b"), "b"); strings.Count(log, "found=t") < 2 {

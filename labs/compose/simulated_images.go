@@ -58,13 +58,6 @@ func needOrdinary() error {
 // applyImage combines the configuration of an image with that of a service.
 func applyImage(from *image.Image, service types.ServiceConfig, to *gosim.Service) {
 	config := from.Config
-	entrypoint, command := config.Entrypoint, config.Cmd
-	if service.Entrypoint != nil {
-		entrypoint, command = service.Entrypoint, nil
-	}
-	if len(service.Command) > 0 {
-		command = service.Command
-	}
 	env := map[string]string{"PATH": searchPath, "HOSTNAME": to.Hostname}
 	maps.Copy(env, types.NewMapping(config.Env))
 	for name, value := range service.Environment {
@@ -73,7 +66,8 @@ func applyImage(from *image.Image, service types.ServiceConfig, to *gosim.Servic
 		}
 	}
 	to.Root = from.Root
-	to.Program.Args, to.Program.Env = slices.Concat(entrypoint, command), environmentList(env)
+	to.Mounts = slices.DeleteFunc(to.Mounts, func(m gosim.Mount) bool { return m.Plain }) // the image has its own files
+	to.Program.Args, to.Program.Env = commandOf(service, config.Entrypoint, config.Cmd), environmentList(env)
 	to.Program.Dir = path.Join("/", cmp.Or(service.WorkingDir, config.WorkingDir))
 	to.Program.User = cmp.Or(service.User, config.User)
 	for _, target := range slices.Sorted(maps.Keys(config.Volumes)) {
@@ -82,6 +76,17 @@ func applyImage(from *image.Image, service types.ServiceConfig, to *gosim.Servic
 			to.Mounts = append(to.Mounts, volume)
 		}
 	}
+}
+
+// commandOf returns the command line of a service whose image has this entry point and command.
+func commandOf(service types.ServiceConfig, entrypoint, command []string) []string {
+	if service.Entrypoint != nil {
+		entrypoint, command = service.Entrypoint, nil
+	}
+	if len(service.Command) > 0 {
+		command = service.Command
+	}
+	return slices.Concat(entrypoint, command)
 }
 
 // healthConfigOf returns the health check of an image, or nil if it has none.

@@ -202,8 +202,8 @@ func TestGoServiceSupportsCommonHealthChecks(t *testing.T) {
 		if waited := (secondsIn(t, run, "a", "at") - secondsIn(t, run, "slow", "at")) / 1000; waited != want {
 			t.Errorf("%s: the dependent service waited %d s, want %d s", test, waited, want)
 		}
-		reported := slices.ContainsFunc(notes, func(note string) bool { return strings.Contains(note, "health check cannot run") })
-		if reported != strings.Contains(test, "pg_isready") {
+		reported := strings.Contains(fmt.Sprint(s.file.Ignored), "services.slow.healthcheck")
+		if reported != strings.Contains(test, "pg_isready") || len(notes) > 0 {
 			t.Errorf("%s: the notes are %q", test, notes)
 		}
 	}

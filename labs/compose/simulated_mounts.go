@@ -34,10 +34,7 @@ func (s *System) mountsOf(service types.ServiceConfig) (mounts []gosim.Mount, er
 		add("volumes", m, err)
 	}
 	for _, entry := range service.Tmpfs {
-		m, ignored, err := tmpfsMount(entry)
-		if s.simulation != nil { // a Go service on containers is planned too
-			s.simulation.ignored = append(s.simulation.ignored, ignored...)
-		}
+		m, _, err := tmpfsMount(entry)
 		add("tmpfs", m, err)
 	}
 	for _, ref := range service.Configs {
@@ -51,7 +48,6 @@ func (s *System) mountsOf(service types.ServiceConfig) (mounts []gosim.Mount, er
 		add("secrets", m, err)
 	}
 	slices.SortStableFunc(mounts, func(a, b gosim.Mount) int { return strings.Compare(a.Target, b.Target) })
-	s.noteNestedMounts(mounts)
 	return mounts, err
 }
 
@@ -106,18 +102,6 @@ func sharedVolume(v types.ServiceVolumeConfig, all []types.ServiceVolumeConfig) 
 	return same[0].Target
 }
 
-// noteNestedMounts reports each mount inside a volume that has several paths, because containers show it at only one.
-func (s *System) noteNestedMounts(mounts []gosim.Mount) {
-	for _, outer := range mounts {
-		for _, inner := range mounts {
-			if outer.Volume != "" && inner.Volume != outer.Volume && strings.HasPrefix(inner.Target, outer.Target+"/") {
-				s.noteOnce(fmt.Sprintf("the simulator shows the mount %s at each path of the volume at %s",
-					inner.Target, outer.Target))
-			}
-		}
-	}
-}
-
 // tmpfsMount translates an entry of a service's key tmpfs. It also returns the options that are not applied.
 func tmpfsMount(entry string) (m gosim.Mount, ignored []string, err error) {
 	target, options, _ := strings.Cut(entry, ":")
@@ -135,7 +119,7 @@ func tmpfsMount(entry string) (m gosim.Mount, ignored []string, err error) {
 			m.ReadOnly = name == "ro"
 		case "exec", "noexec":
 			m.Executable = name == "exec"
-		case "", "defaults", "nosuid", "nodev", "noatime": // as on every simulated mount
+		case "", "defaults", "nosuid", "nodev", "noatime", "relatime": // as on every simulated mount
 		default:
 			ignored = append(ignored, "tmpfs."+name)
 		}

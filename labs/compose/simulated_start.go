@@ -262,7 +262,9 @@ func (s *System) trySimulatedClient(ctx context.Context) error {
 	s.about.Config.Defined, s.simulation.client = c.pool.Defined(), c.pool.Forking()
 	s.about.Config.Consent = c.pool.Consent()
 	s.about.Config.Declared = c.pool.Declared()
-	s.about.Uncalled = s.withoutOtherUses(c.pool.Uncalled())
+	if err == nil {
+		return errors.Join(s.checkUncalled(c.pool.Uncalled()), c.Close())
+	}
 	return errors.Join(c.withPossibleCause(err), c.Close())
 }
 

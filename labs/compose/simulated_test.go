@@ -203,7 +203,7 @@ secrets: {key: {file: key.txt}}
 	expectText(t, logOf(run, "admin"), `0.000000 started at`, `as ["store" "-peers" "also" `,
 		`in /srv/app on box with ["A=1" "B=2" "HOME=/root" "HOSTNAME=box" "PATH=/usr/local/sbin:`,
 		`a.conf has "bound"`, `/inline has "text"`, `key has "secret"`, "172.20.0.5", "10.9.9.9")
-	if run.Verdict != history.Pass || !slices.Equal(notes, []string{"the simulator ignores user"}) {
+	if run.Verdict != history.Pass || len(notes) > 0 {
 		t.Errorf("the verdict is %s, and the notes are %q", run.Verdict, notes)
 	}
 }

@@ -125,8 +125,7 @@ func (s *System) prepareTools(ctx context.Context) error {
 		}
 		if why != nil {
 			plan.health, plan.unchecked = nil, true
-			s.noteIgnored(fmt.Sprintf("%s: the health check cannot run (%v), so lab waits only for an open port",
-				s.file.Field(name, ""), why))
+			s.file.Ignored = append(s.file.Ignored, fmt.Sprintf("%s (%v)", s.file.Field(name, "healthcheck"), why))
 		}
 	}
 	return nil

@@ -30,7 +30,7 @@ const reachWithin = 10 * time.Second
 func (s *System) Start(ctx context.Context, spec nodes.Spec) (_ labs.Cluster, err error) {
 	defer func() {
 		if err != nil {
-			s.noteOmitted()
+			s.noteIgnored()
 		}
 	}()
 	tuned, err := s.tuned(ctx, spec.Settings)
@@ -162,11 +162,26 @@ func (s *System) inspectClient(ctx context.Context) error {
 	}
 	err := s.tryClient(ctx)
 	if why, optional := s.isOptional(err); s.about.FaultsOnly && optional {
-		s.options.Note("faults cannot target the leader, because " + why)
-		return nil
+		return s.withoutLeader(why)
 	}
 	return err
 }
+
+// withoutLeader returns the error of a run without a workload whose client cannot run. A person or a program that injects
+// the faults itself only gets a note, because a fault that targets the leader then fails with an error.
+func (s *System) withoutLeader(why string) error {
+	if s.isDriven() {
+		s.options.Note("faults cannot target the leader, because " + why)
+		return nil
+	}
+	if err := s.file.CannotApply("x-lab.client", "client", "faults cannot target the leader, because %s;\nfix the client", why); err != nil {
+		return &labs.Invalid{Err: err}
+	}
+	return nil
+}
+
+// isDriven reports whether the caller drives the system, so that lab gives no verdict of its own.
+func (s *System) isDriven() bool { return s.options.Manual || s.options.Interactive }
 
 // tryClient builds the client and starts it once. For a client in a container it starts only that service.
 func (s *System) tryClient(ctx context.Context) (err error) {
@@ -192,8 +207,7 @@ func (s *System) tryClient(ctx context.Context) (err error) {
 	}
 	s.about.Config.Defined, s.about.Config.Consent = c.pool.Defined(), c.pool.Consent()
 	s.about.Config.Declared = c.pool.Declared()
-	s.about.Uncalled = s.withoutOtherUses(c.pool.Uncalled())
-	return nil
+	return s.checkUncalled(c.pool.Uncalled())
 }
 
 // startAlone starts one service without those that it depends on.
@@ -231,8 +245,7 @@ func (c *cluster) startClient(ctx context.Context) error {
 	if s.program != nil {
 		err := c.reachable(ctx)
 		if s.about.FaultsOnly && errors.As(err, new(*docker.Cannot)) { // a command may use the published ports
-			s.options.Note("faults cannot target the leader, because the containers are unreachable from this machine")
-			return nil
+			return s.withoutLeader("the containers are unreachable from this machine")
 		}
 		if err != nil {
 			return err

@@ -1,11 +1,10 @@
 package compose
 
 import (
-	"fmt"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -15,7 +14,47 @@ import (
 	"faultlab/labs/compose/internal/workload"
 )
 
-// This file finds and names the functions of the client that nothing calls.
+// This file refuses the checks and the functions of a client that nothing calls.
+
+// checkClaimsHaveWorkload returns an error if x-lab has a claim that only a workload can check, but names no workload.
+func (s *System) checkClaimsHaveWorkload() error {
+	if name := s.file.Settings.Workload; s.isDriven() || name != "" && !isHarness(name) {
+		return nil
+	}
+	for _, claim := range []string{"consistency", "every_node", "failover_within"} {
+		if field := "x-lab." + claim; s.file.Declares(field) {
+			return s.file.CannotApply(field, "checks", "only a workload can check this claim;\nset x-lab.workload")
+		}
+	}
+	return nil
+}
+
+// checkUncalled returns an error if lab would never call a check of the client, or one of these undeclared functions.
+func (s *System) checkUncalled(undeclared []string) error {
+	if s.isDriven() {
+		return nil
+	}
+	const field = "x-lab.client"
+	var problems []error
+	for _, name := range s.withoutOtherUses(undeclared) {
+		problems = append(problems, s.file.CannotApply(field, "client."+name, "lab would never call the client's function %q;\n"+
+			"correct its name, declare it as a check or an operation, remove it", name))
+	}
+	var checks []string
+	for _, f := range s.about.Config.Declared {
+		if s.about.FaultsOnly && f.Kind != client.Operation {
+			checks = append(checks, f.Name)
+		}
+	}
+	if len(checks) > 0 {
+		problems = append(problems, s.file.CannotApply(field, "checks", "lab calls the client's checks (%s) only in a run "+
+			"with a workload;\nrun the workload", strings.Join(checks, ", ")))
+	}
+	if err := errors.Join(problems...); err != nil {
+		return &labs.Invalid{Err: err}
+	}
+	return nil
+}
 
 // withoutOtherUses returns the uncalled functions that no other run of the system calls either. One client often serves
 // several workloads, and the faults of several override files.
@@ -23,7 +62,7 @@ func (s *System) withoutOtherUses(uncalled []string) []string {
 	if len(uncalled) == 0 {
 		return nil
 	}
-	used := faultFunctionsIn(filepath.Dir(s.about.Files[0]))
+	used := append(faultFunctionsIn(filepath.Dir(s.about.Files[0])), client.Setup)
 	if s.workload.Name != workload.Custom { // there, such a function probably lacks its declaration
 		for _, w := range workload.All() {
 			for _, f := range w.OnEveryNode().Functions {
@@ -63,31 +102,4 @@ func faultFunctionsIn(dir string) (names []string) {
 		}
 	}
 	return names
-}
-
-// warnOfUncalled makes every run name the functions of the client that lab never calls.
-func (d description) warnOfUncalled(lab *labs.Lab) {
-	var all []labs.Warning
-	add := func(noun string, names []string, why string) {
-		if len(names) > 1 {
-			noun += "s"
-		}
-		var quoted []string
-		for _, name := range names {
-			quoted = append(quoted, strconv.Quote(name))
-		}
-		if len(names) > 0 {
-			clause := fmt.Sprintf("lab never calls the client's %s %s%s", noun, strings.Join(quoted, ", "), why)
-			all = append(all, labs.Warning{Clause: clause, IfAllRuns: true})
-		}
-	}
-	add("function", d.Uncalled, "; a check or an operation of your own must be declared")
-	var checks []string
-	for _, f := range d.Config.Declared {
-		if d.FaultsOnly && f.Kind != client.Operation {
-			checks = append(checks, f.Name)
-		}
-	}
-	add("check", checks, ", because the run has no workload")
-	lab.Warnings = append(lab.Warnings, func(*labs.Run) []labs.Warning { return all })
 }

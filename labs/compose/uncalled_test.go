@@ -3,13 +3,17 @@
 package compose
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"testing"
 	"time"
+
+	"faultlab/labs/compose/internal/client"
+	"faultlab/labs/compose/internal/file"
 )
 
-func TestRunNamesAnUncalledFunctionAndTheErrorOfACheck(t *testing.T) {
+func TestRunNamesTheErrorOfACheck(t *testing.T) {
 	needPython(t)
 	s, _ := loadSimulated(t, "services: {a: {command: server}}\n"+
 		"x-lab: {workload: custom, client: client.py, rate: 10, concurrency: 1}", map[string]string{
@@ -17,8 +21,6 @@ func TestRunNamesAnUncalledFunctionAndTheErrorOfACheck(t *testing.T) {
 		"wire.py":    pythonModule, "client.py": `import lab, wire
 @lab.operation
 def place(node, value): wire.send(node, f"add {value}")
-def forgotten(node): assert False
-def read(node): pass
 def step_down(node): pass
 @lab.always
 def short(node, ops):
@@ -34,8 +36,7 @@ def early(node, ops):
 	}
 	for range 2 {
 		expectText(t, rowsOf(run)+fmt.Sprint(run.Warnings), "short unknown", "the system had recovered", "early pass",
-			`the check short had the error "ValueError: backlog"`, "checks had errors during a fault, a recovery or a start",
-			`lab never calls the client's functions "forgotten", "read";`)
+			`the check short had the error "ValueError: backlog"`, "checks had errors during a fault, a recovery or a start")
 		run.Judge(saved)
 	}
 }
@@ -45,5 +46,29 @@ func TestFunctionOfAnotherWorkloadIsNotUncalled(t *testing.T) {
 	s.workload.Name = "queue"
 	if got := s.withoutOtherUses([]string{"cas", "forgotten", "state"}); fmt.Sprint(got) != "[forgotten]" {
 		t.Errorf("the uncalled functions are %q", got)
+	}
+}
+
+func TestUncalledFunctionRefusesTheRun(t *testing.T) {
+	needPython(t)
+	expectRefusal(t, map[string]string{
+		"compose.yaml": "services: {a: {command: server}}\nx-lab:\n  workload: set\n  client: client.py\n",
+		"client.py":    "import lab\ndef add(node, value): pass\ndef read(node): pass\ndef balanced(node): assert False\n",
+	}, `compose.yaml:4: x-lab.client: lab would never call the client's function "balanced"`, "client.balanced")
+}
+
+func TestCheckOrClaimRefusesACommandButNotAManualCluster(t *testing.T) {
+	dir := withBinaries(t, map[string]string{"compose.yaml": "services: {a: {image: a}}\nx-lab: {consistency: linearizable}"})
+	f, err := file.Load(t.Context(), []string{dir}, file.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &System{file: f, about: description{FaultsOnly: true}}
+	s.about.Config.Declared = []client.Declaration{{Name: "balanced", Kind: client.Always}}
+	expectText(t, fmt.Sprint(s.checkUncalled(nil)), "checks (balanced) only in a run with a workload")
+	expectText(t, fmt.Sprint(s.checkClaimsHaveWorkload()), "compose.yaml:2: x-lab.consistency: only a workload")
+	s.options.Manual = true
+	if err := errors.Join(s.checkUncalled(nil), s.checkClaimsHaveWorkload()); err != nil {
+		t.Error(err)
 	}
 }

@@ -17,7 +17,7 @@ import (
 // This file has the warnings about the services and their settings.
 
 func (d description) addWarnings(lab *labs.Lab) {
-	lab.Warnings = append(lab.Warnings, d.suspectJobs, d.missedDependencies, d.ignoredSettings, d.uncheckedClaims)
+	lab.Warnings = append(lab.Warnings, d.suspectJobs, d.missedDependencies, d.uncheckedClaims)
 }
 
 // uncheckedClaims warns of the fields of x-lab whose checks need a workload, if the run has none.
@@ -111,32 +111,4 @@ func (d description) missedDependencies(run *labs.Run) (all []labs.Warning) {
 		}
 	}
 	return all
-}
-
-// ignoredSettings warns of the settings of the compose files that the runtime did not apply.
-func (d description) ignoredSettings(*labs.Run) []labs.Warning {
-	if len(d.Ignored) == 0 {
-		return nil
-	}
-	return []labs.Warning{{Kind: labs.WarningInformation, Clause: "lab ignores these compose settings: " + strings.Join(d.Ignored, ", "), IfAllRuns: true}}
-}
-
-// ignoredKeys returns description.Ignored, once the services are prepared.
-func (s *System) ignoredKeys() []string {
-	keys := slices.Clone(s.file.Ignored)
-	if s.Simulated() {
-		keys = append(keys, s.unsimulatedKeys()...)
-		for _, service := range s.simulation.services {
-			if s.simulation.plans[service.ID].unchecked {
-				keys = append(keys, "healthcheck")
-			}
-			for name, limit := range service.Program.Ulimits {
-				enforced, _ := limit.Check(name) // planService has reported any error
-				if !enforced {
-					keys = append(keys, "ulimits."+name)
-				}
-			}
-		}
-	}
-	return slices.Compact(slices.Sorted(slices.Values(keys)))
 }

@@ -85,21 +85,3 @@ func TestPresetsPartitionDoesNotCountAsAHitOfADependency(t *testing.T) {
 		}
 	}
 }
-
-func TestIgnoredSettingsAreAWarningOfASavedRunToo(t *testing.T) {
-	s, _ := loadSimulated(t, `services:
-  a: {command: server, cpus: 1, ulimits: {nproc: 10}, deploy: {restart_policy: {max_attempts: 2}}}
-`+setClient, nil)
-	saved, err := restore(s.Lab().Description)
-	if err != nil {
-		t.Fatal(err)
-	}
-	run := mustSimulate(t, s, time.Second, "none")
-	for _, lab := range []labs.Lab{s.Lab(), saved} {
-		run.Judge(lab)
-		const want = "lab ignores these compose settings: cpus, deploy.restart_policy.max_attempts, ulimits.nproc"
-		if !slices.Contains(run.Warnings, labs.Warning{Kind: labs.WarningInformation, Clause: want, IfAllRuns: true}) {
-			t.Errorf("the warnings are %s", run.Warnings)
-		}
-	}
-}

@@ -70,7 +70,6 @@ func (a *app) composeLab(ctx context.Context, f *runFlags) (labs.Lab, error) {
 	if err != nil {
 		return labs.Lab{}, err
 	}
-	o.OmitIgnored = !f.print && !f.output.Quiet // the summary has the warning
 	if f.compose, err = a.loadCompose(ctx, f.Files, o, f.output.Quiet); err != nil {
 		return labs.Lab{}, err
 	}
@@ -275,7 +274,6 @@ func (a *app) reloadCompose(ctx context.Context, dir string, saved *labs.Run, la
 	o := saved.Again()
 	with.Simulated = with.Simulated && o.On != onDocker
 	with.Set, with.Clients, with.AllowHostAccess = o.Settings.Map(), o.Clients, allowed
-	with.OmitIgnored = true                  // the saved run has the warning, and so has its replay
 	for name := range saved.Topology.Knobs { // they stay knobs, so that a shrink can reset them
 		delete(with.Set, name)
 	}

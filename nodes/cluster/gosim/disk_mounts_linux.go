@@ -56,7 +56,8 @@ func (m *machine) mounts() (mounts []vfs.Mount, err error) {
 		copied := mount.Source != "" || mount.EmptySource
 		mounts = append(mounts, vfs.Mount{
 			Target: mount.Target, Tree: tree, ReadOnly: mount.ReadOnly, Volatile: mount.Volatile,
-			Plain: i < len(configuration), Seeded: mount.Content == nil && !copied && !mount.NoCopy, Owned: copied,
+			Plain:  mount.Plain || i < len(configuration),
+			Seeded: mount.Content == nil && !copied && !mount.NoCopy, Owned: copied,
 			Mode: mount.Mode, NoExec: mount.Volatile && !mount.Executable, Volume: mount.Volume,
 		})
 	}

@@ -26,16 +26,15 @@ type File struct {
 	SparesNone bool
 	// Warnings are for the user, one line each: an unset variable, an override file that was found automatically.
 	Warnings []string
-	// Ignored names the settings of Warnings that lab does not apply, without their services and values.
+	// Ignored names the settings that lab does not apply, and that cannot hide a violation. A runtime adds its own.
 	Ignored []string
-	// IgnoredWarnings has the part of Warnings that is about the settings of Ignored.
-	IgnoredWarnings []string
 
 	// Simulated is true if the services run in the simulator; see Options.
 	Simulated bool
 	// Programs holds the value of the "x-lab-go" key for each service that has the key.
 	Programs map[string]Program
 
+	waived    []string // x-lab.ignore
 	documents documents
 	replicas  map[string][]string // the names of the replicas of each service that has several
 

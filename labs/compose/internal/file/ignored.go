@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -11,7 +13,19 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 )
 
-// This file finds the accepted keys that a runtime does not apply, so that the user gets a note.
+// This file finds the accepted keys that a runtime does not apply.
+
+// Ignores reports whether x-lab.ignore has a name, so that lab may test the system without that setting.
+func (f *File) Ignores(name string) bool { return slices.Contains(f.waived, name) }
+
+// CannotApply returns the error for a field that lab cannot apply, or nil if x-lab.ignore has the name. The message must end
+// with a remedy in the imperative.
+func (f *File) CannotApply(field, name, format string, args ...any) error {
+	if f.Ignores(name) {
+		return nil
+	}
+	return f.Errorf(field, "%s, or add %s to x-lab.ignore", fmt.Sprintf(format, args...), name)
+}
 
 // simulatedAlike has the keys that the simulator applies, or that make no difference there, in the form of [accepted].
 var simulatedAlike = map[string]string{
@@ -23,9 +37,35 @@ var simulatedAlike = map[string]string{
 	"networks.*.ipam":            "driver",
 }
 
-// IgnoredKeys returns the keys of a service and of its networks that the simulator does not apply, in no particular
-// order. A key below another has the form volumes.tmpfs.size.
-func (f *File) IgnoredKeys(service string, runsImage bool) (ignored []string) {
+// harmlessKeys has the keys whose absence in the simulator cannot hide a violation. They grant something, so that a service
+// that needs them fails visibly. Or they change only its speed, or its view of the world outside the project.
+var harmlessKeys = strings.Fields(`cap_add group_add privileged devices pid ipc security_opt tty stdin_open platform
+	cpus cpu_shares cpu_quota cpu_period cpuset mem_reservation memswap_limit mem_swappiness oom_score_adj oom_kill_disable
+	dns dns_opt dns_search domainname extra_hosts.host-gateway`)
+
+// harmlessSysctl matches the kernel settings that files raise so that a server can start or accept more connections.
+var harmlessSysctl = regexp.MustCompile(`somaxconn|syn_backlog|syncookies|unprivileged_port|ip_forward|^net\.ipv6\.|^kernel\.shm`)
+
+// isHarmless reports whether the simulator may drop a key of a service.
+func isHarmless(s types.ServiceConfig, key string) bool {
+	const usualShm = 64 << 20 // bytes
+	switch key {
+	case "shm_size":
+		return s.ShmSize >= usualShm
+	case "pids_limit":
+		return s.PidsLimit < 0
+	case "user":
+		return slices.Contains([]string{"root", "0"}, strings.Split(s.User, ":")[0])
+	case "sysctls":
+		return !slices.ContainsFunc(slices.Collect(maps.Keys(s.Sysctls)), func(name string) bool { return !harmlessSysctl.MatchString(name) })
+	}
+	return slices.Contains(harmlessKeys, key) || strings.HasPrefix(key, "networks.") // see checkNetworkOptions
+}
+
+// Unsimulated returns the sorted keys of a service and of its networks that the simulator does not apply. Without those in
+// limits, a service could pass that fails on containers. A key below another has the form volumes.tmpfs.size.
+func (f *File) Unsimulated(service string, runsImage bool) (harmless, limits []string) {
+	var ignored []string
 	s := f.Project.Services[service]
 	add := func(applies bool, key string) {
 		if applies {
@@ -48,92 +88,68 @@ func (f *File) IgnoredKeys(service string, runsImage bool) (ignored []string) {
 	add(!runsImage && len(s.PostStart) > 0, "post_start")
 	add(s.Platform != "" && !strings.HasPrefix(s.Platform+"/", "linux/"+runtime.GOARCH+"/"), "platform")
 	for _, addresses := range s.ExtraHosts {
-		add(slices.Contains(addresses, "host-gateway"), "host-gateway in extra_hosts")
-		add(len(addresses) > 1, "further addresses of a name in extra_hosts")
+		add(slices.Contains(addresses, "host-gateway"), "extra_hosts.host-gateway")
+		add(len(addresses) > 1, "extra_hosts.further-addresses")
 	}
-	return ignored
+	slices.Sort(ignored)
+	for _, key := range slices.Compact(ignored) {
+		if isHarmless(s, key) {
+			harmless = append(harmless, key)
+		} else {
+			limits = append(limits, key)
+		}
+	}
+	return harmless, limits
 }
 
-// warnWithoutEffect warns of each key that would change what a service sees, but that neither runtime applies.
-func (l *loading) warnWithoutEffect(p *types.Project) {
-	for _, name := range p.ServiceNames() {
-		s, field := p.Services[name], "services."+name
-		warn := func(set bool, key string) {
+// checkNetworkOptions handles the keys of networks that neither runtime applies. It records a problem for those that would
+// keep services from reaching each other, and adds the others to File.Ignored.
+func (l *loading) checkNetworkOptions(f *File) {
+	for _, name := range f.Project.NetworkNames() {
+		n := f.Project.Networks[name]
+		ignore := func(set bool, key string) {
 			if set {
-				l.ignore(field+"."+key, key, "lab ignores this key")
+				f.Ignored = append(f.Ignored, "networks."+key)
 			}
 		}
-		if d := s.Deploy; d != nil {
-			l.warnRestartPolicy(s, field)
-			warn(d.UpdateConfig != nil, "deploy.update_config")
-			warn(d.Resources.Reservations != nil && d.Resources.Reservations.NanoCPUs != 0, "deploy.resources.reservations.cpus")
+		refuse := func(set bool, key string) {
+			err := f.CannotApply("networks."+name+"."+key, "networks."+key, "lab connects the services over IPv4: remove the key")
+			if set && err != nil {
+				l.problems = append(l.problems, err)
+			}
+			ignore(set, key)
 		}
-		for _, key := range slices.Sorted(maps.Keys(s.Networks)) {
-			warn(s.Networks[key] != nil && s.Networks[key].GatewayPriority != 0, "networks."+key+".gw_priority")
-		}
-		for _, ref := range s.Configs {
-			l.warnFileAccess(types.FileReferenceConfig(ref), p.Configs[ref.Source].File, field+".configs")
-		}
-		for _, ref := range s.Secrets {
-			l.warnFileAccess(types.FileReferenceConfig(ref), p.Secrets[ref.Source].File, field+".secrets")
-		}
+		refuse(n.EnableIPv4 != nil && !*n.EnableIPv4, "enable_ipv4")
+		refuse(n.DriverOpts["com.docker.network.bridge.enable_icc"] == "false", "driver_opts")
+		ignore(len(n.DriverOpts) > 0, "driver_opts")
+		ignore(bool(n.External), "external")
+		ignore(n.EnableIPv6 != nil && *n.EnableIPv6, "enable_ipv6")
+		ignore(n.Ipam.Driver != "" && n.Ipam.Driver != "default", "ipam.driver")
 	}
-	for _, name := range p.NetworkNames() {
-		n := p.Networks[name]
-		warn := func(set bool, key string) {
-			if set {
-				l.ignore("networks."+name+"."+key, "networks."+key, "lab ignores this key")
+}
+
+// CheckNetworks returns an error if a service may try to reach another with which it shares no network, because that
+// would succeed in the simulator. A service may try that if its settings name the other, or if both run the same program.
+func (f *File) CheckNetworks() error {
+	names := f.Project.ServiceNames()
+	for _, name := range names {
+		a := f.Project.Services[name]
+		settings := strings.Join(slices.Concat(a.Entrypoint, a.Command, f.Programs[name].Args), " ")
+		for _, value := range a.Environment.ToMapping() {
+			settings += " " + value
+		}
+		for _, other := range names {
+			b := f.Project.Services[other]
+			shared := func(network string) bool { _, has := b.Networks[network]; return has }
+			if other == name || slices.ContainsFunc(slices.Collect(maps.Keys(a.Networks)), shared) {
+				continue
+			}
+			peers := a.Image == b.Image && reflect.DeepEqual(a.Build, b.Build) && f.Programs[name].Package == f.Programs[other].Package
+			if peers || hasWord(settings, other) {
+				return f.CannotApply(f.Field(name, "networks"), "networks", "%s and %s share no network, but the simulator "+
+					"connects all services;\nuse --on docker", name, other)
 			}
 		}
-		warn(len(n.DriverOpts) > 0, "driver_opts")
-		warn(bool(n.External), "external")
-		warn(n.EnableIPv4 != nil && !*n.EnableIPv4, "enable_ipv4")
-		warn(n.EnableIPv6 != nil && *n.EnableIPv6, "enable_ipv6")
-		warn(n.Ipam.Driver != "" && n.Ipam.Driver != "default", "ipam.driver")
 	}
-}
-
-// ignore warns of a field, and adds a name for it to File.Ignored.
-func (l *loading) ignore(field, name, why string) {
-	l.addIgnored(name, l.documents.locate(field, "").errorf("%s: %s", field, why).Error())
-}
-
-// addIgnored adds a name to File.Ignored, and its warning to File.Warnings.
-func (l *loading) addIgnored(name, warning string) {
-	l.ignored = append(l.ignored, name)
-	if !slices.Contains(l.warnings, warning) {
-		l.warnings, l.ignoredWarnings = append(l.warnings, warning), append(l.ignoredWarnings, warning)
-	}
-}
-
-// warnRestartPolicy warns of the settings that [applyDeploy] drops when it translates a service's restart policy.
-func (l *loading) warnRestartPolicy(s types.ServiceConfig, field string) {
-	const parent = "deploy.restart_policy."
-	policy := s.Deploy.RestartPolicy
-	if policy == nil {
-		return
-	}
-	warn := func(set bool, key, why string) {
-		if set {
-			l.ignore(field+"."+key, key, why)
-		}
-	}
-	warn(policy.Delay != nil, parent+"delay", "lab ignores this key")
-	warn(policy.Window != nil, parent+"window", "lab ignores this key")
-	warn(policy.MaxAttempts != nil && policy.Condition != types.RestartPolicyOnFailure, parent+"max_attempts",
-		"lab ignores this key unless the condition is on-failure")
-	valid := []string{"", "any", "on-failure", "none", "always", "unless-stopped", "no"}
-	if !slices.Contains(valid, policy.Condition) {
-		l.ignore(field+"."+parent+"condition", "an invalid "+parent+"condition", fmt.Sprintf(
-			"%q is invalid, so lab always restarts the service: use any, on-failure or none", policy.Condition))
-	}
-}
-
-// warnFileAccess warns if a service sets the mode or the owner of a config or secret that is a file of the host.
-func (l *loading) warnFileAccess(ref types.FileReferenceConfig, file, field string) {
-	if file != "" && (ref.Mode != nil || ref.UID != "" || ref.GID != "") {
-		warning := l.documents.locate(field, ref.Source).errorf(
-			"%s: as in Docker Compose, mode, uid and gid do not apply to %s, which comes from a file", field, ref.Source)
-		l.addIgnored("the mode and owner of a config or secret from a file", warning.Error())
-	}
+	return nil
 }

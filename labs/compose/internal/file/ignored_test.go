@@ -1,10 +1,8 @@
 package file
 
 import (
-	"fmt"
 	"os"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -26,14 +24,16 @@ var unseen = map[string]string{
 		networks.*.labels volumes.*.labels configs.*.labels secrets.*.labels`,
 	"only Swarm or a command of docker compose uses it": `services.*.deploy.mode services.*.deploy.labels
 		services.*.deploy.placement services.*.deploy.update_config services.*.deploy.rollback_config
-		services.*.deploy.endpoint_mode services.*.ports.*.mode services.*.depends_on.*.restart networks.*.attachable`,
+		services.*.deploy.endpoint_mode services.*.ports.*.mode services.*.depends_on.*.restart networks.*.attachable
+		services.*.deploy.restart_policy.delay services.*.deploy.restart_policy.window
+		services.*.deploy.resources.reservations.cpus`,
 	"each run has its own networks, volumes and copies": `networks.*.name networks.*.driver volumes.*.name
 		configs.*.name secrets.*.name services.*.volumes.*.consistency services.*.volumes.*.bind.selinux
 		services.*.volumes.*.bind.propagation services.*.volumes.*.bind.recursive`,
 	"it concerns traffic with the outside": `services.*.ports.*.host_ip services.*.ports.*.published
-		networks.*.internal`,
+		networks.*.internal services.*.networks.*.gw_priority`,
 	"only a graceful stop uses it":          "services.*.stop_signal services.*.stop_grace_period",
-	"several networks get a warning":        "services.*.networks.*.priority",
+	"a simulated machine has one network":   "services.*.networks.*.priority",
 	"the simulator refuses it":              "volumes.*.external",
 	"it is the short form of soft and hard": "services.*.ulimits.*.single",
 }
@@ -89,16 +89,18 @@ func loadFields(t *testing.T, name string) (tree any, notes []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	options := Options{Simulated: true, Set: map[string]string{"image": "x"}}
+	t.Setenv("image", "x")
+	options := Options{Simulated: true}
 	f, err := Load(t.Context(), []string{fieldsFolder + name}, options)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, service := range f.Project.ServiceNames() {
-		notes = append(notes, f.IgnoredKeys(service, true)...)
+		harmless, limits := f.Unsimulated(service, true)
+		notes = slices.Concat(notes, harmless, limits)
 	}
 	slices.Sort(notes)
-	return tree, slices.Compact(append(notes, f.Warnings...))
+	return tree, slices.Compact(append(notes, f.Ignored...))
 }
 
 // hasNote reports whether a note names a field, a key above it, or the key to which simplify moves it.
@@ -106,10 +108,7 @@ func hasNote(field string, notes []string) bool {
 	name := strings.TrimPrefix(strings.ReplaceAll(field, ".*", ""), "services.")
 	name = strings.NewReplacer("deploy.resources.limits.cpus", "cpus", "deploy.resources.limits.pids", "pids_limit",
 		"deploy.resources.reservations.memory", "mem_reservation").Replace(name)
-	warning := regexp.MustCompile(" " + strings.ReplaceAll(field, "*", `\w+`) + ": ")
-	return slices.ContainsFunc(notes, func(note string) bool {
-		return strings.HasPrefix(name+".", note+".") || warning.MatchString(note)
-	})
+	return slices.ContainsFunc(notes, func(note string) bool { return strings.HasPrefix(name+".", note+".") })
 }
 
 func TestEachAcceptedFieldIsComparedOnBothRuntimesOrHasANote(t *testing.T) {
@@ -140,42 +139,31 @@ func TestEachAcceptedFieldIsComparedOnBothRuntimesOrHasANote(t *testing.T) {
 	}
 }
 
-func TestValuesThatARuntimeDropsHaveANote(t *testing.T) {
-	project := files{"key": "", "compose.yaml": `services:
+func TestOnlyKeysThatRestrictAServiceAreLimits(t *testing.T) {
+	f := files{"compose.yaml": `services:
   s:
     image: x
-    secrets: [{source: key, mode: 0400}]
     extra_hosts: ["host:host-gateway", "two:192.0.2.1", "two:192.0.2.2"]
-secrets: {key: {file: key}}
-`}
-	for _, simulated := range []bool{false, true} {
-		f := project.load(t, Options{Simulated: simulated})
-		notes := fmt.Sprint(f.Warnings, f.IgnoredKeys("s", true))
-		for _, want := range []string{"compose.yaml:4: services.s.secrets: ", "host-gateway", "further addresses"} {
-			if !strings.Contains(notes, want) {
-				t.Errorf("%q is missing from %s", want, notes)
-			}
-		}
-	}
+    cap_add: [NET_ADMIN]
+    cap_drop: [ALL]
+    shm_size: 1m
+    pids_limit: -1
+`}.load(t, Options{Simulated: true})
+	harmless, limits := f.Unsimulated("s", true)
+	equal(t, "harmless", harmless, []string{"cap_add", "extra_hosts.host-gateway", "pids_limit"})
+	equal(t, "limits", limits, []string{"cap_drop", "extra_hosts.further-addresses", "shm_size"})
 }
 
-func TestDroppedPartsOfARestartPolicyAreNamed(t *testing.T) {
-	for settings, want := range map[string]string{
-		"deploy: {restart_policy: {condition: on-failure, max_attempts: 2}}":  "",
-		"deploy: {restart_policy: {condition: any}}, restart: unless-stopped": "",
-		"deploy: {restart_policy: {max_attempts: 2}}":                         "deploy.restart_policy.max_attempts",
-		"deploy: {restart_policy: {condition: any, max_attempts: 2}}":         "deploy.restart_policy.max_attempts",
-		"deploy: {restart_policy: {condition: on_failure}}":                   "an invalid deploy.restart_policy.condition",
-		"deploy: {update_config: {order: start-first}}":                       "deploy.update_config",
-	} {
-		f := files{"compose.yaml": "services:\n  s: {image: x, " + settings + "}\n"}.load(t, Options{})
-		if got := strings.Join(f.Ignored, ", "); got != want || len(f.Warnings) != len(f.Ignored) {
-			t.Errorf("%s: lab ignores %q, with the warnings %q", settings, got, f.Warnings)
-		}
-		for _, warning := range f.Warnings {
-			if !strings.Contains(warning, "compose.yaml:2: services.s.") {
-				t.Errorf("%s: the warning %q lacks the line or the service", settings, warning)
-			}
+func TestSeparateNetworksAreRefusedIfAServiceNamesAnUnreachableOne(t *testing.T) {
+	for peer, refused := range map[string]bool{"api:80": false, "db:5432": true} {
+		f := files{"compose.yaml": `services:
+  web: {image: web, networks: [front], environment: {PEER: "` + peer + `"}}
+  api: {image: api, networks: [front, back], environment: {PEER: db}}
+  db: {image: db, networks: [back]}
+networks: {front: {}, back: {}}
+`}.load(t, Options{Simulated: true})
+		if err := f.CheckNetworks(); (err != nil) != refused {
+			t.Errorf("%s: the error is %v", peer, err)
 		}
 	}
 }

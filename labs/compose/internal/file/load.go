@@ -31,12 +31,9 @@ type loading struct {
 	inEnv     []string        // the variables that env files refer to
 	expanded  int64           // the bytes that the substitution of variables has handled
 	warnings  []string
-	ignored   []string // see File.Ignored
-
-	ignoredWarnings []string // see File.IgnoredWarnings
-	problems        []error
-	simulated       bool
-	programs        map[string]Program // by service
+	problems  []error
+	simulated bool
+	programs  map[string]Program // by service
 
 	texts        map[string]string // the compose files and env files that were read, by path
 	inProjectEnv []string          // the part of inEnv that is from .env and from the env files of included projects
@@ -118,6 +115,7 @@ func (l *loading) load(ctx context.Context, paths []string) (_ *File, err error)
 		documents: l.documents, replicas: maps.Clone(replicas), options: l.options, texts: l.texts,
 	}
 	f.Settings, f.SparesNone = settings.read(project, replicas), settings.sparesNone()
+	f.waived = settings.root.get("ignore").words()
 	if len(l.problems) > 0 {
 		return nil, l.err()
 	}
@@ -128,14 +126,17 @@ func (l *loading) load(ctx context.Context, paths []string) (_ *File, err error)
 	if len(l.problems) > 0 {
 		return nil, l.err()
 	}
-	l.warnAboutText()
-	l.warnUnusedSet(f.Settings.Client, settings.declared)
+	l.checkText()
+	l.checkSetNames(f.Settings.Client, settings)
+	l.checkNetworkOptions(f)
 	if f.Settings.FailoverWithin > 0 && len(f.Settings.Quorums) == 0 {
-		l.warn(settings.root.get("failover_within").at, "failover (R3) is not checked: list the services that need a "+
-			"majority in x-lab.quorums, or remove failover_within")
+		settings.root.get("failover_within").rejectf("lab can check a failover only with x-lab.quorums: " +
+			"list the services that need a majority there, or remove failover_within")
+	}
+	if len(l.problems) > 0 {
+		return nil, l.err()
 	}
 	f.Warnings = l.warnings
-	f.Ignored, f.IgnoredWarnings = l.ignored, l.ignoredWarnings
 	return f, nil
 }
 
@@ -240,7 +241,6 @@ func (l *loading) loadProject(
 	}
 	project = project.WithoutUnnecessaryResources()
 	l.checkSupport(project)
-	l.warnWithoutEffect(project)
 	l.simplify(project)
 	if l.simulated {
 		l.checkSimulation(project)
@@ -266,8 +266,9 @@ func compile(
 	})
 }
 
-// warnAboutText adds the warnings about text that is valid but probably not intended.
-func (l *loading) warnAboutText() {
+// checkText reports text that is valid but probably not intended. A misspelt x-lab is a problem, because lab would
+// drop its settings.
+func (l *loading) checkText() {
 	for _, d := range l.documents {
 		d.root.walk(func(n *node) {
 			l.warnUnset(n.at, n.text, func(name string) bool {
@@ -279,8 +280,9 @@ func (l *loading) warnAboutText() {
 			}
 		})
 		for _, n := range d.root.fields() {
-			if n.key != extension && spelling.Distance(strings.ToLower(n.key), extension) <= 1 && n.child("workload") != nil {
-				l.warn(n.at, "%s is ignored: did you mean %s?", n.key, extension)
+			near := n.key != extension && spelling.Distance(strings.ToLower(n.key), extension) <= 1
+			if near && slices.ContainsFunc(settingNames, func(name string) bool { return n.child(name) != nil }) {
+				l.problems = append(l.problems, n.at.errorf("lab would ignore %s: did you mean %s?", n.key, extension))
 			}
 		}
 	}

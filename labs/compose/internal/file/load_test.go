@@ -215,11 +215,10 @@ func TestWarningsAreReturnedAndNotLogged(t *testing.T) {
 		"compose.yaml": "version: '2'\nservices:\n  a:\n    image: a\n    command: x $$KEPT ${LAB_X:-} ${LAB_UNSET}\n" +
 			"x-lab: {client: c, set: {level: 1}}\n",
 		".env": "# $COMMENT\nQUOTED='a$b'\nPASSWORD=se$cret\n",
-	}.load(t, Options{Set: map[string]string{"levle": "2", "other": "3"}})
+	}.load(t, Options{})
 	equal(t, "warnings", f.Warnings, []string{
 		".env:3: the variable cret is not set, so it is empty; write $$ for a literal $",
 		"compose.yaml:5: the variable LAB_UNSET is not set, so it is empty; write $$ for a literal $",
-		`--set "levle": the compose file does not use this name: did you mean "level"?`,
 	})
 	equal(t, "log", logged.String(), "")
 	if logrus.StandardLogger().Out != &logged {
@@ -341,14 +340,4 @@ func TestAVolumeNameOfOneLetterIsNotADrive(t *testing.T) {
 	}
 	equal(t, "mounts", mounts, []string{"volume p:/a:rw", "volume q:/b:ro"})
 	equal(t, "volumes", f.Project.VolumeNames(), []string{"p", "q"})
-}
-
-func TestFailoverLimitWithoutQuorumsGetsAWarning(t *testing.T) {
-	const services = "services: {a: {image: a}, b: {image: a}, c: {image: a}}\n"
-	for settings, want := range map[string]bool{
-		"failover_within: 5s": true, "failover_within: 5s, quorums: [a, b, c]": false, "timeout: 1s": false,
-	} {
-		f := files{"compose.yaml": services + "x-lab: {" + settings + "}"}.load(t, Options{})
-		equal(t, settings, strings.HasPrefix(strings.Join(f.Warnings, ""), "compose.yaml:2: failover (R3)"), want)
-	}
 }

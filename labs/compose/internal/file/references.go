@@ -191,7 +191,8 @@ func (l *loading) checkBuild(b *types.BuildConfig, field string) {
 		l.reject(field+".context", "", "lab does not support the remote context %q: use a local folder", b.Context)
 	case err != nil || !info.IsDir():
 		l.reject(field+".context", "", "there is no folder %q", shortPath(b.Context))
-	case !l.simulated && b.DockerfileInline == "" && !isFile(absolute(b.Context, b.Dockerfile)):
+	case l.simulated && b.Dockerfile == "Dockerfile": // a Go program needs none
+	case b.DockerfileInline == "" && !isFile(absolute(b.Context, b.Dockerfile)):
 		l.reject(field+".dockerfile", "", "there is no file %q", shortPath(absolute(b.Context, b.Dockerfile)))
 	}
 }

@@ -54,6 +54,14 @@ func TestLoadErrorNamesTheLine(t *testing.T) {
 		{service + "    command: [get, a:]\n", `4: services.a.command: YAML reads the item with "a:" as a mapping`},
 		{strings.Repeat("#", maxFileSize+1), " the file is larger than the limit of 1 MiB"},
 
+		// Settings that would have no effect
+		{service + "x-labs: {client: c}\n", "4: lab would ignore x-labs: did you mean x-lab?"},
+		{service + "    x-lab-g: .\n", "4: services.a.x-lab-g: lab would ignore this key: did you mean x-lab-go?"},
+		{lab + "failover_within: 5s\n", "5: x-lab.failover_within: lab can check a failover only with x-lab.quorums"},
+		{service + "    user: ${bug:-}\nx-lab: {client: c, set: {bugs: 1}}\n", `5: x-lab.set.bugs: nothing uses this variable: did you mean "bug"?`},
+		{service + "networks: {default: {enable_ipv4: false}}\n", "4: networks.default.enable_ipv4: lab connects the services over IPv4"},
+		{service + "    deploy: {restart_policy: {condition: on_failure}}\n", "4: services.a.deploy.restart_policy.condition: lab does not support"},
+
 		// The compose specification
 		{service + "    mem_limit: -1\n", "4: services.a.mem_limit: invalid value -1"},
 		{service + "    mem_limit: '100000000.5'\n", "4: services.a.mem_limit: invalid size"},

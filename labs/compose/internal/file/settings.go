@@ -92,15 +92,16 @@ func (r *settingsReader) profiles() []string {
 
 func (r *settingsReader) clientService() string { return r.root.get("client").get("service").string() }
 
+// settingNames has the fields of x-lab.
+var settingNames = strings.Fields(`workload options client set consistency concurrency rate timeout start_within exits repairs
+	dependencies drains recover_within every_node profiles nodes roles spare quorums nemesis faults events upgrade preemption
+	durable_start failover_within assertions tolerates date knobs max_outage max_clock_offset ignore`)
+
 // read returns the settings. replicas has the names of the replicas of each service that has several.
 func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Settings {
 	r.project, r.roles = p, replicas
 	x := r.root
-	x.only("workload", "options", "client", "set", "consistency", "concurrency", "rate", "timeout", "start_within",
-		"exits", "repairs", "dependencies", "drains",
-		"recover_within", "every_node", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade",
-		"preemption", "durable_start", "failover_within", "assertions", "tolerates", "date", "knobs",
-		"max_outage", "max_clock_offset")
+	x.only(settingNames...)
 	r.readRoles(x.get("roles"))
 	s := Settings{
 		Workload:      strings.TrimSpace(x.get("workload").string()),

@@ -49,7 +49,7 @@ func (l *loading) readPrograms(p *types.Project) {
 		}
 		for _, key := range slices.Sorted(maps.Keys(s.Extensions)) {
 			if key != programKey && spelling.Distance(strings.ToLower(key), programKey) <= 1 {
-				l.warn(l.documents.locate(field+"."+key, ""), "%s is ignored: did you mean %s?", key, programKey)
+				l.reject(field+"."+key, "", "lab would ignore this key: did you mean %s?", programKey)
 			}
 		}
 		inImage := IsPath(s.Image) || s.Image != "" && gosim.IsProgram(absolute(l.dir, s.Image))
@@ -136,8 +136,5 @@ func (l *loading) checkSimulation(p *types.Project) {
 					strings.TrimSuffix(what, ","))
 			}
 		}
-	}
-	if len(p.Networks) > 1 {
-		l.addIgnored("the separation of networks", "the simulator connects all services to one network")
 	}
 }

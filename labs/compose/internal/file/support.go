@@ -138,12 +138,18 @@ func (l *loading) refuseKey(field, key string, inList bool) {
 	l.reject(field+"."+key, "", "lab does not support this key: %s", advice)
 }
 
+// restartAliases are the values of restart that Docker Compose also accepts as the condition of a restart policy.
+var restartAliases = []string{"always", "unless-stopped", "no"}
+
 func (l *loading) checkValues(s types.ServiceConfig, field string) {
 	l.checkChoice(field+".network_mode", s.NetworkMode, "bridge", "default", "host")
 	l.checkChoice(field+".pid", s.Pid, "host")
 	l.checkChoice(field+".ipc", s.Ipc, "private", "shareable", "host")
 	if s.Deploy != nil {
 		l.checkChoice(field+".deploy.mode", s.Deploy.Mode, "replicated", "global")
+		if policy := s.Deploy.RestartPolicy; policy != nil && !slices.Contains(restartAliases, policy.Condition) {
+			l.checkChoice(field+".deploy.restart_policy.condition", policy.Condition, "any", "on-failure", "none")
+		}
 	}
 	if s.Build != nil {
 		l.checkBuild(s.Build, field+".build")

@@ -8,9 +8,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"faultlab/internal/policy"
 )
 
-// This file finds the names in --set that nothing reads.
+// This file finds the names in --set and in x-lab.set that nothing reads.
 
 // maxSources is the number of the client's files that are searched for a name.
 const maxSources = 200
@@ -20,41 +22,62 @@ const maxSourceDepth = 2
 
 var (
 	referenced = regexp.MustCompile(`\$\{?([A-Za-z_]\w*)`)
+	// importLine matches the lines that may name another file of a program, including those in the import block of Go.
+	importLine = regexp.MustCompile(`(?m)^.*\b(import|from|require\w*|include|source|use|mod)\b.*$|^\s*(\w+ )?"[\w./-]+"$`)
 	quotedName = regexp.MustCompile(`["']([A-Za-z_][\w.-]*)["']`)
 )
 
-// warnUnusedSet adds a warning for each name in --set that neither the compose files nor the client use. declared has
-// the names in x-lab.set. A client may compute a name, so this is never an error.
-func (l *loading) warnUnusedSet(client Client, declared []string) {
-	if len(l.options.Set) == 0 {
+// checkSetNames records a problem for each name in --set that neither the compose files nor the client use. A client may
+// compute a name, so a name in x-lab.set counts as used, unless it looks like a misspelt variable.
+func (l *loading) checkSetNames(client Client, r *settingsReader) {
+	if len(r.set) == 0 {
 		return
 	}
-	known := slices.Concat(declared, l.inEnv, l.variableNames())
+	used := slices.Concat(l.inEnv, l.variableNames(), []string{"COMPOSE_PROFILES", "COMPOSE_PROJECT_NAME"})
 	source := clientSource(client)
-	candidates := slices.Sorted(slices.Values(known)) // of equally near names, the first is suggested
+	isUsed := func(name string) bool { return slices.Contains(used, name) || readsName(source, name) }
+	slices.Sort(used) // of equally near names, the first is suggested
+	unset := slices.DeleteFunc(slices.Clone(used), func(name string) bool { return slices.Contains(r.declared, name) })
+	for _, e := range r.root.get("set").entries() {
+		if hint := didYouMean(e.key, unset); hint != "" && !isUsed(e.key) {
+			e.rejectf("nothing uses this variable%s", hint)
+		}
+	}
+	_, complete := clientNames(client, policy.RequestKnobPrefix)
+	candidates := slices.Concat(r.declared, used)
 	for _, m := range quotedName.FindAllStringSubmatch(source, -1) {
 		candidates = append(candidates, m[1])
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.options.Set)) {
-		if slices.Contains(known, name) || strings.HasPrefix(name, "COMPOSE_") || hasWord(source, name) {
+		if isUsed(name) || slices.Contains(r.declared, name) || strings.HasPrefix(name, policy.RequestKnobPrefix) && !complete {
 			continue
 		}
-		switch hint := didYouMean(name, candidates); {
-		case source != "":
-			l.warnings = append(l.warnings,
-				fmt.Sprintf("--set %q: neither the compose file nor the client's source has this name%s", name, hint))
-		case hint != "" || client.Command == nil: // a client without source may read any name
-			l.warnings = append(l.warnings, fmt.Sprintf("--set %q: the compose file does not use this name%s", name, hint))
+		advice := ""
+		if client.Command != nil {
+			advice = "\nif the client reads it, give it a default in x-lab.set"
 		}
+		l.problems = append(l.problems,
+			fmt.Errorf("--set %q: the compose file has no such variable%s%s", name, didYouMean(name, candidates), advice))
 	}
+}
+
+// readsName reports whether the source of a client has a name as a string, or as a field of its settings.
+func readsName(source, name string) bool {
+	name = regexp.QuoteMeta(name)
+	use, err := regexp.Compile("[\"'`]" + name + "[\"'`,]|\\b[sS]et(tings)?\\??\\." + name + `\b`)
+	return err == nil && use.MatchString(source)
 }
 
 // ClientNames returns the names with a prefix that the client's source contains. If the client computes names from the
 // prefix, or has no source, it may read others too, and complete is false.
 func (f *File) ClientNames(prefix string) (names []string, complete bool) {
-	source := clientSource(f.Settings.Client)
+	return clientNames(f.Settings.Client, prefix)
+}
+
+func clientNames(client Client, prefix string) (names []string, complete bool) {
+	source := clientSource(client)
 	names = regexp.MustCompile(regexp.QuoteMeta(prefix)+`[\w-]*`).FindAllString(source, -1)
-	hidden := source == "" && f.Settings.Client.Command != nil
+	hidden := source == "" && client.Command != nil
 	computes := slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, "-") })
 	return names, !hidden && !computes
 }
@@ -94,9 +117,9 @@ func (l *loading) variableNames() (names []string) {
 }
 
 // clientSource returns the text of the files that the client's command names, and of the files of the same type beside
-// and below them, which the client may import. It returns "" if it finds none.
+// and below them that those import. It returns "" if it finds none.
 func clientSource(client Client) string {
-	var paths []string
+	var own, others []string
 	for _, word := range client.Command {
 		if client.Service != "" { // the path is one in the container
 			word = filepath.Base(word)
@@ -104,18 +127,33 @@ func clientSource(client Client) string {
 		path := absolute(client.Dir, word)
 		dir, extension := path, ".go"
 		if isFile(path) {
-			paths = append(paths, path)
+			own = append(own, path)
 			dir, extension = filepath.Dir(path), filepath.Ext(path)
+		} else {
+			own = append(own, sourceFiles(dir, extension, 0)...)
 		}
 		if extension != "" && len(sourceFiles(dir, extension, 0)) > 0 {
-			paths = append(paths, sourceFiles(dir, extension, maxSourceDepth)...)
+			others = append(others, sourceFiles(dir, extension, maxSourceDepth)...)
 		}
 	}
+	others = slices.DeleteFunc(others, func(path string) bool { return slices.Contains(own, path) })
 	var source strings.Builder
-	for _, path := range paths[:min(len(paths), maxSources)] {
-		if text, err := ReadText(path); err == nil {
-			source.WriteString(text + "\n")
+	for i := 0; i < min(len(own), maxSources); i++ {
+		text, err := ReadText(own[i])
+		if err != nil {
+			continue
 		}
+		source.WriteString(text + "\n")
+		imports := strings.Join(importLine.FindAllString(text, -1), "\n")
+		others = slices.DeleteFunc(others, func(path string) bool {
+			module := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
+			below := filepath.Dir(path) != filepath.Dir(own[0])
+			imported := hasWord(imports, module) || below && hasWord(imports, filepath.Base(filepath.Dir(path)))
+			if imported {
+				own = append(own, path)
+			}
+			return imported
+		})
 	}
 	return source.String()
 }

@@ -1,8 +1,11 @@
 package file
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
-func TestUnusedSetVariableGetsAWarning(t *testing.T) {
+func TestUnusedSetVariableIsRefused(t *testing.T) {
 	project := files{
 		"compose.yaml": `services:
   a: {image: a, env_file: a.env, environment: {MODE: "${sync:-no}", PASSED: null}}
@@ -12,15 +15,25 @@ x-lab: {client: client.py, set: {declared: 1}}
 		"a.env":     "A=${in_env:-}\n",
 		"client.py": "import lab, util\nlevel = lab.set.get('isolation')\n",
 		"util.py":   "import lab\nn = lab.set['retries']\nmode = 'SYNC'\n",
+		"server.py": "import os\nmode = os.environ['MODE']\n",
 	}
-	const warning = `: neither the compose file nor the client's source has this name`
-	for name, want := range map[string][]string{
-		"sync": nil, "PASSED": nil, "LISTED": nil, "declared": nil, "in_env": nil, "isolation": nil, "retries": nil,
-		"synk":     {`--set "synk"` + warning + `: did you mean "sync"?`},
-		"syn":      {`--set "syn"` + warning + `: did you mean "sync"?`},
-		"isolaton": {`--set "isolaton"` + warning + `: did you mean "isolation"?`},
-		"MODE":     {`--set "MODE"` + warning},
+	for name := range strings.FieldsSeq("sync PASSED LISTED declared in_env isolation retries COMPOSE_PROFILES") {
+		project.load(t, Options{Set: map[string]string{name: "1"}})
+	}
+	for name, hint := range map[string]string{
+		"synk": `: did you mean "sync"?`, "isolaton": `: did you mean "isolation"?`, "MODE": "", "level": "", "COMPOSE_FILES": "",
 	} {
-		equal(t, name, project.load(t, Options{Set: map[string]string{name: "1"}}).Warnings, want)
+		got := project.refusal(t, Options{Set: map[string]string{name: "1"}})
+		if !strings.HasPrefix(got, `--set "`+name+`": the compose file has no such variable`+hint) {
+			t.Errorf("%s: got the error %s", name, got)
+		}
+	}
+}
+
+func TestClientWithoutSourceGetsOnlyDeclaredVariables(t *testing.T) {
+	project := files{"compose.yaml": service + "x-lab: {client: java -jar client.jar, set: {level: 1}}\n"}
+	project.load(t, Options{Set: map[string]string{"level": "2"}})
+	if got := project.refusal(t, Options{Set: map[string]string{"other": "2"}}); !strings.Contains(got, "a default in x-lab.set") {
+		t.Errorf("got the error %s", got)
 	}
 }

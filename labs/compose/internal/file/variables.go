@@ -81,11 +81,22 @@ func interpolate(text string, variables types.Mapping) (string, error) {
 
 // HasVariable reports whether the value of a dotted field refers to a variable, in the last file that has the field.
 func (f *File) HasVariable(field string) bool {
+	n := f.last(field)
+	return n != nil && strings.Contains(n.text, "$")
+}
+
+// Declares reports whether the last file that has a dotted field gives it a value other than null and false.
+func (f *File) Declares(field string) bool {
+	n := f.last(field)
+	return !n.isNull() && n.value != false
+}
+
+// last returns a dotted field of the last file that has it, or nil.
+func (f *File) last(field string) *node {
 	for _, d := range slices.Backward(f.documents) {
-		n, rest := descend(d.root, field)
-		if rest == "" && !d.base {
-			return strings.Contains(n.text, "$")
+		if n, rest := descend(d.root, field); rest == "" && !d.base {
+			return n
 		}
 	}
-	return false
+	return nil
 }

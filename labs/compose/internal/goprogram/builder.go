@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"faultlab/labs/compose/internal/client/launch"
@@ -70,7 +71,8 @@ func (b *Builder) Build(ctx context.Context, s Source, helper []byte) (Binary, e
 }
 
 func (s Source) key(isClient bool) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t%s%s", s.binary, s.dir, s.packages, isClient, s.Race, s.text))
+	args := slices.Concat(s.Flags, s.packages)
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t%s%s", s.binary, s.dir, args, isClient, s.Race, s.text))
 	return hex.EncodeToString(sum[:12])
 }
 
@@ -102,7 +104,7 @@ func (b *Builder) compile(ctx context.Context, s Source, helper []byte, to strin
 	if !b.cache.Fetch(key, func(cached string) error { return copyProgram(to, cached) }) {
 		_ = os.Remove(to)
 	}
-	args := []string{"-o", to}
+	args := append([]string{"-o", to}, s.Flags...)
 	if s.Race != "" {
 		args = append(args, "-race="+s.Race)
 	}

@@ -24,8 +24,9 @@ type Source struct {
 	Label string // for messages: the text that names it
 	// Name is the file name that go build would give the program. It does not depend on where the project is.
 	Name       string
-	ImportPath string // "" unless the text is an import path
-	Race       string // the value of -race in the simulator; "" means false
+	ImportPath string   // "" unless the text is an import path
+	Race       string   // the value of -race in the simulator; "" means false
+	Flags      []string // of go build
 
 	binary   string // "" for a package
 	dir      string // the working directory of go build
@@ -39,6 +40,13 @@ func (s Source) Origin() (path string, packages []string) {
 		return s.binary, nil
 	}
 	return filepath.Clean(s.dir), s.packages
+}
+
+// SamePackage reports whether two sources name the same package. A package and one of its files count as the same.
+func (s Source) SamePackage(other Source) bool {
+	a, _ := s.Origin()
+	b, _ := other.Origin()
+	return s.ImportPath == other.ImportPath && (a == b || s.ImportPath != "")
 }
 
 // FromText returns a program that consists of one file, and imports only the standard library.

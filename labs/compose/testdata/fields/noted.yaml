@@ -45,3 +45,4 @@ networks:
     enable_ipv6: true
     ipam: {driver: other, config: [{subnet: 10.1.0.0/16, gateway: 10.1.0.1, ip_range: 10.1.1.0/24}]}
   outside: {external: true}
+x-lab: {ignore: [networks.enable_ipv4]}
