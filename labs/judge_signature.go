@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"faultlab/internal/anomaly"
-	"faultlab/labs/internal/outage"
 	"faultlab/nodes"
 )
 
@@ -80,9 +78,6 @@ func (known Known) Covers(signatures []string) bool {
 }
 
 func (known Known) index(signature string) int {
-	id, name, _ := strings.Cut(signature, "/")
-	wasUnnamed := outage.Is(signature) || anomaly.Refines(id, name) // earlier versions stored only the id
-	return slices.IndexFunc(known, func(f KnownFailure) bool {
-		return f.Signature == signature || f.Signature == id+"/*" || f.Signature == id && wasUnnamed
-	})
+	all := signatureID(signature) + "/*"
+	return slices.IndexFunc(known, func(f KnownFailure) bool { return f.Signature == signature || f.Signature == all })
 }

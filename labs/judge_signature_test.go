@@ -6,11 +6,8 @@ import (
 	"faultlab/checker/history"
 )
 
-func TestSignatureWithoutAnomalyCoversWhatItCoveredBefore(t *testing.T) {
-	for signature, want := range map[string]bool{
-		"L3": true, "L3/double-charge": true, "Q5/out-of-order": true, "T7/lost-vote": true,
-		"Q5/duplicate": false, "O1/permanent": false, "C1/stale-read": false,
-	} {
+func TestSignatureWithoutAnomalyCoversOnlyItself(t *testing.T) {
+	for signature, want := range map[string]bool{"L3": true, "L3/double-charge": false, "R1/unavailable": false} {
 		if known := (Known{{Signature: signatureID(signature)}}); known.Covers([]string{signature}) != want {
 			t.Errorf("%v covers %s: %t", known, signature, !want)
 		}

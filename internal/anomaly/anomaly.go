@@ -1,14 +1,8 @@
 // Package anomaly names the ways in which the three main designs can violate a guarantee; see history.Result.Anomaly.
 // A name says what the harm is, and not which check found it. Signatures contain the names, so they must not change.
-//
-// Up to version 1.4.0, these violations had no name, and stored signatures have only the guarantee's id. Do not add a
-// name here that a released checker has used; see [Refines].
 package anomaly
 
-import (
-	"cmp"
-	"regexp"
-)
+import "cmp"
 
 // The anomalies of checks that other labs use too.
 const (
@@ -171,11 +165,3 @@ var ownWords = map[string]string{
 
 // Words describes an anomaly without any data of a run. It returns "" if the name is not from this package.
 func Words(name string) string { return cmp.Or(sharedWords[name], ownWords[name]) }
-
-var designID = regexp.MustCompile(`^[OQL]\d+$`)
-
-// Refines reports whether earlier versions reported this anomaly of a guarantee without a name. The checker of another
-// lab may always have used a name such as "stale-read".
-func Refines(id, name string) bool {
-	return sharedWords[name] != "" || ownWords[name] != "" && designID.MatchString(id)
-}

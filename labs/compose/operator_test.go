@@ -79,10 +79,6 @@ func TestExitsAndRepairsDecideTheSignature(t *testing.T) {
 			if strings.Contains(text, "repairs: {NAME: {on: "+string(victim)) != needsRepair {
 				t.Errorf("only a crash loop without a repair must suggest one: %s", text)
 			}
-			former := labs.Known{{Signature: "R1"}}
-			if former.Covers(run.Signatures) != strings.HasPrefix(c.signature, "R1/") {
-				t.Errorf("the former signature R1 leaves %q of %q", former.New(run.Signatures), run.Signatures)
-			}
 		})
 	}
 }

@@ -4,7 +4,7 @@ package outage
 
 import "strings"
 
-// ID is the id of the guarantee. Earlier versions used it alone as the signature of all these violations.
+// ID is the id of the guarantee.
 const ID = "R1"
 
 // The kinds of violation. In a signature, the cause of the exit follows the first two.
@@ -19,6 +19,3 @@ func IsExit(signature string) bool {
 	kind, _, _ := strings.Cut(signature, " ")
 	return kind == ID+"/"+CrashLoop || kind == ID+"/"+NotRestarted
 }
-
-// Is reports whether a signature has one of the kinds.
-func Is(signature string) bool { return IsExit(signature) || signature == ID+"/"+Unavailable }
