@@ -62,9 +62,8 @@ func (run *Run) collectWarnings(lab Lab) {
 		}
 	}
 	for _, j := range run.Judged {
-		clauses, details := judging.Warnings(j.Evidence)
-		for _, clause := range clauses {
-			add(Warning{Kind: WarningInformation, Clause: clause, Detail: details[clause]})
+		for _, clause := range judging.Warnings(j.Evidence) {
+			add(Warning{Kind: WarningInformation, Clause: clause})
 		}
 	}
 	for _, find := range lab.Warnings {

@@ -16,13 +16,13 @@ import (
 
 func TestRunCollectsTheWarningsOfCheckersAndOfTheLab(t *testing.T) {
 	evidence := judging.WithWarning(map[string]any{"reads": 1}, "a write was late")
-	evidence = judging.WithDetailedWarning(evidence, "drops were\nexcused", "3 during a pause")
+	evidence = judging.WithWarning(evidence, "drops were\nexcused")
 	evidence = judging.WithWarning(evidence, "a write was late")
 	run := &Run{History: &history.History{}, Judged: []Judged{{Evidence: evidence}}}
 	run.collectWarnings(Lab{Warnings: []func(*Run) []Warning{func(*Run) []Warning {
 		return []Warning{{Clause: "no fault hit db", Detail: strings.Repeat("é", 1000), IfAllRuns: true}}
 	}}})
-	want := "[a write was late drops were excused: 3 during a pause no fault hit db: " + strings.Repeat("é", 400) + "...]"
+	want := "[a write was late drops were excused no fault hit db: " + strings.Repeat("é", 400) + "...]"
 	if got := fmt.Sprint(run.Warnings); got != want {
 		t.Errorf("the warnings are %s", got)
 	}

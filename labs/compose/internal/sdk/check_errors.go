@@ -2,7 +2,6 @@ package sdk
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
@@ -22,29 +21,25 @@ type callErrors struct {
 	calls       int             // with or without an error
 	explained   []history.Event // by a fault, a start or a dead connection
 	unexplained []history.Event
-	missed      []history.Event // the unexplained calls of the rounds in which no node answered
 }
 
-// withErrors adds the commonest unexplained error of the check to its result. A pass becomes unknown if the check was not
-// evaluated although the system had recovered.
+// withErrors changes a pass to unknown if the check had an error that no fault explains, even on only one node. Such an
+// error may report a violation.
 func (c Check) withErrors(h *history.History, r history.Result) history.Result {
-	if r.Verdict == history.Fail {
+	e := c.errorsIn(h)
+	if r.Verdict == history.Fail || len(e.unexplained) == 0 {
 		return r
 	}
-	e := c.errorsIn(h)
-	if r.Verdict == history.Pass && len(e.missed) > 0 {
-		r = history.Doubted("the check ended with an error in %s although no fault was active and the system had "+
-			"recovered, first at %s; the commonest error was %q; if that is a violation, make the check false",
-			judging.Count(len(e.missed), "call"), history.Seconds(e.missed[0].At), commonest(e.missed))
+	first := e.unexplained[0]
+	reason := fmt.Sprintf("the check ended with an error in %d of %s although no fault was active and the system had "+
+		"recovered, first on %s at %s; the commonest error was %q", len(e.unexplained), judging.Count(e.calls, "call"),
+		first.Node, history.Seconds(first.At), commonest(e.unexplained))
+	if r.Verdict == history.Undetermined && !r.Chance {
+		r.Reason += "; " + reason
+		return r
 	}
-	if len(e.unexplained) > 0 {
-		first := e.unexplained[0]
-		clause := fmt.Sprintf("the check %s had the error %q", Name(c.Name), withoutNumbers(commonest(e.unexplained)))
-		detail := fmt.Sprintf("no fault explains the errors in %d of %s, first on %s at %s",
-			len(e.unexplained), judging.Count(e.calls, "call"), first.Node, history.Seconds(first.At))
-		r.Evidence = judging.WithDetailedWarning(r.Evidence, clause, detail)
-	}
-	return r
+	return history.Doubted("%s; if that is a violation, make the check false, and if the check does not apply to the "+
+		"node, make it true", reason)
 }
 
 // ExplainedErrors returns one warning for all errors of the checks that a fault or a start explains, if there are any.
@@ -81,9 +76,6 @@ func (c Check) errorsIn(h *history.History) (all callErrors) {
 			all.explained = append(all.explained, round...)
 		} else {
 			all.unexplained = append(all.unexplained, round...)
-			if len(round) >= c.Nodes {
-				all.missed = append(all.missed, round...)
-			}
 		}
 		round = nil
 	}
@@ -128,20 +120,4 @@ func countErrors(calls []history.Event) errorcount.Table {
 func commonest(calls []history.Event) string {
 	const maxBytes = 160
 	return cut(countErrors(calls).Overall()[0].Text, maxBytes)
-}
-
-var (
-	number     = regexp.MustCompile(`\b(?:\d+|[0-9a-f]{8,})(?:[.-][0-9a-f]+)*\b`) // or an address, or a hexadecimal id
-	httpStatus = regexp.MustCompile(`^[45]\d\d$`)
-)
-
-// withoutNumbers replaces the numbers of an error with N, so that a set can count the error across seeds. It keeps the
-// numbers that may be an HTTP status.
-func withoutNumbers(text string) string {
-	return number.ReplaceAllStringFunc(text, func(n string) string {
-		if httpStatus.MatchString(n) {
-			return n
-		}
-		return "N"
-	})
 }

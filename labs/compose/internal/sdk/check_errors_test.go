@@ -8,7 +8,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 )
 
 func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
@@ -25,7 +24,7 @@ func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
 		{"++++++", 1, history.Pass, 0, false},
 		{"+ee+++", 1, history.Pass, 2, false},
 		{"+++++e+", 1, history.Undetermined, 0, true},
-		{"+++++e+", 2, history.Pass, 0, true},
+		{"+++++e+", 2, history.Undetermined, 0, true},
 		{"+++++ee+", 2, history.Undetermined, 0, true},
 		{"+h+++e+", 1, history.Pass, 1, false},
 		{"+h+++ee+", 1, history.Undetermined, 1, true},
@@ -49,10 +48,9 @@ func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
 		recovered := func(_ *history.History, start, _, _ time.Duration) bool { return start >= 4*time.Second }
 		check := Check{Name: "stock", Kind: Always, Nodes: c.nodes, Recovered: recovered}
 		r := check.Guarantee().Checker.Check(h)
-		clauses, _ := judging.Warnings(r.Evidence)
-		quoted := strings.Contains(strings.Join(clauses, ""), `"GET N:N/items/N: status 503"`)
+		quoted := strings.Contains(r.Reason, `"GET 10.0.0.7:80/items/17: status 503"`)
 		if r.Verdict != c.want || r.Chance || quoted != c.unexplained {
-			t.Errorf("%q on %d nodes: %s: %s; warnings %q", c.calls, c.nodes, r.Verdict, r.Reason, clauses)
+			t.Errorf("%q on %d nodes: %s: %s", c.calls, c.nodes, r.Verdict, r.Reason)
 		}
 		shared := Checks{All: []Check{check, check, check}}.ExplainedErrors(&labs.Run{History: h})
 		if len(shared) != min(c.explained, 1) || len(shared) == 1 && shared[0].Cases != 3*c.explained {
