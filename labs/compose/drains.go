@@ -83,16 +83,11 @@ func (d description) addDrains(lab *labs.Lab) {
 		Statement: "A service in x-lab.drains answers every HTTP request that it accepts, also while it stops gracefully.",
 		Checker:   checker.Func(d.checkDrains),
 		Exercised: func(s nemesis.Schedule) string {
-			if !d.Simulated {
-				return "lab cannot see the requests to containers: use --on sim"
-			} else if !slices.ContainsFunc(s, mayStop) {
+			if !slices.ContainsFunc(s, mayStop) {
 				return "no fault stops such a service gracefully: use --nemesis " + rollingRestart
 			}
 			return ""
 		},
-	}
-	if !d.Simulated { // no run can judge it
-		g.Tier = labs.TierAdvisory
 	}
 	lab.System.Bodies = append(lab.System.Bodies, stopSignaled{}, requestDropped{})
 	lab.Warnings = append(lab.Warnings, d.excusedWarnings)
@@ -106,6 +101,9 @@ func (d description) addDrains(lab *labs.Lab) {
 }
 
 func (d description) checkDrains(h *history.History) history.Result {
+	if !d.Simulated {
+		return history.Doubted("lab cannot see the requests to containers; use --on sim, or leave G1 out with --check")
+	}
 	signals, accepted, excused, opaque := 0, 0, 0, ""
 	for _, e := range h.Events {
 		switch event := e.Event.(type) {
