@@ -18,9 +18,14 @@ import (
 // Progress configures the check that a healthy majority serves requests while a minority is faulty.
 type Progress struct {
 	Quorums        [][]string
-	FailoverWithin time.Duration // 0 makes the check advisory, with a third of RecoverWithin as its limit
+	FailoverWithin time.Duration // 0 means RecoverWithin
 	RecoverWithin  time.Duration
 	Exited         func(history.Event) bool // reports whether the event says that a server ended by itself
+
+	limitName string // the field of x-lab that FailoverWithin comes from
+	// shortest is the length from which a period is judged. Most generated faults are shorter than RecoverWithin, so by default
+	// an outage of a third of that time is unknown if only the end of its fault ended it.
+	shortest time.Duration
 }
 
 // AddProgress adds the check R3 to a lab that Workload.Complete has completed, unless there are no quorums. R3 is not in
@@ -29,10 +34,10 @@ func (w Workload) AddProgress(lab *labs.Lab, p Progress) {
 	if len(p.Quorums) == 0 {
 		return
 	}
-	tier := labs.TierImplementation
+	p.limitName, p.shortest = "failover_within", p.FailoverWithin
 	if p.FailoverWithin == 0 {
-		tier = labs.TierAdvisory
-		p.FailoverWithin = p.RecoverWithin / 3
+		p.FailoverWithin = p.RecoverWithin
+		p.limitName, p.shortest = "recover_within", p.RecoverWithin/3
 	}
 	statement := fmt.Sprintf("While only a minority of each quorum is down or cut off, the other nodes serve reads and "+
 		"writes within %s.", judging.Limit(p.FailoverWithin))
@@ -40,9 +45,43 @@ func (w Workload) AddProgress(lab *labs.Lab, p Progress) {
 	lab.Demanded = func(t nodes.Topology, d labs.Demands) []labs.Guarantee {
 		g := liveness("R3", "majority-serves", statement,
 			checker.Func(func(h *history.History) history.Result { return p.check(h, t, w.definition.class) }))
-		g.Tier = tier
+		g.Tier = labs.TierImplementation
 		return append(demanded(t, d), g)
 	}
+	lab.Warnings = append(lab.Warnings, func(run *labs.Run) []labs.Warning { return p.neverServed(run, w.definition.class) })
+}
+
+// neverServed returns a gap if the default faults never showed a majority that serves, even during a fault that is too
+// short for R3. A system that needs all nodes has that gap in every run.
+func (p Progress) neverServed(run *labs.Run, classOf func(any) class) []labs.Warning {
+	unjudged := func(j labs.Judged) bool {
+		return j.ID == "R3" && j.Verdict == history.NotJudged && j.Tier != labs.TierAdvisory
+	}
+	if !slices.Equal(run.Options.Nemesis, []string{"all"}) || !slices.ContainsFunc(run.Judged, unjudged) {
+		return nil
+	}
+	p.shortest = time.Second / 2
+	byClass := underLoad(run.History, classOf)
+	for _, period := range p.periods(run.History) {
+		settled := period
+		settled.from += p.shortest / 2 // requests may still get through while the fault starts
+		if slices.ContainsFunc(p.sentToMajority(settled, byClass[writes]), answered) {
+			return nil
+		}
+	}
+	clause := "no majority served a write while only a minority was faulty; " + p.longerFault()
+	return []labs.Warning{{Kind: labs.WarningGap, Clause: clause, IfAllRuns: true}}
+}
+
+// underLoad returns the ordinary operations before the final phase.
+func underLoad(h *history.History, classOf func(any) class) (byClass [others + 1][]*history.Op) {
+	for i := range h.Ops {
+		if op := &h.Ops[i]; op.Phase != history.Final && !isState(op) && op.ClientFault == "" {
+			of := classOf(op.In)
+			byClass[of] = append(byClass[of], op)
+		}
+	}
+	return byClass
 }
 
 // answered reports whether the system processed an operation, even if the operation's condition did not hold.
@@ -52,29 +91,29 @@ func answered(op *history.Op) bool {
 }
 
 func (p Progress) check(h *history.History, t nodes.Topology, classOf func(any) class) history.Result {
-	var byClass [others + 1][]*history.Op
-	for i := range h.Ops {
-		if op := &h.Ops[i]; op.Phase != history.Final && !isState(op) && op.ClientFault == "" {
-			of := classOf(op.In)
-			byClass[of] = append(byClass[of], op)
-		}
-	}
+	byClass := underLoad(h, classOf)
 	judged := 0
-	var late history.Result
+	var late, unended history.Result
 	for _, period := range p.periods(h) {
 		serving, silent := false, false
 		for of, noun := range []string{reads: "read", writes: "write"} {
 			ops := p.sentToMajority(period, byClass[of])
 			// A node of the minority may have served the request that started an idle period.
 			idle := findIdlePeriods(t, class(of), byClass[of])
-			for outage, length := range soften.Outages(ops, p.FailoverWithin, idle.longestOutage) {
+			for outage, length := range soften.Outages(ops, p.shortest, idle.longestOutage) {
 				first, last := outage[0], outage[len(outage)-1]
-				late = late.Or(history.Refuted([]int{first.Index, last.Index},
-					"no %s succeeded on %s for %s from %s on (%s), although %s left a majority up and connected; "+
-						"failover_within is %s%s",
+				r := history.Refuted([]int{first.Index, last.Index},
+					"no %s succeeded on %s for %s from %s on (%s), although %s left a majority up and connected; %s is %s%s",
 					noun, judging.List(period.healthy), judging.Seconds(length), judging.Seconds(first.Call),
-					judging.Count(len(outage), "attempt"), describe(period.fault), judging.Limit(p.FailoverWithin),
-					errorsOf(outage)).Late(first.Call, last.Call, length-p.FailoverWithin))
+					judging.Count(len(outage), "attempt"), describe(period.fault), p.limitName, judging.Limit(p.FailoverWithin),
+					errorsOf(outage))
+				servedLater := func(op *history.Op) bool { return op.Return > last.Call && answered(op) }
+				if length > p.FailoverWithin {
+					late = late.Or(r.Late(first.Call, last.Call, length-p.FailoverWithin))
+				} else if !slices.ContainsFunc(ops, servedLater) {
+					unended = history.Doubted("%s; the fault ended before that limit, so %s, or set x-lab.failover_within",
+						r.Reason, p.longerFault())
+				}
 			}
 			if slices.ContainsFunc(ops, answered) {
 				serving = true
@@ -89,11 +128,17 @@ func (p Progress) check(h *history.History, t nodes.Topology, classOf func(any) 
 	if late.Verdict == history.Fail {
 		return late
 	}
+	if unended.Verdict == history.Undetermined {
+		return unended
+	}
 	if judged == 0 {
-		return history.Skipped("no fault of a minority lasted long enough; try --nemesis kill:one:for=%s",
-			2*p.FailoverWithin)
+		return history.Skipped("no fault of a minority lasted long enough; %s", p.longerFault())
 	}
 	return history.Passed("the majority served requests in %s with a faulty minority", judging.Count(judged, "period"))
+}
+
+func (p Progress) longerFault() string {
+	return fmt.Sprintf("try --nemesis kill:one:for=%s", 2*p.FailoverWithin)
 }
 
 // sentToMajority returns the operations among ops that the healthy nodes of a period had to serve. A system that has
@@ -123,7 +168,7 @@ type majorityPeriod struct {
 	healthy  []string
 }
 
-// periods returns the intervals with a healthy majority that are longer than the limit.
+// periods returns the intervals with a healthy majority that are longer than p.shortest.
 func (p Progress) periods(h *history.History) (all []majorityPeriod) {
 	windows, end := disturbances(h), p.knownUntil(h)
 	var changes []time.Duration
@@ -133,7 +178,7 @@ func (p Progress) periods(h *history.History) (all []majorityPeriod) {
 	slices.Sort(changes)
 	for i := 1; i < len(changes); i++ {
 		period := majorityPeriod{from: changes[i-1], to: min(changes[i], end)}
-		if period.to-period.from <= p.FailoverWithin {
+		if period.to-period.from <= p.shortest {
 			continue
 		}
 		var active []history.Window

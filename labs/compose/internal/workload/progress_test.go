@@ -24,9 +24,33 @@ func progressCheckIn(topology nodes.Topology, failoverWithin time.Duration) labs
 	return lab.Promises(topology, labs.Demands{})[0]
 }
 
-func TestProgressIsAdvisoryWithoutALimit(t *testing.T) {
-	if progressCheck(0).Tier != labs.TierAdvisory || progressCheck(time.Second).Tier == labs.TierAdvisory {
-		t.Error("R3 must count exactly if failover_within is set")
+func TestMajorityMustServeWithinRecoverWithinByDefault(t *testing.T) {
+	const s = time.Second
+	for _, c := range []struct {
+		fault, outage time.Duration
+		want          history.Verdict
+	}{
+		{40 * s, 25 * s, history.Pass},
+		{40 * s, 39 * s, history.Fail},
+		{14 * s, 12 * s, history.Pass},
+		{14 * s, 14 * s, history.Undetermined},
+		{3 * s, 3 * s, history.NotJudged},
+	} {
+		h := &history.History{
+			Members: []history.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}, End: 50 * s,
+			Windows: []history.Window{{Kind: "kill", Start: s, End: s + c.fault, Took: true, Down: []string{"c"}}},
+		}
+		for at := time.Duration(0); at < h.End; at += s / 2 {
+			op := history.Op{Index: len(h.Ops), Node: "a", In: acquire{}, Call: at, Return: at + 1, Outcome: history.OK}
+			if s <= at && at < s+c.outage {
+				op.Outcome = history.Failed
+			}
+			h.Ops = append(h.Ops, op)
+		}
+		g := progressCheck(0)
+		if r := g.Checker.Check(h); r.Verdict != c.want || g.Tier == labs.TierAdvisory {
+			t.Errorf("%+v: %s in tier %v: %s", c, r.Verdict, g.Tier, r.Reason)
+		}
 	}
 }
 
