@@ -66,8 +66,8 @@ type exit struct {
 	number int // among the exits of the service, from 1
 }
 
-// exitsSince returns the exits from that time on. It omits the crashes that fail the run by themselves, and the exits
-// in runs of earlier versions, which keep their verdicts.
+// exitsSince returns the exits from that time on. It omits the crashes that fail the run by themselves, and the events
+// that lack the details of an exit, such as those of finished jobs.
 func exitsSince(h *history.History, from time.Duration) (all []exit) {
 	counts := map[string]int{}
 	for _, e := range h.Events {
@@ -131,7 +131,7 @@ func (s settings) withExits(h *history.History, requests history.Result) history
 		}
 	}
 	if requests.Verdict != history.Fail {
-		return result
+		return s.withUnattendedExits(h, exits, result)
 	}
 	explained := false
 	for _, e := range lastExits(exits, requests.Delay.To) {
@@ -153,6 +153,21 @@ func (s settings) withExits(h *history.History, requests history.Result) history
 		return requests.Or(result)
 	}
 	return requests
+}
+
+// withUnattendedExits changes a pass to unknown if a service without a restart policy exited. Docker would leave that
+// service down, so the system may have recovered only because lab started it again.
+func (s settings) withUnattendedExits(h *history.History, exits []exit, r history.Result) history.Result {
+	for _, e := range exits {
+		badDisk := slices.ContainsFunc(h.Windows, func(w history.Window) bool {
+			return w.Kind == "disk" && w.Took && w.FsyncDelay == 0 && w.Start <= e.at && slices.Contains(w.Nodes, e.node)
+		})
+		excused := e.Expected || badDisk || s.excusesExit(h, e)
+		if r.Verdict == history.Pass && e.Policy == "" && !e.Restarts && !excused {
+			return history.Doubted("%s; if it may exit, give it a restart policy or list the cause in x-lab.exits", e.reason())
+		}
+	}
+	return r
 }
 
 // lastExits returns the last exit of each service up to a time.

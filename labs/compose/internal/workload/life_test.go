@@ -49,3 +49,23 @@ func TestExitExplainsOnlyOutagesWhileItsServiceIsDown(t *testing.T) {
 		}
 	}
 }
+
+func TestExitWithoutARestartPolicyRulesOutAPass(t *testing.T) {
+	fullDisk := []history.Window{{Kind: "disk", Form: "full", Nodes: []string{"db"}, Took: true}}
+	for name, c := range map[string]struct {
+		exit    docker.Exited
+		windows []history.Window
+		want    history.Verdict
+	}{
+		"no policy":   {docker.Exited{}, nil, history.Undetermined},
+		"a policy":    {docker.Exited{Policy: "always", Restarts: true}, nil, history.Pass},
+		"declared":    {docker.Exited{Expected: true}, nil, history.Pass},
+		"a full disk": {docker.Exited{}, fullDisk, history.Pass},
+	} {
+		c.exit.Status, c.exit.Gist = 1, "exit: fatal"
+		h := &history.History{Windows: c.windows, Events: []history.Event{{At: time.Second, Node: "db", Event: c.exit}}}
+		if got := set().settings(Config{}).withExits(h, history.Passed("")); got.Verdict != c.want {
+			t.Errorf("%s: %s: %s", name, got.Verdict, got.Reason)
+		}
+	}
+}
