@@ -101,6 +101,18 @@ func (e *engine) settleCalls(ctx context.Context, s *injector, end time.Duration
 	return nil
 }
 
+// reportRemovals reports to the workload the nodes that user-defined faults have taken out permanently.
+func (e *engine) reportRemovals() {
+	work, observes := e.work.(lossObserver)
+	for _, w := range e.h.Windows {
+		for _, id := range w.Permanent {
+			if observes && w.Kind == nemesis.Custom {
+				work.Lost([]nodes.ID{nodes.ID(id)})
+			}
+		}
+	}
+}
+
 // undoStuck reports whether a stuck system may be the reason why a user-defined fault failed: the only failed step is
 // an undo function that was retried in vain. It returns false if the remaining change alone may explain an outage, as a
 // read-only mode with a broken undo function does. The call then succeeded, the undo function never did, no other fault

@@ -115,9 +115,10 @@ type healObserver interface {
 	Healed(at time.Duration)
 }
 
-// A lossObserver is a Workload whose operator follows the design's procedure after a permanent loss.
+// A lossObserver is a Workload that adapts to a permanent loss, as an operator who follows the design's procedure does.
 type lossObserver interface {
-	// Lost is called when nodes are killed permanently; see nemesis.Fault.Permanent.
+	// Lost is called when nodes are killed permanently; see nemesis.Fault.Permanent. The losses of user-defined faults
+	// are reported when the recovery phase starts.
 	Lost(ids []nodes.ID)
 }
 

@@ -183,6 +183,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	if w, ok := e.work.(healObserver); ok && len(e.h.Windows) > 0 {
 		w.Healed(e.h.Healed)
 	}
+	e.reportRemovals()
 	if job := e.job.healRequester(); job != nil {
 		job.Healed()
 	}

@@ -33,6 +33,8 @@ func (s *System) Lab() labs.Lab { return s.about.lab(s.workload) }
 // lab builds the lab of a description. w is the zero value if the description has no workload.
 func (d description) lab(w workload.Workload) labs.Lab {
 	d.Config.Simulated = d.Simulated
+	d.Config.Converges = d.Settings.EveryNode == nil
+	d.Config.Backends = len(d.Services) - len(d.Config.Nodes)
 	lab := labs.Lab{
 		Name: d.Name, About: "A system that a compose file describes.", Description: d.saved(),
 		System:   nodes.System{Name: d.Name, Bodies: slices.Clone(w.Bodies), Knobs: d.knobs()},

@@ -150,7 +150,8 @@ func (s *System) describe(h *harnessSetup, hint string) error {
 			Consistency:   settings.Consistency, Options: settings.Options,
 		},
 	}
-	if d.Config.EveryNode = settings.EveryNode; settings.EveryNode {
+	if settings.EveryNode != nil && *settings.EveryNode {
+		d.Config.EveryNode = true
 		d.Config.Destructive = d.destructive()
 	}
 	var err error

@@ -24,7 +24,7 @@ func (d description) addWarnings(lab *labs.Lab) {
 func (d description) uncheckedClaims(*labs.Run) []labs.Warning {
 	var fields []string
 	for name, declared := range map[string]bool{
-		"consistency": d.Settings.Consistency != "", "every_node": d.Settings.EveryNode,
+		"consistency": d.Settings.Consistency != "", "every_node": d.Config.EveryNode,
 		"failover_within": d.Settings.FailoverWithin > 0, "quorums": len(d.Settings.Quorums) > 0,
 		"recover_within": d.Settings.RecoverWithin > 0,
 	} {

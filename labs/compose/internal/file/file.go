@@ -80,8 +80,8 @@ type Settings struct {
 	// MaxOutage and MaxClockOffset limit the faults of long runs. 0 means the default; see labs.Lab.Scale.
 	MaxOutage      time.Duration `json:"max_outage_ns,omitempty"`
 	MaxClockOffset time.Duration `json:"max_clock_offset_ns,omitempty"`
-	// EveryNode adds the guarantees that every node recovers and that all nodes agree.
-	EveryNode bool `json:"every_node,omitempty"`
+	// EveryNode adds the guarantees that every node recovers and that all nodes agree. nil only compares the final reads.
+	EveryNode *bool `json:"every_node,omitempty"`
 	// Assertions says whether the programs have assertions of an Antithesis SDK. nil lets lab find that out.
 	Assertions *bool `json:"assertions,omitempty"`
 

@@ -113,7 +113,6 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 		Timeout:       x.get("timeout").duration(time.Millisecond),
 		StartWithin:   x.get("start_within").duration(time.Second),
 		RecoverWithin: x.get("recover_within").duration(time.Second),
-		EveryNode:     x.get("every_node").bool(),
 		Nodes:         x.get("nodes").services(),
 		Quorums:       readQuorums(x.get("quorums")),
 		Nemesis:       x.get("nemesis").strings(),
@@ -137,6 +136,9 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 	}
 	if strings.HasSuffix(strings.ToLower(s.Workload), ".star") {
 		s.Workload = absolute(r.dir, s.Workload)
+	}
+	if v := x.get("every_node"); v.string() != "" {
+		s.EveryNode = new(v.bool())
 	}
 	if v := x.get("assertions"); !v.isNull() {
 		s.Assertions = new(v.bool())

@@ -47,6 +47,8 @@ type definition struct {
 
 	// ledger describes the writes among ops, for the final reads. It is nil if the workload has no state to read back.
 	ledger func(s settings, ops []history.Op) ledger
+	// unordered is true for a set, whose reads are sorted.
+	unordered bool
 	// drains is true for a queue, whose reads remove values. The final phase then drains the queue.
 	drains bool
 	// polls is true for a Starlark model, whose final reads are repeated until the model accepts them.
@@ -54,6 +56,8 @@ type definition struct {
 	// finisher returns the generator of final-phase requests for a workload that sets neither the field ledger nor the
 	// field drains. It may be nil.
 	finisher func(s settings, ops []history.Op, clients int) finisher
+	// agreement judges the guarantee A1 from the requests of the finisher. It may be nil.
+	agreement func(settings, *history.History) history.Result
 }
 
 // A class is a kind of request. A node may serve one class and reject another, as a replica does.
@@ -105,7 +109,13 @@ func (d definition) workload() Workload {
 		Name: d.name, Aliases: d.aliases, About: d.about, Functions: d.functions, Models: d.models,
 		Bodies:   append(slices.Clip(d.bodies), acknowledged{}, refused{}),
 		Validate: d.validate,
-		New:      func(c Config, r *rand.Rand) labs.Workload { return newDriver(d, d.settings(c), r) },
+		New: func(c Config, r *rand.Rand) labs.Workload {
+			driver := newDriver(d, d.settings(c), r)
+			if d.comparesReads(c) {
+				return newSurveyor(driver)
+			}
+			return driver
+		},
 		Request:  d.request,
 		Reply:    d.parse,
 		Complete: d.complete,
@@ -257,6 +267,7 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 		function, args := d.request(op.In)
 		return function, args, returned(op)
 	}
+	lab.Edition = convergenceSince
 	lab.Models = defaultFirst(d.models, s.Consistency)
 	lab.Defaults.Calm = max(lab.Defaults.Calm, giveUpAfter(s.RecoverWithin)+s.Timeout)
 	lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
@@ -272,6 +283,7 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 				checker.Func(func(h *history.History) history.Result { return d.judgeAudit(s, h, audits.In(h)) })))
 		}
 		all = append(all, d.recovers(s))
+		all = append(all, d.convergence(s)...)
 		if demands.Availability > 0 {
 			all = append(all, d.available(t, demands.Availability))
 		}

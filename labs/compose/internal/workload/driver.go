@@ -206,6 +206,9 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
+// Lost implements the lossObserver of package labs. The final phase does not wait for such nodes to catch up.
+func (d *driver) Lost(ids []nodes.ID) { d.settings.removed = append(d.settings.removed, ids...) }
+
 // FinalTime implements labs.SlowReader. The margin is for the last round of reads on a slow machine.
 func (d *driver) FinalTime() time.Duration {
 	wait := d.settings.wait() + d.generator.finalTime

@@ -32,6 +32,9 @@ func (s stateAt) Applied() int64 { return s.Position }
 
 const stateFunction = "state"
 
+// asksState reports whether the nodes are compared by the client function "state".
+func (s settings) asksState() bool { return s.EveryNode && s.defines(stateFunction) }
+
 func isState(op *history.Op) bool { return op.In == localState{} }
 
 // OnEveryNode extends the workload with the optional client function "state", and with the guarantees R2 (all-recover)
@@ -107,7 +110,6 @@ func (d definition) completeEveryNode(lab *labs.Lab, s settings) {
 	masked := &labs.Facts[*history.History]{Of: func(h *history.History) *history.History { return maskStates(h, d.probe(s)) }}
 	surveys := &labs.Facts[*verdicts]{Of: func(h *history.History) *verdicts { return newVerdicts(d, s, h) }}
 
-	lab.Edition = max(lab.Edition, recoveredSince)
 	lab.AsCall = func(op *history.Op) (string, json.RawMessage, json.RawMessage) {
 		if !isState(op) {
 			return asCall(op)

@@ -9,8 +9,8 @@ import (
 	"faultlab/nodes"
 )
 
-// A surveyor is the labs.Workload of a run with Config.EveryNode. Under load, it replaces some requests with queries
-// for each node's state. After the workload's final reads, one client polls all nodes in rounds until they agree.
+// A surveyor is the labs.Workload of a run whose nodes are compared. With Config.EveryNode, it replaces some requests under
+// load with queries for each node's state. After the final reads, one client polls all nodes in rounds until they agree.
 // That client then looks for late duplicates, because an earlier wait would hide a node that catches up too late.
 type surveyor struct {
 	*driver
@@ -60,7 +60,7 @@ func (s *surveyor) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return s.nextFinal(c)
 	}
 	s.finished[c.ID] = false
-	if s.turns--; len(s.queue) == 0 && s.turns <= 0 {
+	if s.turns--; s.settings.EveryNode && len(s.queue) == 0 && s.turns <= 0 {
 		s.turns = turnsPerQuestion * len(s.settings.Nodes)
 		s.planUnderLoad(phase)
 	}
@@ -80,7 +80,7 @@ func (s *surveyor) planUnderLoad(phase history.Phase) {
 		}
 	}
 	for _, node := range s.settings.names() {
-		if s.settings.defines(stateFunction) {
+		if s.settings.asksState() {
 			s.queue = append(s.queue, question{node, localState{}})
 		}
 	}
@@ -95,7 +95,8 @@ func (s *surveyor) ask(c *labs.Client) labs.Request {
 func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {
 	if s.survey == nil {
 		slices.SortFunc(s.ops, func(a, b history.Op) int { return a.Index - b.Index })
-		s.survey, s.queue = newSurvey(s.definition, s.settings, s.settings.names(), s.ops), nil
+		names := slices.DeleteFunc(s.settings.names(), s.settings.isRemoved)
+		s.survey, s.queue = newSurvey(s.definition, s.settings, names, s.ops), nil
 	}
 	if s.client != c.ID {
 		r, ok := labs.Request{}, false
@@ -154,7 +155,7 @@ func isAfterSurvey(op *history.Op) bool {
 
 // roundsTimeout returns the time limit for polling the nodes in the final phase. A node that makes progress gets more
 // time than a node that is stuck.
-func (s *surveyor) roundsTimeout() time.Duration { return 2 * giveUpAfter(s.settings.RecoverWithin) }
+func (s *surveyor) roundsTimeout() time.Duration { return 2 * s.settings.convergeWithin() }
 
 // undecided reports whether another round of polling the nodes could change a verdict.
 func (s *surveyor) undecided() bool {
@@ -164,6 +165,8 @@ func (s *surveyor) undecided() bool {
 		return true
 	case !v.writing || s.clock.elapsed >= s.roundsTimeout():
 		return false
+	case !s.settings.EveryNode && (v.soleReader() || v.allLack()):
+		return false
 	}
 	for _, n := range v.nodes {
 		t := v.trouble(n)
@@ -171,6 +174,7 @@ func (s *surveyor) undecided() bool {
 			return true
 		}
 	}
+	limit = s.settings.convergeWithin()
 	for i := range v.requests {
 		// Two nodes that have caught up may still report different positions, if positions advance even without client
 		// requests.
@@ -192,7 +196,9 @@ func (s *surveyor) planFinal() {
 			s.queue = append(s.queue, question{n.name, s.definition.probe(s.settings)})
 		}
 		for i, body := range v.requests {
-			if i == 0 || n.answers[i] == nil || v.dispute(i) != nil {
+			if i == 0 || v.dispute(i) != nil {
+				s.queue = append(s.queue, slices.Repeat([]question{{n.name, body}}, v.repeats)...)
+			} else if n.answers[i] == nil {
 				s.queue = append(s.queue, question{n.name, body})
 			}
 		}

@@ -10,8 +10,9 @@ import (
 // A survey tracks the replies of each node in the final phase. The [surveyor] uses it to decide which nodes to query
 // again, and the checkers use it to judge the same operations.
 type survey struct {
-	class func(body any) class
-	nodes []*surveyed
+	class     func(body any) class
+	everyNode bool // see Config
+	nodes     []*surveyed
 	// requests lists the requests that together read a node's whole state: one [localState], or the workload's final
 	// reads.
 	requests []any
@@ -19,13 +20,21 @@ type survey struct {
 	ledger   *ledger        // nil if the client defines state
 	// allRead is true if every node served reads before the first fault. Otherwise a node may refuse them by design.
 	allRead bool
+	readers int  // see [warmUpReaders]
 	writing bool // a write was acknowledged after the last heal
+
+	// A node may be a proxy that alternates between replicas. Each round then repeats a request, and the node's last
+	// replies in the window must all be equal. Both numbers are 1 if the system has no room for such replicas.
+	repeats, window int
+	// distinct is true if replies that differ only in their duplicates are equal.
+	distinct bool
 }
 
 // The type surveyed holds a [survey]'s observations of one node.
 type surveyed struct {
 	name    string
-	answers []*answer // by request; nil until the node has answered it
+	answers []*answer   // by request; nil until the node has answered it
+	recent  [][]*answer // by request, the answers of the last survey.window replies
 	earlier map[answerKey]*answer
 	objects catchUps
 	reads   attempts
@@ -60,21 +69,25 @@ type answerKey struct {
 
 // newSurvey returns the survey of some nodes. It ignores the operations of the final phase; pass those to observe.
 func newSurvey(d definition, s settings, names []string, ops []history.Op) *survey {
-	v := &survey{class: d.class, requests: []any{localState{}}, index: map[string]int{}}
-	stated, read := map[string]bool{}, map[string]bool{}
+	v := &survey{class: d.class, everyNode: s.EveryNode, requests: []any{localState{}}, index: map[string]int{}}
+	stated := map[string]bool{}
 	for i := range ops {
 		switch op := &ops[i]; {
 		case isFinal(op) || !served(op):
 		case isState(op):
 			stated[op.Node] = true
-		case op.Phase == history.WarmUp && d.class(op.In) == reads:
-			read[op.Node] = true
 		case op.Phase == history.Recovery && d.class(op.In) == writes:
 			v.writing = true
 		}
 	}
-	v.allRead = len(read) == len(s.Nodes)
-	if !s.defines(stateFunction) {
+	v.readers = warmUpReaders(ops, d.class)
+	v.allRead = v.readers == len(s.Nodes)
+	v.repeats, v.window = 1, 1
+	v.distinct = !s.EveryNode && d.unordered
+	if !s.asksState() {
+		if replicas := min(s.Backends, 5); replicas > 1 {
+			v.repeats, v.window = 2*replicas, 8*replicas
+		}
 		v.ledger = new(d.ledger(s, slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return isFinal(&op) })))
 		if v.requests = v.ledger.requests; len(v.requests) == 0 {
 			v.requests = []any{d.probe(s)}
@@ -85,8 +98,8 @@ func newSurvey(d definition, s settings, names []string, ops []history.Op) *surv
 	}
 	for _, name := range names {
 		v.nodes = append(v.nodes, &surveyed{
-			name: name, answers: make([]*answer, len(v.requests)), stated: stated[name],
-			earlier: map[answerKey]*answer{}, objects: catchUps{},
+			name: name, answers: make([]*answer, len(v.requests)), recent: make([][]*answer, len(v.requests)),
+			stated: stated[name], earlier: map[answerKey]*answer{}, objects: catchUps{},
 		})
 	}
 	return v
@@ -115,10 +128,10 @@ func (v *survey) observe(op *history.Op) {
 			n.highest, n.progress = out.Position, op.Return
 		}
 		n.lowest = min(n.lowest, out.Position)
-		n.record(0, op)
+		v.record(n, 0, op)
 	} else if i, ok := v.index[encode(op.In)]; ok {
 		wasBehind := n.answers[i] != nil && n.answers[i].lacks > 0
-		if !n.record(i, op) {
+		if !v.record(n, i, op) {
 			return
 		}
 		progress := !wasBehind
@@ -132,9 +145,13 @@ func (v *survey) observe(op *history.Op) {
 	}
 }
 
-// record stores the answer to a request, and reports whether it differs from all earlier ones.
-func (n *surveyed) record(request int, op *history.Op) (isNew bool) {
-	id := answerKey{request, encode(op.Out)}
+// record stores a node's answer to a request, and reports whether it differs from all earlier ones.
+func (v *survey) record(n *surveyed, request int, op *history.Op) (isNew bool) {
+	reply := op.Out
+	if set, is := reply.(elements); is && v.distinct {
+		reply = slices.Compact(append([]int64{}, set.Values...))
+	}
+	id := answerKey{request, encode(reply)}
 	a := n.earlier[id]
 	if a == nil {
 		a = &answer{first: op, text: id.text}
@@ -142,6 +159,8 @@ func (n *surveyed) record(request int, op *history.Op) (isNew bool) {
 	}
 	a.last = op
 	n.answers[request] = a
+	recent := append(n.recent[request], a)
+	n.recent[request] = recent[max(len(recent)-v.window, 0):]
 	return a.first == op
 }
 
@@ -187,7 +206,7 @@ func (v *survey) complete(n *surveyed) bool {
 	return !slices.Contains(n.answers, nil) && (!v.allRead || n.reads.served != nil)
 }
 
-// A dispute is a request to which two nodes last gave different answers.
+// A dispute is a request to which two nodes, or two replicas behind one node, last gave different answers.
 type dispute struct {
 	a, b     *answer
 	from, to time.Duration // the time in which both nodes repeated their answers; it may be empty
@@ -195,10 +214,17 @@ type dispute struct {
 
 // dispute returns the longest-lasting disagreement between two nodes about a request, or nil if the nodes agree.
 func (v *survey) dispute(request int) (longest *dispute) {
-	for i, n := range v.nodes {
-		for _, peer := range v.nodes[i+1:] {
-			a, b := n.answers[request], peer.answers[request]
-			if a == nil || b == nil || a.text == b.text {
+	var all []*answer
+	for _, n := range v.nodes {
+		for _, a := range n.recent[request] {
+			if !slices.Contains(all, a) {
+				all = append(all, a)
+			}
+		}
+	}
+	for i, a := range all {
+		for _, b := range all[i+1:] {
+			if a.text == b.text {
 				continue
 			}
 			d := &dispute{a, b, max(a.first.Return, b.first.Return), min(a.last.Call, b.last.Call)}
@@ -211,9 +237,9 @@ func (v *survey) dispute(request int) (longest *dispute) {
 }
 
 // byDesign reports whether a node's apparent failure to recover may be normal behavior, because the node is not
-// required to answer that kind of request.
+// required to answer that kind of request. Without Config.EveryNode, [survey.soleReader] decides that instead.
 func (v *survey) byDesign(t *trouble) bool {
-	if len(t.failed) == 0 {
+	if len(t.failed) == 0 || !v.everyNode {
 		return false
 	}
 	if isState(t.failed[0]) {

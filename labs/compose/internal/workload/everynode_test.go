@@ -174,12 +174,35 @@ func TestEveryNodeVerdicts(t *testing.T) {
 	}
 }
 
+func TestLateNodeFailsInTheSimulator(t *testing.T) {
+	passingError := func(c testCall) bool { return c.node == "n2" && c.now > 30*time.Second && c.now < 33*time.Second }
+	for name, c := range map[string]struct {
+		system replicaSet
+		state  bool
+		want   history.Verdict
+	}{
+		"catches up in time":       {replicaSet{lags: onN3(20 * time.Second)}, true, history.Pass},
+		"catches up late":          {replicaSet{lags: onN3(35 * time.Second)}, true, history.Fail},
+		"catches up late in reads": {replicaSet{lags: onN3(35 * time.Second)}, false, history.Fail},
+		"restarts late":            {replicaSet{fails: replies(onN3(45*time.Second), connectionRefused)}, false, history.Fail},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tr := c.system.trial("set", c.state, 1)
+			tr.config.Simulated = true
+			expect(t, tr.run(t), "R2", c.want, "")
+		})
+	}
+	tr := replicaSet{lags: onN3(40 * time.Second), fails: replies(passingError, connectionRefused)}.trial("set", false, 1)
+	tr.config.Simulated = true
+	expect(t, tr.run(t), "R2", history.Fail, "n3 recovered more than") // and not n2
+}
+
 func TestEveryNodeFailsOnlyForUnexplainedDowntime(t *testing.T) {
 	tr := replicaSet{fails: replies(onN3(time.Hour), connectionRefused)}.trial("lin-kv", true, 1)
 	down := tr.run(t).History
 	s := linKV().settings(Config{
 		Nodes: []nodes.ID{"n1", "n2", "n3"}, Defined: tr.config.Defined, RecoverWithin: 10 * time.Second,
-		Destructive: []string{"reimage"},
+		EveryNode: true, Destructive: []string{"reimage"},
 	})
 	fault := func(w history.Window) func(*history.History) {
 		w.Took, w.Nodes = true, []string{"n3"}
@@ -228,13 +251,12 @@ func TestEveryNodeJudgesWipedNodes(t *testing.T) {
 	stuck := replicaSet{lags: onN3(time.Hour)}.trial("set", true, 1).run(t)
 	diverged := replicaSet{skipsAt: 5 * time.Second}.trial("set", true, 1).run(t)
 	for name, c := range map[string]struct {
-		run          *labs.Run
-		wiped        string
-		rejoins, old bool
-		r2, a1       history.Verdict
+		run     *labs.Run
+		wiped   string
+		rejoins bool
+		r2, a1  history.Verdict
 	}{
 		"all rejoin":               {run: run, wiped: "n1 n2 n3", r2: pass, a1: pass},
-		"all rejoin, in edition 0": {run: run, wiped: "n1 n2 n3", old: true, r2: unknown, a1: unknown},
 		"two of three rejoin":      {run: stuck, wiped: "n1 n2 n3", r2: pass, a1: pass},
 		"the intact node is stuck": {run: stuck, wiped: "n1 n2", r2: fail, a1: unknown},
 		"one diverges":             {run: diverged, wiped: "n1 n2 n3", r2: pass, a1: unknown},
@@ -244,14 +266,10 @@ func TestEveryNodeJudgesWipedNodes(t *testing.T) {
 	} {
 		h := *c.run.History
 		h.Windows = []history.Window{{Kind: "wipe", Took: true, Nodes: strings.Fields(c.wiped)}}
-		h.Edition = c.run.Edition
-		if c.old {
-			h.Edition = 0
-		}
 		w, _ := Named("set")
 		v := newVerdicts(*w.definition, w.definition.settings(Config{
 			Nodes: []nodes.ID{"n1", "n2", "n3"}, Defined: correct.config.Defined, RecoverWithin: 10 * time.Second,
-			Rejoins: c.rejoins,
+			EveryNode: true, Rejoins: c.rejoins,
 		}), &h)
 		if r2, a1 := v.liveness(), v.agreement(); r2.Verdict != c.r2 || a1.Verdict != c.a1 {
 			t.Errorf("%s: R2 is %s (%s), and A1 is %s (%s)", name, r2.Verdict, r2.Reason, a1.Verdict, a1.Reason)

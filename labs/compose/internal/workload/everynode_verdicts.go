@@ -23,14 +23,11 @@ type verdicts struct {
 	lenient    bool   // the survey has exempt nodes, so a disagreement is no violation
 }
 
-// recoveredSince is the first edition in which exempt nodes may be compared.
-const recoveredSince = 1
-
 // newVerdicts surveys the nodes that are not exempt. If those are fewer than two, it adds the nodes that lost their data
 // and have recovered.
 func newVerdicts(d definition, s settings, h *history.History) *verdicts {
 	v := verdictsWith(d, s, h, nil)
-	if len(v.nodes) >= 2 || h.Edition < recoveredSince {
+	if len(v.nodes) >= 2 {
 		return v
 	}
 	var recovered []string
@@ -50,15 +47,14 @@ func verdictsWith(d definition, s settings, h *history.History, included []strin
 	v := &verdicts{definition: d, settings: s, h: h}
 	var names []string
 	for _, name := range s.names() {
-		i := slices.IndexFunc(h.Windows, func(w history.Window) bool {
-			lostData := s.destroysData(w) && slices.Contains(w.Nodes, name)
-			return slices.Contains(w.Permanent, name) || lostData && !slices.Contains(included, name)
-		})
-		if i < 0 {
+		if clause := s.exemption(h, name, slices.Contains(included, name)); clause == "" {
 			names = append(names, name)
 		} else {
-			v.excused += fmt.Sprintf("; %s is exempt after %s", name, describe(h.Windows[i]))
+			v.excused += clause
 		}
+	}
+	if slices.ContainsFunc(h.Windows, func(w history.Window) bool { return s.destroysData(w) || len(w.Permanent) > 0 }) {
+		s.Backends = 0 // a replica behind a node may be exempt
 	}
 	v.survey = newSurvey(d, s, names, h.Ops)
 	var final []*history.Op
@@ -115,10 +111,8 @@ func (v *verdicts) livenessOf(n *surveyed) history.Result {
 		if !v.complete(n) {
 			return history.Doubted("the run ended before %s had answered all final reads", n.name)
 		}
-		if took := v.lastTrouble(n) - finalStart(v.h); took > v.settings.RecoverWithin {
-			return history.Doubted("%s recovered more than %s after the end of the load, and the limit is %s; raise "+
-				"recover_within if the system or this machine needs longer", n.name, judging.Seconds(took),
-				judging.Limit(v.settings.RecoverWithin))
+		if r, late := v.lateness(n); late {
+			return r
 		}
 		return history.Passed("")
 	}
@@ -138,41 +132,71 @@ func (v *verdicts) livenessOf(n *surveyed) history.Result {
 	case !v.writing || !v.othersServe(t):
 		return history.Doubted("%s, but the other nodes did not serve either", reason)
 	}
+	if v.settings.Simulated { // no busy machine explains slow progress
+		t.from = finalStart(v.h)
+	}
 	return v.lasting(t.from, t.to, evidence, reason)
 }
 
-// lasting returns a failure if a problem lasted for the whole recovery time that guarantee R1 allows.
+// lasting returns a failure if a problem lasted for the whole time that the guarantee allows.
 func (v *verdicts) lasting(from, to time.Duration, evidence []int, reason string) history.Result {
-	if limit := giveUpAfter(v.settings.RecoverWithin); to-from < limit {
+	limit := v.settings.failsAfter()
+	if !v.everyNode {
+		limit = v.settings.convergeWithin()
+	}
+	if to-from < limit {
 		return history.Doubted("%s; the check fails only after %s without progress", reason, judging.Limit(limit))
 	}
 	slices.Sort(evidence)
 	return history.Refuted(slices.Compact(evidence), "%s", reason).Late(from, to, to-from-v.settings.RecoverWithin)
 }
 
-// lastTrouble returns the last time in the final phase at which a node that has recovered was seen to fail or to lag.
-func (v *verdicts) lastTrouble(n *surveyed) (at time.Duration) {
+// lateness returns the result for a node that has recovered, if it was seen to fail or to lag after the time limit. In the
+// simulator that is a failure, unless the node may have recovered earlier, and only met a passing error or a late write.
+func (v *verdicts) lateness(n *surveyed) (r history.Result, late bool) {
 	var target int64
 	for _, peer := range v.nodes {
 		target = max(target, peer.lowest)
 	}
+	start, answered := finalStart(v.h), false
+	var last, certain *history.Op
 	for i := range v.h.Ops {
 		op := &v.h.Ops[i]
 		surveyed := isFinal(op) && !isAfterSurvey(op) && op.Node == n.name
 		if !surveyed || !isState(op) && v.ledger == nil && !v.allRead {
 			continue
 		}
-		lags := false
+		differs, behind := true, !answered
 		if out, ok := op.Out.(stateAt); ok {
-			lags = out.Position < target
-		} else if request, ok := v.index[encode(op.In)]; ok {
-			lags = encode(op.Out) != n.answers[request].text
+			differs = out.Position < target
+			behind = differs
+		} else if request, ok := v.index[encode(op.In)]; ok && op.Outcome == history.OK {
+			a := n.earlier[answerKey{request, encode(op.Out)}]
+			differs = a != n.answers[request]
+			behind = a.lacks > n.answers[request].lacks
+		} else if op.Outcome == history.OK {
+			differs, behind = false, false
 		}
-		if lags || op.Outcome != history.OK {
-			at = op.Call
+		answered = answered || op.Outcome == history.OK
+		if differs {
+			last = op
+		}
+		if behind {
+			certain = op
 		}
 	}
-	return at
+	within := v.settings.RecoverWithin
+	describe := func(op *history.Op) string {
+		return fmt.Sprintf("%s recovered more than %s after the end of the load, and the limit is %s", n.name,
+			judging.Seconds(op.Call-start), judging.Limit(within))
+	}
+	switch {
+	case v.settings.Simulated && certain != nil && certain.Call-start > within:
+		return history.Refuted([]int{certain.Index}, "%s", describe(certain)), true
+	case last != nil && last.Call-start > within:
+		return history.Doubted("%s; %s", describe(last), raiseRecoverWithin), true
+	}
+	return r, false
 }
 
 // othersServe reports whether another node answered the same kind of request during the second half of the problem that
@@ -250,29 +274,49 @@ func (v *verdicts) compare() history.Result {
 	if v.ledger == nil {
 		return v.agreementOfStates()
 	}
-	var longest *dispute
-	for i := range v.requests {
-		if d := v.dispute(i); d != nil && (longest == nil || d.to-d.from > longest.to-longest.from) {
-			longest = d
-		}
-	}
-	if d := longest; d != nil {
-		a, b := d.a.last, d.b.last
-		reason := fmt.Sprintf("%s and %s disagreed for %s after the last heal: %s returned %s on %s, and %s on %s", a.Node, b.Node,
-			judging.Seconds(max(d.to-d.from, 0)), v.call(a), abbreviate(string(returned(a))), a.Node,
-			abbreviate(string(returned(b))), b.Node)
-		if !v.writing {
-			return history.Doubted("%s, but the system had not recovered", reason)
-		}
-		return v.lasting(d.from, d.to, []int{a.Index, b.Index}, reason)
+	if r, disputed := v.disagreement(); disputed {
+		return r
 	}
 	for _, n := range v.nodes {
 		if slices.Contains(n.answers, nil) {
 			return history.Doubted("%s did not answer all final reads", n.name)
 		}
 	}
-	return history.Passed("%s gave the same replies to %s%s", judging.Count(len(v.nodes), "node"),
-		judging.Count(len(v.requests), "final read"), v.excused)
+	return v.sameReplies()
+}
+
+// disagreement returns the result for the longest dispute about a final read, if there is one.
+func (v *verdicts) disagreement() (r history.Result, disputed bool) {
+	var d *dispute
+	for i := range v.requests {
+		if next := v.dispute(i); next != nil && (d == nil || next.to-next.from > d.to-d.from) {
+			d = next
+		}
+	}
+	if d == nil {
+		return r, false
+	}
+	ahead, behind := d.a, d.b
+	if ahead.lacks > behind.lacks {
+		ahead, behind = behind, ahead
+	}
+	a, b := ahead.last, behind.last
+	parties := a.Node + " and " + b.Node
+	if a.Node == b.Node {
+		parties = "the replies of " + a.Node
+	}
+	reason := fmt.Sprintf("%s disagreed for %s after the last heal: ", parties, judging.Seconds(max(d.to-d.from, 0)))
+	if more := behind.lacks - ahead.lacks; more > 0 {
+		reason += fmt.Sprintf("%s on %s lacked %s that it returned on %s", v.call(a), b.Node,
+			judging.Count(more, "acknowledged write"), a.Node)
+	} else {
+		reason += fmt.Sprintf("%s returned %s on %s, and %s on %s", v.call(a), abbreviate(string(returned(a))), a.Node,
+			abbreviate(string(returned(b))), b.Node)
+	}
+	if !v.writing {
+		return history.Doubted("%s, but the system had not recovered", reason), true
+	}
+	return v.lasting(d.from, d.to, []int{a.Index, b.Index}, reason), true
 }
 
 // agreementOfStates compares the state digests that the nodes reported during the whole run. It ignores a node that

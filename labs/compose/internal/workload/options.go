@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/checker/txn"
+	"faultlab/nodes"
 )
 
 // An option is a field of x-lab.options. Every value is stored as an integer.
@@ -40,6 +41,7 @@ type settings struct {
 	values    map[string]int64 // by option
 	extraWait time.Duration    // how long the final reads wait beyond the option "settle"
 	readFor   time.Duration    // how long the final reads look for duplicates, even if no write is missing
+	removed   []nodes.ID       // by a permanent fault, as far as a driver knows
 
 	profile *profile // nil outside a driver
 }
@@ -51,6 +53,8 @@ func (s settings) wait() time.Duration { return s.settle() + s.extraWait }
 
 // keys returns the number of keys that are in use now.
 func (s settings) keys() int64 { return s.profile.knob(keysKnob, s.values["keys"]) }
+
+func (s settings) isRemoved(node string) bool { return slices.Contains(s.removed, nodes.ID(node)) }
 
 func (s settings) defines(function string) bool { return slices.Contains(s.Defined, function) }
 

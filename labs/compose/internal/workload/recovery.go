@@ -25,7 +25,7 @@ func (d definition) recovers(s settings) labs.Guarantee {
 		for of, noun := range []string{reads: "read", writes: "write"} {
 			matches := func(op *history.Op) bool { return d.class(op.In) == class(of) }
 			if slices.ContainsFunc(h.Ops, func(op history.Op) bool { return matches(&op) }) {
-				all = append(all, recovery{noun, matches, s.RecoverWithin})
+				all = append(all, recovery{noun, matches, s.RecoverWithin, s.failsAfter()})
 			}
 		}
 		if len(all) == 0 {
@@ -38,7 +38,9 @@ func (d definition) recovers(s settings) labs.Guarantee {
 		}
 		result := all.Check(h)
 		if result.Verdict != history.Fail {
-			result = d.unavailableKey(s, h).Or(result)
+			if key := d.unavailableKey(s, h); key.Verdict > result.Verdict {
+				result = key
+			}
 		}
 		result.Reason += counted
 		return s.withExits(h, result)
@@ -47,16 +49,16 @@ func (d definition) recovers(s settings) labs.Guarantee {
 	return g
 }
 
-// unavailableKey fails if a part of the data never recovers, while other requests succeed. The same read must have
-// succeeded before the last heal, never since, and all nodes must have failed it after the time of [giveUpAfter].
-func (d definition) unavailableKey(s settings, h *history.History) history.Result {
+// unavailableKey judges the recovery of each part of the data whose read all nodes failed after s.RecoverWithin, while
+// other requests succeeded.
+func (d definition) unavailableKey(s settings, h *history.History) (worst history.Result) {
 	if slices.ContainsFunc(h.Windows, func(w history.Window) bool { return len(w.Permanent) > 0 }) {
 		return history.Result{} // those members may have the only copy
 	}
 	failedAt := map[string]map[string]bool{} // by request, then by node
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		overdue := isFinal(op) && op.Call >= h.Healed+giveUpAfter(s.RecoverWithin) && op.Return < h.End
+		overdue := isFinal(op) && op.Call >= h.Healed+s.RecoverWithin && op.Return < h.End
 		if !overdue || op.Outcome == history.OK || isState(op) || d.class(op.In) != reads {
 			continue
 		}
@@ -73,25 +75,37 @@ func (d definition) unavailableKey(s settings, h *history.History) history.Resul
 		same := func(other *history.Op) bool { return reflect.DeepEqual(other.In, op.In) }
 		since := h.Ops[slices.IndexFunc(h.Ops, func(o history.Op) bool { return o.Call >= h.Healed && same(&o) })].Call
 		servedMeanwhile := func(o history.Op) bool { return o.Return > since && served(&o) && !isState(&o) }
-		r := recovery{request, same, s.RecoverWithin}.afterLastHeal(h)
-		if r.Verdict == history.Fail && slices.ContainsFunc(h.Ops, servedMeanwhile) {
-			return r
+		r := recovery{request, same, s.RecoverWithin, s.failsAfter()}.afterLastHeal(h)
+		if r.Verdict > max(worst.Verdict, history.Pass) && slices.ContainsFunc(h.Ops, servedMeanwhile) {
+			worst = r
 		}
 	}
-	return history.Result{}
+	return worst
 }
 
-// giveUpAfter returns how long a system may serve no request after the last heal before it counts as failed. The result
-// includes a margin for a busy machine, which slows the containers even when lab itself notices no stall.
+// giveUpAfter returns how long lab waits for a system that serves no request after the last heal. The result includes a
+// margin for a busy machine, which slows the containers even when lab itself notices no stall.
 func giveUpAfter(recoverWithin time.Duration) time.Duration {
 	return recoverWithin + min(2*recoverWithin, time.Minute)
 }
 
+// failsAfter returns the length of an outage without a fault that is a failure. The simulator needs no margin for a busy
+// machine. It allows one timeout, because a client that waits for a lost request cannot see a recovery.
+func (s settings) failsAfter() time.Duration {
+	if s.Simulated {
+		return min(s.RecoverWithin+s.Timeout, giveUpAfter(s.RecoverWithin))
+	}
+	return giveUpAfter(s.RecoverWithin)
+}
+
+const raiseRecoverWithin = "raise recover_within if the system or this machine needs longer"
+
 // A recovery checks that one class of request, such as reads or writes, is served again in time after faults.
 type recovery struct {
-	noun    string
-	matches func(*history.Op) bool
-	within  time.Duration
+	noun       string
+	matches    func(*history.Op) bool
+	within     time.Duration
+	failsAfter time.Duration // a shorter outage that exceeds within is unknown
 }
 
 // Check judges the recovery after the last heal, and every other period without an active fault.
@@ -127,9 +141,9 @@ func (r recovery) betweenFaults(h *history.History) history.Result {
 		first, last := outage[0], outage[len(outage)-1]
 		reason := fmt.Sprintf("no %s succeeded for %s from %s on (%s), although no fault was active", r.noun,
 			judging.Seconds(length), judging.Seconds(first.Call), judging.Count(len(outage), "attempt"))
-		if length < giveUpAfter(r.within) {
-			return result.Or(history.Doubted("%s; the limit is %s: raise recover_within if the system or this machine needs longer%s",
-				reason, judging.Limit(r.within), errorsOf(outage)))
+		if length < r.failsAfter {
+			return result.Or(history.Doubted("%s; the limit is %s: %s%s",
+				reason, judging.Limit(r.within), raiseRecoverWithin, errorsOf(outage)))
 		}
 		result = result.Or(history.Refuted([]int{first.Index, last.Index}, "%s%s", reason, errorsOf(outage)).
 			Late(first.Call, last.Call, length-r.within))
@@ -137,8 +151,7 @@ func (r recovery) betweenFaults(h *history.History) history.Result {
 	return result
 }
 
-// afterLastHeal fails only if the requests succeeded earlier, and none succeeded after the last heal.
-// A late recovery is unknown, because a slow machine can cause it.
+// afterLastHeal fails only if the requests succeeded earlier, and kept failing from the last heal until r.failsAfter.
 func (r recovery) afterLastHeal(h *history.History) history.Result {
 	var first *history.Op // the first success after the last heal
 	var failures []*history.Op
@@ -167,8 +180,16 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 	if first != nil {
 		took := first.Return - h.Healed
 		if took > r.within {
-			return history.Doubted("the first %s succeeded %s after the last heal, and the limit is %s; "+
-				"raise recover_within if the system or this machine needs longer", r.noun, judging.Seconds(took), limit)
+			reason := fmt.Sprintf("the first %s succeeded %s after the last heal, and the limit is %s",
+				r.noun, judging.Seconds(took), limit)
+			before := slices.DeleteFunc(failures, func(op *history.Op) bool { return op.Return > first.Return })
+			deadline := h.Healed + r.within
+			spans := len(before) >= downAfter && before[0].Call < deadline && deadline < before[len(before)-1].Call
+			if !worked || !spans || took <= r.failsAfter {
+				return history.Doubted("%s; %s", reason, raiseRecoverWithin)
+			}
+			return history.Refuted([]int{before[len(before)-1].Index, first.Index}, "%s%s", reason, errorsOf(before)).
+				Late(h.Healed, first.Return, took-r.within)
 		}
 		if first.Phase == history.Recovery && relapse > max(r.within/2, rejoinWithin) {
 			relapsed := func(op *history.Op) bool {
@@ -185,9 +206,9 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 	switch {
 	case !worked:
 		return history.Doubted("no %s succeeded in the whole run%s", r.noun, commonErrors(h, r.matches))
-	case lastAttempt < h.Healed+giveUpAfter(r.within) || len(failures) < downAfter:
+	case lastAttempt < h.Healed+r.failsAfter || len(failures) < downAfter:
 		return history.Doubted("%s; the check fails only after %s of attempts%s",
-			reason, judging.Limit(giveUpAfter(r.within)), cause)
+			reason, judging.Limit(r.failsAfter), cause)
 	}
 	var cited []int
 	for _, op := range failures[len(failures)-downAfter:] {

@@ -59,6 +59,38 @@ func TestAvailabilityDoesNotQuoteRefusedWritesAsErrors(t *testing.T) {
 	}
 }
 
+func TestLateRecoveryFailsInTheSimulator(t *testing.T) {
+	const s = time.Second
+	for _, c := range []struct {
+		outage          time.Duration
+		simulated, real history.Verdict
+	}{
+		{29 * s, history.Pass, history.Pass},
+		{31 * s, history.Undetermined, history.Undetermined}, // within one timeout of the limit
+		{44 * s, history.Fail, history.Undetermined},
+		{95 * s, history.Fail, history.Fail},
+	} {
+		h := &history.History{Windows: []history.Window{{Start: s, End: 2 * s, Took: true}}, Healed: 2 * s, End: 100 * s}
+		for at := time.Duration(0); at < h.End; at += s / 2 {
+			op := history.Op{Index: len(h.Ops), In: add{}, Call: at, Return: at + 1, Outcome: history.OK, Phase: history.Safety}
+			if at >= h.Healed {
+				op.Phase = history.Recovery
+			}
+			if s <= at && at < h.Healed+c.outage {
+				op.Outcome = history.Failed
+			}
+			h.Ops = append(h.Ops, op)
+		}
+		for simulated, want := range map[bool]history.Verdict{true: c.simulated, false: c.real} {
+			d := set()
+			got := d.recovers(d.settings(Config{Simulated: simulated})).Checker.Check(h)
+			if got.Verdict != want {
+				t.Errorf("an outage of %s, simulated %t: %s: %s", c.outage, simulated, got.Verdict, got.Reason)
+			}
+		}
+	}
+}
+
 func TestRecoveryBetweenFaultsStartsAfterBackoff(t *testing.T) {
 	const s = time.Second
 	for back, want := range map[time.Duration]history.Verdict{125 * s: history.Pass, 160 * s: history.Fail} {
@@ -71,7 +103,7 @@ func TestRecoveryBetweenFaultsStartsAfterBackoff(t *testing.T) {
 			}
 			h.Ops = append(h.Ops, op)
 		}
-		got := recovery{"write", func(*history.Op) bool { return true }, 10 * s}.betweenFaults(h)
+		got := recovery{"write", func(*history.Op) bool { return true }, 10 * s, 30 * s}.betweenFaults(h)
 		if got.Verdict != want {
 			t.Errorf("service from %s on: %s: %s", back, got.Verdict, got.Reason)
 		}
@@ -88,9 +120,11 @@ func TestRecoveryFailsIfOneKeyStaysUnavailableOnAllNodes(t *testing.T) {
 		want     history.Verdict
 	}{
 		{"it never recovers", 5 * s, time.Hour, 50 * s, 2, history.Fail},
-		{"it recovers in the end", 5 * s, 48 * s, 50 * s, 2, history.Pass},
-		{"it never worked", 0, time.Hour, 50 * s, 2, history.Pass},
-		{"the run ends too early", 5 * s, time.Hour, 30 * s, 2, history.Pass},
+		{"it recovers in time", 5 * s, 18 * s, 50 * s, 2, history.Pass},
+		{"it recovers late", 5 * s, 28 * s, 50 * s, 2, history.Undetermined},
+		{"it recovers in the end", 5 * s, 48 * s, 50 * s, 2, history.Fail},
+		{"it never worked", 0, time.Hour, 50 * s, 2, history.Undetermined},
+		{"the run ends too early", 5 * s, time.Hour, 30 * s, 2, history.Undetermined},
 		{"another node may serve it", 5 * s, time.Hour, 50 * s, 1, history.Pass},
 	} {
 		h := &history.History{Windows: []history.Window{{Start: 5 * s, End: 10 * s, Took: true}}, Healed: 10 * s, End: c.end}
@@ -108,7 +142,7 @@ func TestRecoveryFailsIfOneKeyStaysUnavailableOnAllNodes(t *testing.T) {
 		}
 		d := linKV()
 		got := d.recovers(d.settings(Config{RecoverWithin: 10 * s, Nodes: []nodes.ID{"n0", "n1"}})).Checker.Check(h)
-		if got.Verdict != c.want || c.want == history.Fail && !strings.Contains(got.Reason, `no read {"key":2} succeeded`) {
+		if got.Verdict != c.want || c.want != history.Pass && !strings.Contains(got.Reason, `read {"key":2} succeeded`) {
 			t.Errorf("%s: %s: %s; want %s", c.name, got.Verdict, got.Reason, c.want)
 		}
 	}

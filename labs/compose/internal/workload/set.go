@@ -59,6 +59,7 @@ func set() definition {
 		generator:    func(s settings) generator { return collectionGenerator(s, func(n int64) any { return add{n} }) },
 		guarantees:   setGuarantees,
 		ledger:       setLedger,
+		unordered:    true,
 	}
 }
 

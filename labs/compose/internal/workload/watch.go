@@ -98,21 +98,24 @@ func changeFeed() definition {
 			}
 			return "watch", []any{body.(watch).After, body.(watch).WaitMillis}
 		},
-		reply: feedReply,
-		probe: func(settings) any { return watch{WaitMillis: 1} },
-		class: func(body any) class {
-			switch body.(type) {
-			case watch:
-				return reads
-			case compact:
-				return others
-			}
-			return writes
-		},
+		reply:      feedReply,
+		probe:      func(settings) any { return watch{WaitMillis: 1} },
+		class:      feedClass,
 		generator:  feedGenerator,
 		finisher:   newFinalWatches,
+		agreement:  feedsAgree,
 		guarantees: feedGuarantees,
 	}
+}
+
+func feedClass(body any) class {
+	switch body.(type) {
+	case watch:
+		return reads
+	case compact:
+		return others
+	}
+	return writes
 }
 
 func feedReply(body any, raw json.RawMessage) (any, error) {

@@ -22,6 +22,7 @@ type finalWatches struct {
 	floor, top int64
 	byClient   [][]*finalWatch // a client works on its first watch
 	caughtUp   time.Duration   // when the first node reached top; 0 if none has
+	readers    int             // see [warmUpReaders]
 }
 
 // A finalWatch is the progress of one node's feed in the final phase.
@@ -32,10 +33,11 @@ type finalWatch struct {
 	// The field moved is the time at which the feed last advanced, or at which its first watch returned. The field
 	// asked is the start time of its last watch.
 	moved, asked time.Duration
+	answers      bool // its last watch succeeded
 }
 
 func newFinalWatches(s settings, ops []history.Op, clients int) finisher {
-	f := &finalWatches{settings: s, byClient: make([][]*finalWatch, clients)}
+	f := &finalWatches{settings: s, byClient: make([][]*finalWatch, clients), readers: warmUpReaders(ops, feedClass)}
 	for i := range ops {
 		if in, ok := ops[i].In.(watch); ok && in.Follower > 0 && ops[i].Phase == history.Recovery {
 			f.byClient[in.Follower-1] = nil
@@ -62,6 +64,9 @@ func (f *finalWatches) next(client int) (labs.Request, bool) {
 		if w.follower > 0 {
 			return w.after >= f.top || w.asked >= w.moved+rejoinWithin
 		}
+		if f.Converges && f.caughtUp > 0 && !f.isRemoved(string(w.node)) && (w.answers || f.readers > 1) {
+			return w.after >= f.top || w.asked >= w.moved+f.convergeWithin()
+		}
 		return w.after >= f.top || w.asked >= w.moved+f.settle() ||
 			f.caughtUp > 0 && w.asked >= max(w.moved, f.caughtUp)+catchUpWithin
 	})
@@ -80,6 +85,7 @@ func (f *finalWatches) done(client int, op *history.Op) {
 	watches := f.byClient[client]
 	w := watches[0]
 	before := w.after
+	w.answers = op.Outcome == history.OK
 	switch out := op.Out.(type) {
 	case delivered:
 		if w.after = out.reached(w.after); w.after >= f.top && w.follower == 0 {
@@ -162,6 +168,53 @@ func checkDelivery(feed checker.Feed, settle time.Duration, h *history.History) 
 	}
 	f := feeds[current[0]]
 	return history.Refuted([]int{first.Index, f.last.Index}, "%s; the feed of %s ended at revision %d", reason, current[0], f.reached)
+}
+
+// feedsAgree judges the guarantee A1: the feed of each node that serves watches reaches the last acknowledged change.
+func feedsAgree(s settings, h *history.History) history.Result {
+	var top int64
+	feeds := map[string]*finalFeed{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		top = max(top, revisionOf(op))
+		if in, watches := op.In.(watch); watches && isFinal(op) && in.Follower == 0 {
+			feeds[op.Node] = feeds[op.Node].extended(op, in.After)
+		}
+	}
+	var complete, stale, silent []string
+	excused := ""
+	for _, name := range s.names() {
+		f, clause := feeds[name], s.exemption(h, name, false)
+		switch {
+		case clause != "" || f == nil:
+			excused += clause
+		case f.reached >= top:
+			complete = append(complete, name)
+		case f.last.Outcome != history.OK:
+			silent = append(silent, name)
+		case f.idleSince != nil: // otherwise it has reported a compaction, which C6 judges
+			stale = append(stale, name)
+		}
+	}
+	switch {
+	case len(complete)+len(stale)+len(silent) < 2:
+		return inapplicable("no two nodes are left to compare%s", excused)
+	case len(complete) == 0:
+		return history.Skipped(leftToW1)
+	case len(stale) > 0:
+		f := feeds[stale[0]]
+		reason := fmt.Sprintf("the feed of %s stayed at revision %d for %s after the last heal, while %s reached revision %d",
+			stale[0], f.reached, judging.Seconds(f.last.Return-f.idleSince.Call), complete[0], top)
+		if !f.idleFor(s.convergeWithin(), h) {
+			return history.Doubted("%s, but it may still be catching up", reason)
+		}
+		return history.Refuted([]int{feeds[complete[0]].last.Index, f.last.Index}, "%s", reason)
+	case len(silent) > 0 && len(complete) == 1 && warmUpReaders(h.Ops, feedClass) <= 1:
+		return inapplicable(onlyOneReader)
+	case len(silent) > 0:
+		return silentNode(silent[0], []*history.Op{feeds[silent[0]].last})
+	}
+	return history.Passed("%s delivered the changes up to revision %d%s", judging.Count(len(complete), "node"), top, excused)
 }
 
 // extended returns the summary f with one more watch operation added. f is nil before the first watch.

@@ -39,7 +39,9 @@ type follower struct {
 
 func feedGenerator(s settings) generator {
 	l := &feedLoad{settings: s, numbers: map[nodes.ID]int{}, cursors: map[nodes.ID]int64{}, followers: map[nodes.ID]follower{}}
-	return generator{readShare: s.profile.share(0.2), next: l.next, followUp: l.followUp, done: l.done}
+	return generator{
+		finalTime: s.convergeWithin(),
+		readShare: s.profile.share(0.2), next: l.next, followUp: l.followUp, done: l.done}
 }
 
 func (l *feedLoad) resume(c *labs.Client) watch {

@@ -75,6 +75,10 @@ type Config struct {
 	EveryNode   bool     `json:"every_node,omitempty"`
 	Destructive []string `json:"destructive,omitempty"`
 
+	// Converges adds the guarantee A1 without EveryNode, if the workload reads its data back.
+	Converges bool `json:"-"`
+	Backends  int  `json:"-"` // the services that are not in Nodes; a node may be a proxy for them
+
 	Simulated       bool     `json:"-"` // time is virtual, so a long wait is cheap
 	Rejoins         bool     `json:"-"` // a wiped node must rejoin, so a wipe exempts it from no guarantee
 	ClockFaults     []string `json:"-"` // the user-defined faults that skew a clock
