@@ -15,8 +15,11 @@ import (
 	"faultlab/nodes/wire"
 )
 
+// adminClient is like setClient, and has the functions ping, refuse and hang too.
+var adminClient = strings.Replace(setClient, "bin/client", "bin/client admin", 1)
+
 func TestAdministrativeFaultsInTheSimulator(t *testing.T) {
-	s, _ := loadSimulated(t, "services: {a: {command: server}}"+setClient+`  options: {settle: 1s}
+	s, _ := loadSimulated(t, "services: {a: {command: server}}"+adminClient+`  options: {settle: 1s}
   faults:
     change: [{call: ping, on: any, undo: ping}]
     refused: [{call: refuse, on: a}]
@@ -92,7 +95,8 @@ func TestInvalidCallsAreRefusedWithTheirLine(t *testing.T) {
 		"{call: ping, on: a, undo: leader}":    "lab calls leader for another purpose",
 		"{call: ping, on: a, undo: add_voter}": "does not define add_voter(node)",
 	} {
-		compose := "services: {a: {command: server}}" + setClient + "  faults:\n    f: [" + step + "]\n"
+		compose := "services: {a: {command: server}}" + adminClient + "  faults:\n    f: [" + step + "]\n" +
+			"  ignore: [client.ping, client.refuse, client.hang]\n"
 		_, err := Load(t.Context(), []string{withBinaries(t, map[string]string{"compose.yaml": compose})}, Options{Simulated: true})
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "compose.yaml:7") {
 			t.Errorf("%s: got %v; want %q", step, err, want)

@@ -93,10 +93,9 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 		named = true
 		commands, notes = harness.Find(files)
 	}
-	for _, note := range notes {
-		s.noteOnce(docker.PlainText([]byte(note)))
-	}
-	switch {
+	switch unrunnable := s.refuseUnrunnable(notes); {
+	case err == nil && unrunnable != nil:
+		return nil, "", unrunnable
 	case err != nil && (named || isStartError(err) || ctx.Err() != nil):
 		// The error is fatal if the user wants a harness, if the project could not start anyway, or after an
 		// interruption.
@@ -121,6 +120,16 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 	return h, "", nil
 }
 
+// refuseUnrunnable returns an error for the notes of [harness.Find], or nil if there are none.
+func (s *System) refuseUnrunnable(notes []string) error {
+	const name = "test-commands"
+	if len(notes) == 0 || s.file.Ignores(name) {
+		return nil
+	}
+	return &labs.Invalid{Err: s.file.CannotApply("services", name, "%s;\ncorrect that, start the name with helper_",
+		docker.PlainText([]byte(strings.Join(notes, "; "))))}
+}
+
 // listHarnessFiles is like [docker.ListFiles] for harness.Root, on either runtime.
 func (s *System) listHarnessFiles(ctx context.Context, pull bool) (files docker.Listing, unseen []string, err error) {
 	if s.file.Simulated {
@@ -132,17 +141,17 @@ func (s *System) listHarnessFiles(ctx context.Context, pull bool) (files docker.
 
 // runningCommands returns the test commands among the files that the services have after the setup. It reports those that
 // Load has not seen.
-func (s *System) runningCommands(files docker.Listing, report func(service string, event any)) ([]harness.Command, []string) {
+func (s *System) runningCommands(files docker.Listing, report func(service string, event any)) ([]harness.Command, error) {
 	commands, notes := harness.Find(files)
-	if commands = s.placeCommands(commands); len(commands) == 0 {
-		notes = append(notes, "no running service has test commands in "+harness.Root+", so the services must generate their own load")
+	if commands = s.placeCommands(commands); len(commands) == 0 && !s.Simulated() {
+		s.noteOnce("no running service has test commands in " + harness.Root + ", so the services must generate their own load")
 	}
 	for _, command := range commands {
 		if !slices.ContainsFunc(s.about.Harness.Commands, func(known harness.Command) bool { return known.Name == command.Name }) {
 			report(command.Services[0], harness.CommandFound{Command: command.Name})
 		}
 	}
-	return commands, notes
+	return commands, s.refuseUnrunnable(notes)
 }
 
 func (s *System) harnessOptions(seed uint64) harness.Options {

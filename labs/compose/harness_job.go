@@ -38,9 +38,10 @@ func (c *cluster) prepareHarness(ctx context.Context, seed uint64) error {
 		return err
 	}
 	c.harness = &harnessJob{cluster: c}
-	commands, notes := s.runningCommands(files, c.harness.Report)
-	for _, note := range notes {
-		s.noteOnce(docker.PlainText([]byte(note)))
+	commands, err := s.runningCommands(files, c.harness.Report)
+	if err != nil {
+		c.harness = nil // it has no session to close
+		return err
 	}
 	lineup := harness.LineupOf(commands, seed)
 	c.harness.session = harness.NewSession(ctx, lineup, c.harness, s.harnessOptions(seed))

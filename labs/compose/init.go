@@ -208,8 +208,8 @@ func goCompose(packages []string) string {
 `, strings.ReplaceAll(packages[0], "$", "$$"), alternatives) + newServices
 }
 
-const optionalSettings = `  failover_within: 10s # with quorums, a healthy majority must serve requests within this time
-  # quorums: [n1, n2, n3] # the services of which the system needs a majority
+const optionalSettings = `  # quorums: [n1, n2, n3] # the services of which the system needs a majority
+  # failover_within: 10s # with quorums, a healthy majority must serve requests within this time
   # tolerates: [clock, corruption, wipe] # further faults for --nemesis all
   # dependencies: [payments] # APIs and databases whose callers must survive a 5xx, a 429 or no answer
   # drains: [api]    # HTTP services that must answer their accepted requests after SIGTERM

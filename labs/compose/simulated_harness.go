@@ -81,7 +81,11 @@ func (c *simulated) prepareHarness(ctx context.Context, seed uint64) error {
 		return err
 	}
 	c.harness = &simulatedHarness{cluster: c, kills: map[int]func(){}}
-	commands, _ := s.runningCommands(c.harnessFiles(), c.harness.Report) // Load has reported the notes
+	commands, err := s.runningCommands(c.harnessFiles(), c.harness.Report)
+	if err != nil {
+		c.harness = nil // it has no schedule to stop
+		return err
+	}
 	c.harness.schedule = harness.NewSchedule(harness.LineupOf(commands, seed), c.harness, s.harnessOptions(seed))
 	prepared := false
 	c.harness.schedule.Prepare(func() { prepared = true })

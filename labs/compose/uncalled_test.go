@@ -9,8 +9,12 @@ import (
 	"testing"
 	"time"
 
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+
 	"faultlab/labs/compose/internal/client"
 	"faultlab/labs/compose/internal/file"
+	"faultlab/labs/compose/internal/harness"
+	"faultlab/labs/compose/internal/image/imagetest"
 )
 
 func TestRunNamesTheErrorOfACheck(t *testing.T) {
@@ -71,4 +75,12 @@ func TestCheckOrClaimRefusesACommandButNotAManualCluster(t *testing.T) {
 	if err := errors.Join(s.checkUncalled(nil), s.checkClaimsHaveWorkload()); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestTestCommandThatCannotRunIsRefused(t *testing.T) {
+	const command = harness.Root + "/t/finaly_check"
+	image := imagetest.Busybox(t, v1.Config{Cmd: []string{"sleep", "1h"}}, map[string]string{command: "exit 1"})
+	expectRefusal(t, map[string]string{
+		"compose.yaml": "services: {a: {image: '" + image + "'}}\nx-lab:\n  workload: antithesis\n",
+	}, command+" cannot run, because its name has no known prefix", "test-commands")
 }

@@ -63,7 +63,7 @@ func (a *app) initText(dir, example string, result compose.InitResult) string {
 	}
 	if example == "" {
 		b.WriteString("\nIf a majority of your nodes must keep serving when the others fail, list the\n" +
-			"nodes in x-lab.quorums. lab then checks failover against x-lab.failover_within.\n")
+			"nodes in x-lab.quorums. lab then checks their failover.\n")
 		b.WriteString("\nIf your services call an API or a database, list it in x-lab.dependencies.\n" +
 			"In the simulator, it then answers with HTTP errors, or not at all.\n")
 	}

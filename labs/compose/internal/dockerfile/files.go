@@ -230,7 +230,7 @@ func (r *reader) readContext() error {
 			return nil
 		case d.IsDir():
 			r.context["/"+name] = entry{}
-		case d.Type().IsRegular():
+		case isFile(host):
 			r.context["/"+name] = entry{host: host}
 		default:
 			r.context["/"+name] = entry{unknown: r.located(errors.New(name + " is not a regular file"))}
@@ -243,4 +243,10 @@ func (r *reader) readContext() error {
 func isResults(folder string) bool {
 	rules, _ := os.ReadFile(filepath.Join(folder, ".gitignore"))
 	return slices.Contains(strings.Fields(string(rules)), "/.gitignore")
+}
+
+// isFile reports whether a path is a regular file, or a link to one.
+func isFile(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular()
 }

@@ -129,6 +129,7 @@ func (l *loading) load(ctx context.Context, paths []string) (_ *File, err error)
 	l.checkText()
 	l.checkSetNames(f.Settings.Client, settings)
 	l.checkNetworkOptions(f)
+	l.checkIncludedSettings(f, roots)
 	if f.Settings.FailoverWithin > 0 && len(f.Settings.Quorums) == 0 {
 		settings.root.get("failover_within").rejectf("lab can check a failover only with x-lab.quorums: " +
 			"list the services that need a majority there, or remove failover_within")
@@ -234,6 +235,7 @@ func (l *loading) loadProject(
 			delete(project.Services, name)
 		}
 	}
+	l.checkProfiles(project, settings)
 	l.readPrograms(project)
 	l.checkReferences(project)
 	if len(l.problems) > 0 {

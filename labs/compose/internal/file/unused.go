@@ -9,10 +9,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/compose-spec/compose-go/v2/types"
+
 	"faultlab/internal/policy"
 )
 
-// This file finds the names in --set and in x-lab.set that nothing reads.
+// This file finds the variables, profiles and settings that would have no effect.
 
 // maxSources is the number of the client's files that are searched for a name.
 const maxSources = 200
@@ -58,6 +60,35 @@ func (l *loading) checkSetNames(client Client, r *settingsReader) {
 		}
 		l.problems = append(l.problems,
 			fmt.Errorf("--set %q: the compose file has no such variable%s%s", name, didYouMean(name, candidates), advice))
+	}
+}
+
+// checkProfiles records a problem for each profile in --profile and in x-lab.profiles that no service has.
+func (l *loading) checkProfiles(p *types.Project, r *settingsReader) {
+	var known []string
+	for _, s := range p.AllServices() {
+		known = append(known, s.Profiles...)
+	}
+	known = slices.Compact(slices.Sorted(slices.Values(known)))
+	for _, name := range slices.Concat(l.options.Profiles, r.root.get("profiles").words()) {
+		switch message := unknown("profile", name, known); {
+		case name == "*" || slices.Contains(known, name):
+		case slices.Contains(l.options.Profiles, name):
+			l.problems = append(l.problems, fmt.Errorf("--profile: %s", message))
+		default:
+			r.root.get("profiles").rejectf("%s", message)
+		}
+	}
+}
+
+// checkIncludedSettings records a problem for each included file that has x-lab, unless x-lab.ignore allows it. roots are
+// the documents whose x-lab applies.
+func (l *loading) checkIncludedSettings(f *File, roots []*node) {
+	for _, d := range l.documents {
+		if n := d.root.child(extension); n != nil && !d.base && !slices.Contains(roots, d.root) && !f.Ignores("include") {
+			l.problems = append(l.problems, n.at.errorf("lab does not read x-lab in an included file: "+
+				"name the file on the command line instead, or add include to x-lab.ignore"))
+		}
 	}
 }
 

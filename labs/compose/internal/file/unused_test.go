@@ -37,3 +37,20 @@ func TestClientWithoutSourceGetsOnlyDeclaredVariables(t *testing.T) {
 		t.Errorf("got the error %s", got)
 	}
 }
+
+func TestUnknownProfileIsRefused(t *testing.T) {
+	const text = service + "  b: {image: b, profiles: [replica]}\n"
+	equal(t, "flag", files{"compose.yaml": text}.refusal(t, Options{Profiles: []string{"replicas"}}),
+		`--profile: unknown profile "replicas": did you mean "replica"?`)
+	equal(t, "field", files{"compose.yaml": text + "x-lab: {profiles: [other]}"}.refusal(t, Options{}),
+		`compose.yaml:5: x-lab.profiles: unknown profile "other": choose from replica`)
+}
+
+func TestSettingsOfAnIncludedFileAreRefusedUnlessIgnored(t *testing.T) {
+	project := files{"compose.yaml": "include: [db.yaml]\n", "db.yaml": service + "x-lab: {quorums: [a]}\n"}
+	if got := project.refusal(t, Options{}); !strings.HasPrefix(got, "db.yaml:4: lab does not read x-lab in an included file") {
+		t.Errorf("got the error %s", got)
+	}
+	project["compose.yaml"] += "x-lab: {ignore: [include]}\n"
+	project.load(t, Options{})
+}

@@ -68,7 +68,9 @@ func Find(files map[string]map[string]fs.FileMode) (commands []Command, notes []
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(ignored)) {
-		notes = append(notes, fmt.Sprintf("%s is ignored, because %s", path.Join(Root, name), ignored[name]))
+		if services[strings.TrimSuffix(name, path.Ext(name))] == nil { // otherwise it is the source of a command
+			notes = append(notes, fmt.Sprintf("%s cannot run, because %s", path.Join(Root, name), ignored[name]))
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(services)) {
 		commands = append(commands, Command{name, services[name]})
@@ -78,7 +80,7 @@ func Find(files map[string]map[string]fs.FileMode) (commands []Command, notes []
 	loaded := Templates(with(commands, Parallel, Serial, Singleton, Anytime))
 	for _, template := range Templates(commands) {
 		if len(loaded) > 0 && !slices.Contains(loaded, template) {
-			notes = append(notes, fmt.Sprintf("the template %s is ignored, because it has no driver and no anytime command", template))
+			notes = append(notes, fmt.Sprintf("the template %s cannot run, because it has no driver and no anytime command", template))
 			commands = slices.DeleteFunc(commands, func(c Command) bool { return c.Template() == template })
 		}
 	}

@@ -32,7 +32,7 @@ func TestFindSelectsPrefixedExecutablesAndReportsIgnoredFiles(t *testing.T) {
 		"a": {
 			"t/parallel_driver_x": 0o755, "t/finally_y": fs.ModeSymlink, "t/first_source.go": 0o644, "t/driver": 0o755,
 			"t/helper_z": 0o755, "t/README": 0o644, "t/anytime_folder": fs.ModeDir | 0o755, "helper_lib/anytime_a": 0o755,
-			"u/finally_alone": 0o755,
+			"u/finally_alone": 0o755, "t/parallel_driver_x.go": 0o644,
 		},
 		"b": {"t/parallel_driver_x": 0o700},
 	})
@@ -40,7 +40,7 @@ func TestFindSelectsPrefixedExecutablesAndReportsIgnoredFiles(t *testing.T) {
 	if !reflect.DeepEqual(commands, want) {
 		t.Errorf("got %v", commands)
 	}
-	for i, part := range []string{"t/driver is ignored", "first_source.go is ignored, because it is not executable", "template u"} {
+	for i, part := range []string{"t/driver cannot run", "first_source.go cannot run, because it is not executable", "template u"} {
 		if len(notes) != 3 || !strings.Contains(notes[i], part) {
 			t.Fatalf("the notes are %q", notes)
 		}

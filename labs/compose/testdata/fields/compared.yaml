@@ -108,4 +108,5 @@ secrets:
   variable: {environment: value}
   file: {file: ./folder/text}
 
-x-lab: {workload: unique-ids, client: client.sh, concurrency: 1, profiles: [compared], set: {value: hidden}}
+x-lab:
+  {workload: unique-ids, client: client.sh, concurrency: 1, profiles: [compared], set: {value: hidden}, ignore: [shared-folders]}

@@ -416,7 +416,8 @@ def _unused(source: bytes, served: dict[str, Callable[..., Any]]) -> list[str]:
         names = {node.id for node in ast.walk(statement) if isinstance(node, ast.Name)}
         if isinstance(statement, (ast.FunctionDef, ast.AsyncFunctionDef)):
             names.discard(statement.name)
-            if statement.args.args and not statement.name.startswith("_"):
+            connects = any("per_node" in ast.dump(decorator) for decorator in statement.decorator_list)
+            if statement.args.args and not statement.name.startswith("_") and not connects:
                 defined.append(statement.name)
         used |= names
     return [name for name in defined if name not in used]

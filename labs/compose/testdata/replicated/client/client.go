@@ -19,10 +19,13 @@ func main() {
 	if slices.Contains(os.Args, "checks") {
 		Serve(checked)
 	}
+	if slices.Contains(os.Args, "admin") {
+		Serve(Functions{"add": add, "read": read, "leader": leader, "ping": ping, "refuse": refuse, "hang": hang})
+	}
 	if len(os.Args) > 1 { // it never answers hello
 		time.Sleep(time.Hour)
 	}
-	Serve(Functions{"add": add, "read": read, "leader": leader, "ping": ping, "refuse": refuse, "hang": hang})
+	Serve(Functions{"add": add, "read": read, "leader": leader})
 }
 
 func send(node, request string) (string, error) {
