@@ -23,7 +23,7 @@ func TestEveryDeclarationHasACheckOrAWarningWithAnyLoadOnAnyRuntime(t *testing.T
 		{"drains", "G1", file.Settings{Drains: []string{"a"}}},
 		{"quorums", "R3", file.Settings{Quorums: quorums}},
 		{"failover_within", "R3", file.Settings{Quorums: quorums, FailoverWithin: time.Second}},
-		{"every_node", "A1", file.Settings{EveryNode: true}},
+		{"every_node", "A1", file.Settings{EveryNode: new(true)}},
 		{"consistency", "C1", file.Settings{Consistency: "linearizable"}},
 		{"recover_within", "R1", file.Settings{RecoverWithin: time.Minute}},
 		{"assertions", "H1", file.Settings{Assertions: &yes}},
@@ -38,7 +38,7 @@ func TestEveryDeclarationHasACheckOrAWarningWithAnyLoadOnAnyRuntime(t *testing.T
 		for load, d := range loads {
 			for _, simulated := range []bool{false, true} {
 				d.Services, d.Settings, d.Simulated = quorums[0], c.settings, simulated
-				d.Config = workload.Config{Nodes: []nodes.ID{"a", "b", "c"}, EveryNode: c.settings.EveryNode}
+				d.Config = workload.Config{Nodes: []nodes.ID{"a", "b", "c"}, EveryNode: c.settings.EveryNode != nil}
 				ids, warnings := checksAndWarnings(t, d)
 				warned := strings.Contains(warnings, "x-lab."+c.field)
 				if !warned && !strings.Contains(ids, c.id) || warned && !d.FaultsOnly {
