@@ -34,7 +34,7 @@ func openPlayground(t *testing.T, b *browsertest.Browser, lab labs.Lab, bug stri
 		web.Close()
 	})
 	s.Viewport(1280, 800)
-	s.Open(web.URL)
+	s.Open(web.URL + "/?token=secret")
 	return s
 }
 

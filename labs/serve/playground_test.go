@@ -30,7 +30,8 @@ func startPlayground(t testing.TB, lab labs.Lab, o labs.Options, start Start) *s
 	ready := make(chan struct{})
 	s := &session{t: t, lab: lab, runs: make(chan *labs.Run, 1), said: make(chan string, 10)}
 	s.Console = NewConsole(ConsoleOptions{
-		Lab: lab, Run: o, Start: start, Ready: func() { close(ready) }, Say: func(line string) { s.said <- line },
+		Token: "secret", Lab: lab, Run: o, Start: start,
+		Ready: func() { close(ready) }, Say: func(line string) { s.said <- line },
 	})
 	go func() {
 		defer close(s.runs)
