@@ -278,6 +278,9 @@ type Guarantee struct {
 	Under []string
 	// Exercised returns why a schedule cannot exercise the guarantee, or "" if it can. If Exercised is nil, any schedule can.
 	Exercised func(nemesis.Schedule) (why string)
+	// Untested, if not nil, returns why the faults of a run could not have shown a violation, or "". A reason turns a pass
+	// into unknown.
+	Untested func(*Run) string
 	// Needs lists the faults that are most likely to exercise the guarantee: kinds, or kinds with a form. The first
 	// seeds of a multi-seed run prefer these faults. Set Needs if Exercised accepts many faults that rarely suffice. It
 	// never changes the verdict of a run.

@@ -93,18 +93,19 @@ func (d description) addFaults(lab *labs.Lab) {
 		if ofWorkload != nil {
 			why = ofWorkload(run)
 		}
-		return cmp.Or(why, d.untestedDurability(run), d.unreadableDependency(run))
+		return cmp.Or(why, d.untestedDurability(run), d.unreachedDataOfRun(run), d.unreadableDependency(run))
 	}
 	lab.Warnings = append(lab.Warnings, d.dependenciesWithoutHTTP)
 	lab.PollsLeader = d.definesLeader()
 	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{
-		labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}, docker.Exited{}, docker.Unwritten{},
+		labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}, docker.Exited{}, docker.Unwritten{}, docker.Unreached{},
 		labs.Administer{}, labs.AdministerOK{}, labs.AdminCall{}, labs.AdminNeverWorked{},
 	})
 	if d.Simulated {
 		lab.System.Bodies = append(lab.System.Bodies, gosim.Unsupported{}, gosim.RaceLimit{})
 	}
 	d.addDrains(lab)
+	d.addDurability(lab)
 }
 
 // unreadableDependency returns a reason if an HTTP fault found only other protocols at a declared dependency, and the

@@ -58,11 +58,9 @@ func (d description) untestedDurability(run *labs.Run) string {
 
 // aimsAtDisk reports whether an entry of --nemesis may choose the services that a power loss or disk fault hits.
 func (d description) aimsAtDisk(spec string) bool {
-	parts := strings.FieldsFunc(spec, func(r rune) bool { return r == ':' || r == '+' })
+	parts := specParts(spec)
 	if len(parts) == 0 || parts[0] != "power-loss" && parts[0] != "disk" {
 		return spec == "plan" || d.Settings.Faults[spec] != nil
 	}
-	return slices.ContainsFunc(parts[1:], func(part string) bool {
-		return part == nemesis.Leader || slices.Contains(d.Services, part) || d.Settings.Roles[part] != nil
-	})
+	return slices.Contains(parts[1:], nemesis.Leader) || slices.ContainsFunc(parts[1:], d.namesServices)
 }

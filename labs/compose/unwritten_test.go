@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -71,5 +72,71 @@ func TestComposeDataOutsideTheVolumeMakesAPowerLossUnknown(t *testing.T) {
 		return slices.Equal(u.Outside, []string{"/tmp/set"}) && slices.Equal(u.Writers, []nodes.ID{"good"})
 	}) {
 		t.Errorf("events: %+v", run.History.Events)
+	}
+}
+
+func TestDataThatNoPowerLossReachesLeavesDurabilityUnknown(t *testing.T) {
+	for _, test := range []struct {
+		nemesis, listed, exempt, hit string
+		unknown                      bool
+	}{
+		{nemesis: "all", unknown: true},
+		{nemesis: "swarm", unknown: true},
+		{nemesis: "kill power-loss:all", unknown: true},
+		{nemesis: "power-loss:web+db", unknown: true},
+		{hit: "db", unknown: true},
+		{nemesis: "all", listed: "kill"},
+		{nemesis: "all", exempt: "db"},
+		{nemesis: "all kill"},
+		{nemesis: "none"},
+		{nemesis: "power-loss:web", hit: "web"},
+	} {
+		d := description{Services: []string{"db", "web"}}
+		d.Settings.Nemesis = strings.Fields(test.listed)
+		d.Settings.Exempt = map[string][]string{"power-loss": strings.Fields(test.exempt)}
+		outside := docker.Unreached{Cause: docker.OutsideVolumes, Files: []string{"/data/log"}}
+		why := d.unreachedData(&labs.Run{
+			Options: labs.Options{Nemesis: strings.Fields(test.nemesis)},
+			History: &history.History{
+				Windows: []history.Window{{Kind: "power-loss", Took: true, Nodes: strings.Fields(test.hit)}},
+				Events:  []history.Event{{Node: "db", Event: outside}},
+			},
+		})
+		if strings.Contains(why, "mount a volume at /data,") != test.unknown {
+			t.Errorf("%+v: got %q", test, why)
+		}
+	}
+}
+
+func TestComposeFindsDataOutsideVolumesAndInSharedVolumes(t *testing.T) {
+	if os.Getenv("LAB_DOCKER") != "1" {
+		t.Skip("LAB_DOCKER is not 1: make test-docker")
+	}
+	needDockerImage(t, "shell-standin", "busybox-static")
+	writer := func(name, files, volumes string) string {
+		return "  " + name + ": {image: shell-standin, volumes: [" + volumes + `], command: "sh -c 'mkdir -p /state /app; ` +
+			"echo >/app/setup; while sleep 0.2; do date | tee -a " + files + ` >/dev/null; done'"}` + "\n"
+	}
+	dir := folderWith(t, map[string]string{"compose.yaml": "volumes: {both: }\nservices:\n" +
+		writer("logger", "/app/server.log /tmp/x.pid /tmp/upload.tmp", "") + writer("stray", "/state/set", "") +
+		writer("a", "/data/set", "'both:/data'") + writer("b", "/dev/null", "'both:/data:ro'")})
+	s, err := Load(t.Context(), []string{dir}, Options{Manual: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	run, err := runClient(t, s, labs.Options{Nemesis: []string{"all"}, Time: time.Second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var found []string
+	for _, e := range run.History.Events {
+		if u, is := e.Event.(docker.Unreached); is {
+			found = append(found, fmt.Sprint(e.Node, " ", u))
+		}
+	}
+	want := []string{"a {shared-volume [/data/set]}", "stray {outside-volumes [/state/set]}"}
+	if slices.Sort(found); !slices.Equal(found, want) || !strings.Contains(run.Reason, "no power loss could test") {
+		t.Errorf("found %q; %v: %s", found, run.Verdict, run.Reason)
 	}
 }

@@ -382,7 +382,7 @@ func (c *Compose) Close() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*engineTimeout)
 	defer cancel()
-	c.reportUnwritten(ctx)
+	c.reportDisks(ctx)
 	err := inParallel(c.services, func(s *service) error {
 		s.operation.Lock()
 		defer s.operation.Unlock()

@@ -54,7 +54,8 @@ type sidecarRequest struct {
 	Gate    *gateState    `json:"gate,omitempty"`
 	Clock   *clockRequest `json:"clock,omitempty"`
 
-	DNS *dnsCorrection `json:"dns,omitempty"`
+	DNS      *dnsCorrection `json:"dns,omitempty"`
+	Modified *modifiedFiles `json:"modified,omitempty"`
 }
 
 // A content describes the initial content of a volume or mount: a copy of the user's data, a single file, or an empty
@@ -163,6 +164,8 @@ func (d *serviceDisk) serve(text json.RawMessage) (any, error) {
 			d.written.Store(true)
 		}
 		return d.written.Load(), nil
+	case r.Modified != nil:
+		return r.Modified.list(sidecarRoot)
 	case r.Listening:
 		return listeningPorts(), nil
 	}

@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -17,10 +18,7 @@ import (
 
 // This file finds the services for which a power loss or disk fault had no data to act on.
 
-const (
-	maxOutside   = 3 // paths in an Unwritten
-	surveyWithin = 20 * time.Second
-)
+const maxOutside = 3 // paths in an event
 
 // Unwritten is an event that is reported at the end of a run: a service suffered a power loss or disk fault, but never
 // wrote to a volume. For a service without volumes, it is reported only if none of the affected services wrote to a
@@ -32,7 +30,7 @@ type Unwritten struct {
 	Writers []nodes.ID `json:"writers,omitempty"` // the services that did write to a volume
 }
 
-// WarningKind returns warning.Information.
+// WarningKind returns warning.Information, because [Unreached] reports any data of the service.
 func (Unwritten) WarningKind() warning.Kind { return warning.Information }
 
 // Warning describes the event in a phrase that follows the service's name.
@@ -51,10 +49,10 @@ func (u Unwritten) Warning() string {
 	return text
 }
 
-// reportUnwritten queues the Unwritten events. It queues none if a sidecar does not answer.
-func (c *Compose) reportUnwritten(ctx context.Context) {
-	hit := slices.DeleteFunc(slices.Clone(c.services), func(s *service) bool { return !s.diskHit || s.node != "" })
-	if len(hit) == 0 {
+// reportDisks queues the Unwritten and Unreached events of a cluster that has begun.
+func (c *Compose) reportDisks(ctx context.Context) {
+	servers := slices.DeleteFunc(slices.Clone(c.services), func(s *service) bool { return s.node != "" || s.job })
+	if c.project == nil || len(servers) == 0 || c.Now() == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
@@ -63,41 +61,56 @@ func (c *Compose) reportUnwritten(ctx context.Context) {
 	for _, s := range c.services {
 		written := false
 		if s.powered() && s.sidecar.extra(ctx, sidecarRequest{Written: true}, &written) != nil {
-			return
+			written = true // a sidecar that does not answer is an error of its own
 		}
 		if written {
 			writers = append(writers, s.id)
 		}
 	}
 	wrote := func(s *service) bool { return slices.Contains(writers, s.id) }
-	tested := slices.ContainsFunc(hit, wrote)
-	survey, stop := context.WithTimeout(ctx, surveyWithin)
-	defer stop()
-	for _, s := range hit {
-		if wrote(s) || tested && len(s.volumes) == 0 {
-			continue
+	tested := slices.ContainsFunc(servers, func(s *service) bool { return s.diskHit && wrote(s) })
+	v := survey{Compose: c, since: time.Now().Add(-c.Elapsed()), hasDisk: len(writers) > 0}
+	events := make([][]any, len(servers))
+	inParallel(servers, func(s *service) error {
+		own := &events[slices.Index(servers, s)]
+		paths, err := c.writtenOutside(ctx, s)
+		if s.diskHit && !wrote(s) && (!tested || len(s.volumes) > 0) {
+			event := Unwritten{Volumes: slices.Clone(s.volumes), More: max(0, len(paths)-maxOutside), Writers: writers}
+			for _, path := range paths[:len(paths)-event.More] {
+				event.Outside = append(event.Outside, PlainText([]byte(path)))
+			}
+			*own = append(*own, event)
 		}
-		paths := c.writtenOutside(survey, s)
-		n := min(len(paths), maxOutside)
-		event := Unwritten{Volumes: slices.Clone(s.volumes), Outside: paths[:n], More: len(paths) - n, Writers: writers}
-		c.mu.Lock()
-		c.observeLocked(func() { c.spec.Observer.Event(c.Now(), s.id, event) })
-		c.mu.Unlock()
+		found, unlisted := v.unreached(ctx, s, paths)
+		if found != nil {
+			*own = append(*own, *found)
+		} else if cmp.Or(err, unlisted) != nil && !wrote(s) {
+			*own = append(*own, Unreached{Cause: NotListed})
+		}
+		return nil
+	})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i, s := range servers {
+		for _, event := range events[i] {
+			c.observeLocked(func() { c.spec.Observer.Event(c.Now(), s.id, event) })
+		}
 	}
 }
 
-// writtenOutside returns the paths that a service has changed in its container, or nil if the engine cannot list them.
-func (c *Compose) writtenOutside(ctx context.Context, s *service) []string {
-	c.mu.Lock()
-	id := s.container
-	c.mu.Unlock()
+// writtenOutside returns the paths that a service has changed in its container.
+func (c *Compose) writtenOutside(ctx context.Context, s *service) ([]string, error) {
+	id := c.containerOf(s)
+	if id == "" {
+		return nil, nil
+	}
 	seen, err := c.engine.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	diff, err := c.engine.api.ContainerDiff(ctx, id, client.ContainerDiffOptions{})
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	var mounts []string
 	for _, m := range seen.Container.Mounts {
@@ -107,7 +120,7 @@ func (c *Compose) writtenOutside(ctx context.Context, s *service) []string {
 		target, _, _ := strings.Cut(entry, ":")
 		mounts = append(mounts, target)
 	}
-	return dataPaths(diff.Changes, mounts)
+	return dataPaths(diff.Changes, mounts), nil
 }
 
 // notData matches the files that the engine and language runtimes create.
@@ -124,7 +137,7 @@ func dataPaths(changes []container.FilesystemChange, mounts []string) (paths []s
 		path := change.Path
 		if change.Kind != container.ChangeDelete && !parents[path] && !slices.Contains(mounts, path) &&
 			!notData.MatchString(path) {
-			paths = append(paths, PlainText([]byte(path)))
+			paths = append(paths, path)
 		}
 	}
 	slices.Sort(paths)
