@@ -58,6 +58,7 @@ func recordAndJudge(ctx context.Context, lab Lab, o Options) (*Run, error) {
 		return run, nil
 	}
 	e.journal.wait()
+	err = e.secrets().Error(err)
 	switch {
 	case context.Cause(ctx) == pool.ErrEvicted: // judging would need even more memory
 		return nil, pool.ErrEvicted
@@ -91,7 +92,7 @@ func (e *engine) aborted(err error) *Aborted {
 func (e *engine) record(ctx context.Context) (err error) {
 	lab, o, topology := e.lab, e.o, e.run.Topology
 	began := time.Now()
-	spec := e.notingViolations(o.spec(lab, topology, e))
+	spec := e.notingViolations(o.spec(lab, topology, e.observer()))
 	if lab.Tap != nil {
 		spec.Tap, e.tapped = lab.Tap(topology)
 	}
@@ -209,6 +210,7 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 	run.made, run.Diagnostics = true, diagnosticsOf(e.diagnoser)
 	run.journal = e.journal
 	e.finishTrace()
+	run.hideSecrets(e.secrets())
 	// The checkers get copies of the run and the history, because a checker that is abandoned after an interrupt may
 	// keep running.
 	judged, h := *run, *run.History

@@ -46,6 +46,7 @@ func (e *engine) snapshot() snapshot {
 	for _, b := range e.run.Broken {
 		run.Broken = append(run.Broken, new(*b))
 	}
+	run.hideSecrets(e.secrets())
 	run.noteUnsupportedUse(e.cluster)
 	run.measure(e.lab, h.Healed-e.lab.warmUp())
 	return snapshot{&run, tail}

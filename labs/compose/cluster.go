@@ -139,6 +139,10 @@ func (s *System) request(t nodes.Topology, from, to nodes.ID, body any, wait tim
 // screenedReply is like replyBody, but turns corrupt data into a reply that violates a guarantee.
 func (s *System) screenedReply(t nodes.Topology, corruption *workload.Corruption, body any, request client.Request,
 	reply client.Reply) (any, error) {
+	if reply.Text != "" || reply.Violated != "" {
+		reply.Text = s.Secrets().Hide(reply.Text)
+		reply.Violated = s.Secrets().Hide(reply.Violated)
+	}
 	out, err := s.replyBody(body, request, reply)
 	out, err = corruption.Screen(request.Function, reply.Value, out, err)
 	return s.workload.ScreenPadding(t, request.Function, reply.Value, out), err
@@ -261,5 +265,5 @@ func (c *cluster) SaveDisks(dir string) error {
 	if c.pool == nil {
 		return nil
 	}
-	return os.WriteFile(filepath.Join(filepath.Dir(dir), clientLog), []byte(c.pool.Log()), 0o666)
+	return os.WriteFile(filepath.Join(filepath.Dir(dir), clientLog), []byte(c.Secrets().Hide(c.pool.Log())), 0o666)
 }

@@ -147,7 +147,7 @@ func (c *cluster) execute(ctx context.Context, id nodes.ID, command docker.Comma
 	note := func(text string) { c.Note(id, text) }
 	note("running " + command.Args[0])
 	status, err := c.Exec(ctx, id, command)
-	return reportCommand(id, command.Args[0], output, status, err, note)
+	return c.Secrets().Error(reportCommand(id, command.Args[0], output, status, err, note))
 }
 
 // runOffline implements [operated].

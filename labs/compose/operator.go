@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/secret"
 	"faultlab/labs/compose/internal/file"
 	"faultlab/labs/compose/internal/workload"
 	"faultlab/nemesis"
@@ -75,7 +76,7 @@ func (o *operator) Supervise(ctx context.Context, h *history.History, writes fun
 			return nil, false, err
 		}
 		if err := o.repair(r, ids); err != nil {
-			event.Error = err.Error()
+			event.Error = secret.Of(o.runtime).Hide(err.Error())
 		}
 		err = o.runtime.BootAll(ctx, ids)
 		o.repairs = append(o.repairs, event)

@@ -36,10 +36,10 @@ func Programs(ctx context.Context, paths []string, o Options) (lines []string, e
 		if client.Service != "" {
 			where = "client in " + client.Service + ": "
 		}
-		lines = append(lines, where+strings.Join(client.Command, " "))
+		lines = append(lines, where+f.Secrets().Command(client.Command))
 	}
 	if len(o.Command) > 0 {
 		lines = append(lines, "command on this machine: "+strings.Join(o.Command, " "))
 	}
-	return lines, nil
+	return f.Secrets().Lines(lines), nil
 }

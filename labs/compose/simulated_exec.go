@@ -78,7 +78,7 @@ func (c *simulated) Command(id nodes.ID, user string, argv []string) func(block 
 	note := func(text string) { c.note(id, text) }
 	note("running " + argv[0])
 	c.exec(id, docker.Command{Args: argv, User: user, Stdout: &output}, commandTimeout, func(status int, err error) {
-		ended, result = true, reportCommand(id, argv[0], output, status, err, note)
+		ended, result = true, c.Secrets().Error(reportCommand(id, argv[0], output, status, err, note))
 	})
 	return func(block bool) (bool, error) {
 		if block {

@@ -199,6 +199,9 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 	switch {
 	case !c.output.begun:
 		if err := s.exitAtStart(exit, e); err != nil {
+			if !s.plan.runsImage {
+				err = fmt.Errorf("%w\nits command line was: %s", err, c.Secrets().Command(s.args))
+			}
 			c.fail(&labs.Invalid{Err: err})
 			return
 		}
@@ -240,8 +243,5 @@ func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
 			err.Log = stack[:min(len(stack), lastLogLines)]
 		}
 	}
-	if s.plan.runsImage {
-		return err
-	}
-	return fmt.Errorf("%w\nits command line was: %s", err, strings.Join(s.args, " "))
+	return err
 }

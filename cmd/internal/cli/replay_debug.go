@@ -14,6 +14,7 @@ import (
 
 	"faultlab/cmd/internal/usage"
 	"faultlab/internal/atomicfile"
+	"faultlab/internal/secret"
 	"faultlab/labs"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim"
@@ -51,6 +52,7 @@ type debugger struct {
 
 	mu      sync.Mutex // an interrupted simulation may go on in the background
 	started bool       // start-up is over
+	secrets secret.Values
 	file    *atomicfile.File
 	calls   *bufio.Writer // nil unless calls are being traced
 	stopped *stop         // nil until the time of --stop-at
@@ -106,6 +108,7 @@ func (d *debugger) attach(
 		d.calls = bufio.NewWriterSize(d.file, 1<<16)
 	}
 	subject := o.Subject
+	d.secrets = secret.Of(subject)
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
 		spec.Replays = saved
 		if d.trace {
@@ -140,7 +143,8 @@ func (d *debugger) call(at time.Duration, node nodes.ID, call string) {
 			at = 0
 		}
 		if d.calls != nil && d.stopped == nil && slices.Contains(d.nodes, string(node)) {
-			fmt.Fprintf(d.calls, "%d.%06d %s | %s\n", at/time.Second, at%time.Second/time.Microsecond, node, call)
+			fmt.Fprintf(d.calls, "%d.%06d %s | %s\n", at/time.Second, at%time.Second/time.Microsecond, node,
+				d.secrets.Hide(call))
 		}
 	})
 }

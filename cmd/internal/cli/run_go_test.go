@@ -69,6 +69,7 @@ func TestBuildAndSimulateGoServices(t *testing.T) {
 		{"a replay that diverges says where and why", func(t *testing.T) { testGoDivergence(t, changed) }},
 		{"a replay stops and shows goroutines and calls", testGoStop},
 		{"a failed start-up is saved and replays", testGoFailedStart},
+		{"no value of the environment is printed or saved", testGoSecrets},
 		{"a costly start-up gives longer runs", testGoCostlyStart},
 		{"a panic is shown with its stack", testGoPanic},
 		{"a campaign loses no seed when a worker is killed", testGoCampaign},
