@@ -34,11 +34,12 @@ func (o Options) fileOptions() file.Options {
 // Load reads a compose file and its overrides, and asks the client which functions it defines. A path may be a folder that
 // has a compose file. Load starts no service, but it builds the programs of a simulation. An error in the user's files is a
 // *labs.Invalid or a *ClientError. The caller must close the System.
-func Load(ctx context.Context, paths []string, o Options) (*System, error) {
+func Load(ctx context.Context, paths []string, o Options) (_ *System, err error) {
 	f, profile, err := loadFile(ctx, paths, &o)
 	if err != nil {
 		return nil, &labs.Invalid{Err: err}
 	}
+	defer func() { err = f.Secrets().Error(err) }()
 	if f.Simulated {
 		if err := checkSimulatedOptions(o); err != nil {
 			return nil, err
