@@ -75,7 +75,7 @@ func (j *judgment) whySkipped(g Guarantee) string {
 		return j.excess
 	}
 	if run.Edition < g.Since {
-		return "an earlier version made this run, and its clients did not send the requests that this check needs"
+		return "an earlier version made this run, which lacks the evidence that this check needs"
 	}
 	if why := run.Options.whyUnjudgeable(g); why != "" {
 		return why
