@@ -12,7 +12,7 @@ import (
 
 func TestDroppedRequestIsExcusedOnlyByAFaultThatCouldHaveCausedIt(t *testing.T) {
 	const signal = 20 * time.Second
-	d := description{Services: []string{"api", "db", "worker", "bystander"}}
+	d := description{Services: []string{"api", "db", "worker", "bystander"}, Simulated: true}
 	d.Config.RecoverWithin = 30 * time.Second
 	during := func(kind string, nodes ...string) history.Window {
 		return history.Window{Kind: kind, Nodes: nodes, Start: signal - time.Second, End: time.Minute, Took: true}
@@ -67,5 +67,11 @@ func TestDroppedRequestIsExcusedOnlyByAFaultThatCouldHaveCausedIt(t *testing.T) 
 		if got.Verdict != want || len(got.Keys) > 0 {
 			t.Errorf("%s, %+v: %s, keys %q", fmt.Sprint(c.fault.Kind, c.fault.Nodes, c.fault.Cuts), c.drop, got.Reason, got.Keys)
 		}
+	}
+}
+
+func TestDrainsAreUnknownOnContainers(t *testing.T) {
+	if r := (description{}).checkDrains(&history.History{}); r.Verdict != history.Undetermined {
+		t.Errorf("%s: %s", r.Verdict, r.Reason)
 	}
 }

@@ -28,17 +28,18 @@ func afterKill(t *testing.T, victim nodes.ID, db, worker, settings string) (labs
 
 func TestExitsAndRepairsDecideTheSignature(t *testing.T) {
 	const (
-		loops    = "-locked exit, restart: always"
-		panics   = "-locked panic, restart: always"
-		loop     = "R1/crash-loop exit: the lock exists"
-		crash    = "crash/main.main: stale lock"
-		declared = `exits: {worker: "main.main: stale lock"}`
-		unlock   = "repairs: {unlock: {on: [db, worker], exec: server remove /data/lock}}"
-		ranked   = "repairs: {boot: {on: [worker, db], when: unavailable, rank: server remove /x, exec: server remove /data/lock}}"
-		rank     = ", environment: {RANK: %d}"
+		loops      = "-locked exit, restart: always"
+		panics     = "-locked panic, restart: always"
+		loop       = "R1/crash-loop exit: the lock exists"
+		crash      = "crash/main.main: stale lock"
+		declared   = `exits: {worker: "main.main: stale lock"}`
+		unlock     = "repairs: {unlock: {on: [db, worker], exec: server remove /data/lock}}"
+		ranked     = "repairs: {boot: {on: [worker, db], when: unavailable, rank: server remove /x, exec: server remove /data/lock}}"
+		unattended = "give it a restart policy"
+		rank       = ", environment: {RANK: %d}"
 	)
 	for name, c := range map[string]struct{ db, worker, settings, signature, text string }{
-		"no policy":          {worker: "-locked exit", text: "worker exited by itself and has no restart policy"},
+		"no policy":          {worker: "-locked exit", text: unattended},
 		"finished job":       {worker: `-lifetime 1500ms, restart: "no"`},
 		"no policy, outage":  {db: "-locked exit", signature: "R1/not-restarted exit: the lock exists"},
 		"policy no":          {worker: `-locked exit, restart: "no"`, signature: "R1/not-restarted exit: the lock exists"},
@@ -70,7 +71,7 @@ func TestExitsAndRepairsDecideTheSignature(t *testing.T) {
 			set := mustDoSet(t, lab, o, 1, nil)
 			run := set.Runs[0]
 			text := fmt.Sprint(run.Reason, run.Findings, set.Sum.Warnings)
-			if (run.Verdict == history.Pass) != (c.signature == "") {
+			if (run.Verdict == history.Pass) != (c.signature == "" && c.text != unattended) {
 				t.Errorf("the verdict is %s: %s", run.Verdict, text)
 			}
 			expectText(t, strings.Join(run.Signatures, "\n"), c.signature)

@@ -14,4 +14,5 @@ x-lab:
   workload: set
   client: ./client
   rate: 20
+  every_node: false # the server never repairs an add that reached only some nodes
   options: {settle: 2s}
