@@ -27,7 +27,7 @@ func TestUnjudgedDeclarationsAppearInTheTextAndTheSummary(t *testing.T) {
 		for _, line := range []string{
 			"lab run app --time 10s --rate 30 " + c.flags,
 			"lab run app --time 10s --rate 30 --seeds 2 --store set " + c.flags,
-			"lab summary set",
+			"lab summary set --seeds 2",
 		} {
 			text := typeShop(t, c.status, line+" --format text --format markdown=summary.md")
 			summary, err := os.ReadFile("summary.md")

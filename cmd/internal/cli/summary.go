@@ -40,7 +40,7 @@ The parts must have the same programs and options, and no seed may occur twice. 
 missing or incomplete, summary names it, and the verdict cannot be pass.
 
 Results from older versions, or from runs without --part, do not record the whole range of seeds.
-For those, give the range with --seed and --seeds.`,
+They are unknown unless you give that range with --seed and --seeds.`,
 		Example: `  lab run LAB --seeds 4000 --part 3/40
   lab summary parts/`,
 		Args: func(c *cobra.Command, args []string) error {
@@ -54,7 +54,7 @@ For those, give the range with --seed and --seeds.`,
 				return usage.Errorf("--seeds must be at least 1, and is required with --seed: " +
 					"use the same values as for lab run")
 			}
-			if err := out.Open(a.out, a.screen); err != nil {
+			if err := a.openOutput(&out); err != nil {
 				return err
 			}
 			defer out.Discard()
@@ -176,9 +176,7 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output.Writer, st 
 	}
 	missing := missingSeeds(sets, all)
 	if !known {
-		missing = append(missing, storesWithoutSets(dirs, sets)...)
-		out.Say(fmt.Sprintf("note: these results do not record their --part, "+
-			"so a missing part outside %s would go unnoticed; "+
+		missing = append(missing, fmt.Sprintf("these results do not record their --part, so a part outside %s may be missing; "+
 			"give the whole range with --seed and --seeds", all))
 	}
 	topology, err := lab.Topology(first.Nodes)
@@ -201,11 +199,7 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output.Writer, st 
 	if err := st.Open(lab.Name); err != nil {
 		return err
 	}
-	dir, err := st.SaveCampaign(c)
-	if err != nil {
-		return err
-	}
-	return a.showCampaign(c, dir, out)
+	return a.showCampaign(c, a.unsaved.folder(st.SaveCampaign(c)), out)
 }
 
 // labOfSet returns the lab of a saved multi-seed run.

@@ -2,17 +2,11 @@ package cli
 
 import (
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
-	"slices"
 	"sort"
-	"strings"
 
 	"faultlab/cmd/internal/phrase"
-	"faultlab/cmd/internal/store"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
 )
 
 // A seedRange is the seeds from first up to, but not including, end.
@@ -87,39 +81,4 @@ func withParts(sets []savedSet, r seedRange) string {
 		return fmt.Sprintf("parts %d/%d to %d/%d (%s)", first, share.Of, last, share.Of, r)
 	}
 	return r.String()
-}
-
-// storesWithoutSets describes the results directories left behind by killed --part jobs. Such a directory is a sibling
-// of the results directory of a saved multi-seed run. It is empty, or has a folder for the lab but no multi-seed
-// result. Only directories in or under dirs are considered.
-func storesWithoutSets(dirs []string, sets []savedSet) (missing []string) {
-	var parents []string
-	for _, s := range sets { // PARENT/STORE/LAB/FOLDER/summary.json
-		parents = append(parents, filepath.Join(s.path, "../../../.."))
-	}
-	for _, dir := range dirs {
-		walkResults(dir, func(path string, d fs.DirEntry, err error) error {
-			if err != nil || !d.IsDir() || !slices.Contains(parents, filepath.Join(path, "..")) {
-				return nil
-			}
-			entries, _ := os.ReadDir(path)
-			folder := filepath.Join(path, sets[0].Lab)
-			if _, err := os.Stat(folder); err != nil && len(entries) > 0 || strings.HasPrefix(d.Name(), ".") {
-				return nil
-			}
-			if !holdsSet(folder) {
-				missing = append(missing, fmt.Sprintf("incomplete: %s has no %s", path, store.SummaryFile))
-			}
-			return fs.SkipDir
-		})
-	}
-	return missing
-}
-
-// holdsSet reports whether a lab's folder in a results directory contains a finished multi-seed run, or the result of
-// an earlier "lab summary".
-func holdsSet(folder string) bool {
-	sets, _ := fs.Glob(os.DirFS(folder), "[^.]*/"+store.SummaryFile)
-	campaigns, _ := fs.Glob(os.DirFS(folder), "[^.]*/"+campaign.File)
-	return len(sets)+len(campaigns) > 0
 }

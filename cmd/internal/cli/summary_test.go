@@ -37,9 +37,7 @@ func TestAMissingOrIncompletePartIsNamed(t *testing.T) {
 	rewrite(3, "cut", func(s *labs.Set) { s.Sum.Runs, s.Sum.Passed = 1, 1 })
 	rewrite(3, "interrupted", func(s *labs.Set) { s.Sum.Interrupted = 1 })
 	rewrite(3, "damaged", func(s *labs.Set) { s.Share.Of = 0 })
-	rewrite(1, "killed/1", func(s *labs.Set) { s.Share = nil })
-	os.MkdirAll("killed/2/register", 0o777)
-	os.Symlink("killed", "link")
+	os.Symlink("new", "link")
 
 	for _, c := range []struct {
 		args   string
@@ -60,11 +58,11 @@ func TestAMissingOrIncompletePartIsNamed(t *testing.T) {
 		{"new/2 new/3 --format github", Unknown, "::5 of 7 runs were done; missing: part 1/3"},
 		{"new/2 new/3 --format markdown", Unknown, "part 1/3"},
 		{"damaged", Usage, "summary.json is damaged"},
-		{"old", Held, "a missing part outside seeds 11 to 17 would go unnoticed"},
+		{"old/1 old/2", Unknown, "a part outside seeds 11 to 14 may be missing; give the whole range"},
+		{"old --seed 11 --seeds 7", Held, "seeds 11 to 17: 7 runs"},
 		{"old/1 old/3", Unknown, "missing: seeds 13 to 14"},
 		{"old/2 --seed 11 --seeds 7", Unknown, "missing: seeds 11 to 12; missing: seeds 15 to 17"},
-		{"killed", Unknown, "incomplete: " + filepath.Join("killed", "2") + " has no summary.json"},
-		{"link", Unknown, "incomplete: " + filepath.Join("link", "2") + " has no summary.json"},
+		{"link", Held, "seeds 11 to 17: 7 runs"},
 		{"old --seed 11", Usage, "--seeds"},
 	} {
 		status, out, err := lab(t, append([]string{"summary"}, strings.Fields(c.args)...)...)
