@@ -3,9 +3,10 @@
 format: 1
 lab: control-plane
 promise: H9 truthful
-run: {seed: 1, seeds: 2, time: 10s}
+run: {seed: 1, seeds: 3, time: 10s}
 faults:
   - {kind: slow, form: all, types: [relay.drain], quality: {jitter: 3s}, at: 1s, for: 5s}
   - {kind: ops, form: drain, group: A, nodes: [am3], at: 2s, for: 2s}
   - {kind: ops, form: drain, group: B, nodes: [bm3], at: 2s, for: 2s}
   - {kind: ops, form: drain, group: C, nodes: [cm3], at: 2s, for: 2s}
+measured: {hits: 20, runs: 21, plan: 9a36aff1}

@@ -7,3 +7,4 @@ faults:
   - {kind: pause, nodes: [aws], at: 1s, for: 18s}
   - {kind: pause, nodes: [aws], at: 21s, for: 18s}
   - {kind: pause, nodes: [aws], at: 41s, for: 18s}
+measured: {hits: 20, runs: 20, plan: 1000cfcc}

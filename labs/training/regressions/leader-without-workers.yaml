@@ -10,3 +10,4 @@ faults:
     for: 15s
     links: [x1>kx, kx>x1, x2>kx, kx>x2, x3>kx, kx>x3, x4>kx, kx>x4, y1>kx, kx>y1,
       y2>kx, kx>y2, y3>kx, kx>y3, y4>kx, kx>y4, z1>kx, kx>z1, z2>kx, kx>z2]
+measured: {hits: 20, runs: 20, plan: d8de16ca}
