@@ -138,6 +138,7 @@ func (tr *trial) save(found failure) string {
 	if len(files) != 1 {
 		tr.t.Fatalf("lab saved %d regression files\n%s", len(files), r)
 	}
+	tr.edit(files[0], func(regression mapping) { regression["seeds_suffice"] = "the cell requires that they show the bug" })
 	return files[0]
 }
 

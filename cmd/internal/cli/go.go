@@ -73,8 +73,8 @@ and with seeds 11, 21 and so on. A failure is doubted, and its verdict is unknow
 lacks could have caused it, such as a child process.
 
 These flags work as with go test: -run, -skip, -list, -v, -json, -short, -count, -parallel, -cpu, -cover,
--coverprofile, -failfast, -args, -C, and build flags such as -tags. -timeout is the virtual time for each test
-(default 10m); a test that exceeds it prints all goroutines. See docs/guides/go-test.md.`,
+-coverprofile, -failfast, -shuffle, -args, -C, and build flags such as -tags. -timeout is the virtual time for each
+test (default 10m); a test that exceeds it prints all goroutines. See docs/guides/go-test.md.`,
 		Example: `  lab go test ./... --seeds 200
   lab go test ./... -race --leaks --starve --seeds 50
   lab go test ./raft -run TestElection -v --seed 17
@@ -176,7 +176,7 @@ func (a *app) doGoTest(ctx context.Context, o gotest.Options, f *goTestFlags) (e
 	for _, sentence := range o.Ignored() {
 		a.warn(sentence)
 	}
-	if o.Known, err = a.knownGoTests(ctx, f.search.known); err != nil {
+	if o.Known, err = a.knownGoTests(ctx, f.search.known, o.Build); err != nil {
 		return err
 	}
 	var covered store.Covered
@@ -205,7 +205,7 @@ func (a *app) doGoTest(ctx context.Context, o gotest.Options, f *goTestFlags) (e
 	if r.Results, err = a.runGoTests(ctx, suite, o, f.output.Quiet); err != nil {
 		return err
 	}
-	r.Notes, err = a.saveGoTests(r.Results, o, f, covered)
+	r.Notes, err = a.saveGoTests(ctx, r.Results, o, f, covered)
 	a.unsaved.note(err)
 	if err := f.output.PrintGoTests(r); err != nil {
 		return err
@@ -257,7 +257,7 @@ func (a *app) runGoTests(ctx context.Context, suite *gotest.Suite, o gotest.Opti
 }
 
 // saveGoTests handles -coverprofile, --store and --save, and returns a line about each saved file or folder.
-func (a *app) saveGoTests(r *gotest.Results, o gotest.Options, f *goTestFlags,
+func (a *app) saveGoTests(ctx context.Context, r *gotest.Results, o gotest.Options, f *goTestFlags,
 	covered store.Covered) (notes []string, err error) {
 	if name := o.CoverProfile; name != "" {
 		if !filepath.IsAbs(name) {
@@ -286,7 +286,7 @@ func (a *app) saveGoTests(r *gotest.Results, o gotest.Options, f *goTestFlags,
 			if f.save == "" || !g.Failed() || g.Known != "" {
 				continue
 			}
-			note, err := a.saveGoRegression(f.save, p, t, g, o)
+			note, err := a.saveGoRegression(ctx, p, t, g, o, f)
 			if err != nil {
 				return notes, err
 			}

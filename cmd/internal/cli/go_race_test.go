@@ -46,7 +46,7 @@ func TestBuildGoTestsWithRacesAndLeaks(t *testing.T) {
 	}
 	goLab(t, counter+"-race=effects", Held, "note: seed 1: a data race happened")
 	goLab(t, counter+"-race -racepkg std,concurrency/leaks", Held) // with std, the compiled library is reused
-	goLab(t, "go test -C ../../testdata/concurrency ./_limits -race", Held, "may have missed races: it tells only 8,192")
+	goLab(t, "go test -C ../../testdata/concurrency ./_limits -race", Unknown, "may have missed races: it tells only 8,192")
 	goLab(t, counter+"-race=sometimes", Usage, "expected true, false or effects")
 	goLab(t, "go test -C ../../testdata/concurrency ./leaks -run DoubleLock", Held, "note: seed 1: it leaves 1 goroutine blocked")
 }

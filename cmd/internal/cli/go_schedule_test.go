@@ -53,7 +53,7 @@ func TestBuildGoTestsThatLeakOrDeadlock(t *testing.T) {
 	inGoModule(t)
 	const machine = "go test ./_more/machine --leaks -run "
 	goLab(t, machine+"LeakInTheStandardLibrary", Failed, "blocked for good, at machine_test.go:")
-	goLab(t, machine+"LateLeak", Held, "the search for leaks gave up on 2 goroutines")
+	goLab(t, machine+"LateLeak", Unknown, "the search for leaks gave up on 2 goroutines")
 	goLab(t, machine+"Deadlock --seeds 40", Failed, "40 of 40 seeds")
 	if out := goLab(t, machine+"OneCPU --seeds 10 --env GOMAXPROCS=1", Held); strings.Contains(out, "gave up") {
 		t.Errorf("a test without goroutines has a note:\n%s", out)

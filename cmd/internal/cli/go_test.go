@@ -147,6 +147,8 @@ func TestBuildGoTestsWithTheFlagsOfGoTest(t *testing.T) {
 	}
 	goLab(t, "go test -C good -run Sleeps -timeout 1m", Failed, "still ran after 1m", "-C good . -run '^TestSleeps$' -timeout 1m")
 	goLab(t, "go test ./good -run Nothing", Unknown, "no tests to run", "nothing was tested")
+	goLab(t, "go test ./bad -run Subtests/misspelt", Unknown, "nothing was tested")
+	goLab(t, "go test ./good -vet all", Usage, "run go vet separately")
 	goLab(t, "go test ./broken -run Nothing", Failed, "undefined: missing")
 	goLab(t, "go test ./good -list Sk", Held, "TestSkips")
 	goLab(t, "go test ./nowhere", Usage, "nowhere")
@@ -168,6 +170,7 @@ func TestBuildGoTestsThatFailOnlyTogether(t *testing.T) {
 	goLab(t, "regress regress/together-TestSuffers.yaml", Failed, "an earlier test has set the variable")
 	goLab(t, "go test ./_more/together -run Parallel --seed 2", Failed, "1 failed, 1 passed")
 	goLab(t, "go test ./_more/together -run Pollutes|Suffers --seed 2 --seeds 9", Failed, "seed 2: in one process")
+	goLab(t, "go test ./_more/together -run Pollutes|Suffers -shuffle 1 -v", Failed, "-test.shuffle 1", "-shuffle 1 --seed 1")
 	goLab(t, "go test ./_more/together -run Waits", Held) // -timeout is for each test
 
 	out := goLab(t, "go test ./_more/together -run Pollutes|Suffers -json", Failed)
@@ -288,8 +291,8 @@ func TestBuildGoTestWhoseOpenRegressionExcusesOnlyItsSignature(t *testing.T) {
 	open := contents(t, file) + "open: not fixed yet\n"
 	put(t, file, open)
 	put(t, source, "// The lines have moved.\n\n"+contents(t, source))
-	goLab(t, search+" -shuffle on", Held, "1 known to fail", "-shuffle is ignored")
-	goLab(t, "regress regress --on docker --bug b --bin ./n", Held, "fail (known)", "ignored --bin, --bug, --on")
+	goLab(t, search, Held, "1 known to fail")
+	goLab(t, "regress regress --on docker --bug b --bin ./n", Usage, "--bin, --bug, --on cannot be used")
 	for failure, signature := range map[string]string{
 		"error":  `TestOrder/error: got want, at t.Errorf("got %d, want %d", first, 0) #2`,
 		"panic":  "TestOrder/crash: known.TestOrder: the database is gone",
@@ -306,25 +309,36 @@ func TestBuildGoTestWhoseOpenRegressionExcusesOnlyItsSignature(t *testing.T) {
 	put(t, file, panics)
 	goLab(t, "regress "+file, Failed, "not open for the signature TestOrder/crash", "run folder: store/go-test/")
 	put(t, file, regexp.MustCompile(`(?m)^signature: .*\n`).ReplaceAllString(panics, "")) // as earlier versions wrote it
-	goLab(t, "regress "+file, Held, "fail (known)", "the file has no signature")
-	goLab(t, search+" --env BREAK=panic", Held, "the file has no signature")
+	goLab(t, "regress "+file, Failed, "not open for the signature TestOrder/crash")
+	goLab(t, search+" --env BREAK=panic", Failed, "has no signature that identifies a failure")
 }
 
 func TestBuildGoTestThatPrintsItsFailure(t *testing.T) {
 	inGoModule(t)
 	const search, file = "go test ./_more/printed --seeds 3 ", "regress/printed-TestPrints.yaml"
-	const warning = "TestPrints/error has no message, so an open file excuses every failure of that test"
-	goLab(t, search+"--save silent", Failed, warning)
 	goLab(t, search+"--env MESSAGE=slow --save regress", Failed, "seeds 1, 2, 3: ")
 	open := contents(t, file) + "open: not fixed yet\n"
 	put(t, file, open)
 	goLab(t, search+"--env MESSAGE=slow --seed 4 --known regress", Held, "1 known to fail")
 	goLab(t, search+"--env MESSAGE=lost --known regress", Failed, "new signature: TestPrints/error: lost")
 
-	signature := regexp.MustCompile(`signature: .*\nprinted: true`)
+	signature := regexp.MustCompile(`signature: .*`)
 	put(t, file, signature.ReplaceAllString(open, "signature: [TestPrints/error]")) // as earlier versions wrote it
-	goLab(t, "regress regress --measure", Held, "fail (known)", "fresh seeds hit the bug", warning)
-	goLab(t, search+"--env MESSAGE=lost --known regress", Held, warning)
+	goLab(t, "regress regress", Failed, "not open for the signature TestPrints/error: slow")
+	goLab(t, search+"--env MESSAGE=lost --known regress", Failed, "has no signature that identifies a failure")
+}
+
+func TestBuildGoTestThatFailsWithoutAMessage(t *testing.T) {
+	inGoModule(t)
+	const search, file = "go test ./_more/printed ", "regress/printed-TestPrints.yaml"
+	goLab(t, search+"--save regress", Failed, "it failed without an error message", "measuring the hit rate")
+	open := contents(t, file) + "open: not fixed yet\n"
+	wantAll(t, open, "measured: {hits: 20, runs: 20,")
+	put(t, file, open)
+	goLab(t, search+"--known regress", Held, "1 known to fail")
+	goLab(t, search+"--known regress --env LOST=1", Failed, `new signature: TestPrints/error, at if os.Getenv("LOST")`)
+	put(t, file, strings.Replace(open, "args: [", "args: [--env, LOST=1, ", 1))
+	goLab(t, "regress regress", Failed, "not open for the signature")
 }
 
 func TestBuildGoTestsWhoseFailuresAreDoubtedOnlyForACause(t *testing.T) {

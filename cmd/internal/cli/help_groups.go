@@ -71,7 +71,7 @@ var flagGroups = map[string][]group{
 	"shrink": {
 		{"Shrinking", "check attempts jobs"},
 		{"Saving a regression", "save budget"},
-		{"Compose files", "allow-host-access"},
+		{"System under test", "allow-host-access trust"},
 		{"Output", "store format quiet verbose"},
 	},
 	"replay": {

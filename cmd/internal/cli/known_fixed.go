@@ -11,10 +11,10 @@ import (
 	"faultlab/labs"
 )
 
-// This file keeps an open regression of --known from hiding other bugs after its own bug is fixed.
+// This file keeps an open regression of --known from hiding other bugs if it no longer shows its own bug.
 
-// unfixedFailures returns the known failures without those of the files that hold now. The files run on the system
-// that the flags of lab run select.
+// unfixedFailures returns the known failures of the files that still show their bugs. The files run on the system that
+// the flags of lab run select.
 func (a *app) unfixedFailures(ctx context.Context, known labs.Known, run runFlags, st store.Store) labs.Known {
 	f := &regressFlags{set: run.Set, hostAccess: run.HostAccess, store: st}
 	f.output.Quiet = true
@@ -23,35 +23,43 @@ func (a *app) unfixedFailures(ctx context.Context, known labs.Known, run runFlag
 	return slices.DeleteFunc(known, func(failure labs.KnownFailure) bool {
 		name := failure.Source
 		if _, tried := fixed[name]; !tried {
-			fixed[name] = a.holdsNow(ctx, name, overrides, f)
+			fixed[name] = !a.stillFails(ctx, name, overrides, f)
 		}
 		return fixed[name]
 	})
 }
 
-// holdsNow runs an open regression until its first failure, and reports whether it holds. A file that cannot run does
-// not hold.
-func (a *app) holdsNow(ctx context.Context, name string, overrides map[string]string, f *regressFlags) bool {
-	result, err := a.runUntilFailure(ctx, name, overrides, f)
+// stillFails reports whether an open regression fails as its file expects. A file that only lists signatures has no run,
+// so its word counts.
+func (a *app) stillFails(ctx context.Context, name string, overrides map[string]string, f *regressFlags) bool {
+	var result regression.Result
+	file, err := regression.Read(name)
+	if err == nil && file.Faults == nil && len(maps.Collect(file.Flags())) == 0 {
+		return true
+	}
+	if err == nil {
+		result, err = a.runUntilFailure(ctx, name, overrides, f)
+	}
 	switch {
 	case ctx.Err() != nil:
-		return false
 	case err != nil:
-		a.warn(fmt.Sprintf("--known uses %s, although it cannot run the file: %s", name, err))
-		return false
+		a.warn(fmt.Sprintf("--known skips %s, which cannot run: %s", name, err))
+	case result.Outcome == regression.BreaksStill:
+		return true
 	case result.Held():
 		a.warn(fmt.Sprintf("--known skips %s, which now passes; remove its field open", name))
+	default:
+		a.warn(fmt.Sprintf("--known skips %s, which did not fail as it expects: %s", name, result.Reason))
 	}
-	return result.Held()
+	return false
 }
 
-// runUntilFailure runs a regression, and saves no run. The result is empty if the file only lists signatures.
+// excusesNothing is the format of the warning about an open file without a usable signature.
+const excusesNothing = "--known skips %s, which has no signature that identifies a failure; lab regress prints the signatures"
+
+// runUntilFailure runs a regression, and saves no run.
 func (a *app) runUntilFailure(ctx context.Context, name string, overrides map[string]string,
 	f *regressFlags) (none regression.Result, err error) {
-	file, err := regression.Read(name)
-	if err != nil || file.Faults == nil && len(maps.Collect(file.Flags())) == 0 {
-		return none, err
-	}
 	r, err := a.checkedRegression(ctx, name, overrides, f)
 	if err != nil {
 		return none, err

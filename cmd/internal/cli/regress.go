@@ -39,6 +39,7 @@ type regressFlags struct {
 	output   output.Writer
 
 	hostAccess bool
+	buildFlags []string // see regressionRun
 	on         string
 }
 
@@ -53,17 +54,16 @@ another build may make different random choices. The regression of a compose fil
 containers, or in the simulator if it says "on: sim". --on sim takes a regression of a built-in
 design from containers or processes to the simulator.
 
-A regression is unknown if most of its runs were unknown, as when a fault never took effect
-or the guarantee was not judged, or if its power is below 5%.
+The power of a regression is the probability that its runs would have caught the bug. It follows
+from the hit rate in the file. --measure renews that rate, on a build with the bug.
 
-Each pass comes with its power: the probability that its runs would have caught the bug. The
-power follows from the hit rate in the file. --measure renews that rate, on a build with the bug.
+If no run fails, a regression passes with a power of at least 90%. With a lower or unknown power it
+is unknown, unless its file has the field "seeds_suffice: REASON". It is also unknown if too many of
+its runs were unknown, as when a fault never took effect or the guarantee was not judged.
 
 The exit status is 1 if a regression fails, and 2 if one is unknown or its failure is doubted.
 A file with the field "open: REASON" is expected to fail, so the failures that it lists under
-"signature" do not count. Any other failure does. Without "signature", an open file of a Go test
-excuses every failure of that test. Any other open file then excuses a run that violates its
-"promise", or crashes if it has none, unless the run has a graver violation.`,
+"signature" do not count. Any other failure does.`,
 		Example: `  lab shrink --save regress/lost-ack
   lab regress regress/
   lab regress regress/ --set sync=yes
@@ -134,15 +134,15 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 			return err
 		}
 	}
-	if len(f.set) > 0 && !slices.ContainsFunc(all, func(r *regressionRun) bool { return r.system != nil }) {
-		return usage.Errorf("--set applies only to the regressions of compose files")
+	if err := f.checkApplicable(all); err != nil {
+		return err
 	}
 	for i, r := range all {
 		for _, warning := range r.warnings {
 			a.warn(files[i] + ": " + warning)
 		}
 	}
-	if err := f.output.Open(a.out, a.screen); err != nil {
+	if err := a.openOutput(&f.output); err != nil {
 		return err
 	}
 	defer f.output.Discard()
@@ -212,6 +212,25 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	return verdictError(verdict)
 }
 
+// checkApplicable refuses a flag that applies to none of the regressions.
+func (f *regressFlags) checkApplicable(all []*regressionRun) error {
+	if len(f.set) > 0 && !slices.ContainsFunc(all, func(r *regressionRun) bool { return r.system != nil }) {
+		return usage.Errorf("--set applies only to the regressions of compose files")
+	}
+	onlyGoTests := !slices.ContainsFunc(all, func(r *regressionRun) bool { return r.goTest == nil })
+	if flags := f.notForGoTests(); flags != "" && onlyGoTests {
+		return usage.Errorf("%s cannot be used with the regressions of Go tests", flags)
+	}
+	return nil
+}
+
+// notForGoTests returns the given flags that do not apply to the regression of a Go test, or "".
+func (f *regressFlags) notForGoTests() string {
+	return givenNames(map[string]bool{
+		"--on": f.on == onDocker, "--bug": f.bug != "", "--bin": f.bin != "", "--check": f.check != nil,
+	})
+}
+
 // withoutEmpty removes the flags that have no value, and returns the map.
 func withoutEmpty(flags map[string]string) map[string]string {
 	maps.DeleteFunc(flags, func(_, value string) bool { return value == "" })
@@ -231,7 +250,7 @@ func (f *regressFlags) overridesFor(r *regressionRun, overrides map[string]strin
 func (a *app) checkedRegression(ctx context.Context, name string, overrides map[string]string,
 	f *regressFlags) (*regressionRun, error) {
 	named := func(err error) error { return &statusError{exitStatus(err), fmt.Errorf("%s: %w", name, err)} }
-	r := &regressionRun{}
+	r := &regressionRun{buildFlags: f.buildFlags}
 	if err := interruptible(ctx, func() (err error) { r.File, err = regression.Read(name); return err }); err != nil {
 		return nil, err
 	}
@@ -240,15 +259,20 @@ func (a *app) checkedRegression(ctx context.Context, name string, overrides map[
 		if r.goTest = &o; err != nil {
 			return nil, named(err)
 		}
-		r.warnings = append(r.warnings, goTestWarnings(r, f)...)
+		if flags := f.notForGoTests(); flags != "" {
+			r.warnings = []string{"a Go test runs without " + flags}
+		}
 		return r, nil
 	}
-	r.warnings = ignored("not applicable to this kind of regression", map[string]bool{
-		"--set":             len(f.set) > 0 && len(r.Compose) == 0,
-		"the field date":    r.Date != "" && len(r.Compose) == 0,
-		"the field machine": r.Machine != "" && len(r.Compose) == 0,
-		"the field package": r.Package != "",
+	misplaced := givenNames(map[string]bool{
+		"date": r.Date != "" && len(r.Compose) == 0, "machine": r.Machine != "" && len(r.Compose) == 0, "package": r.Package != "",
 	})
+	if misplaced != "" {
+		return nil, named(usage.Errorf("this kind of regression cannot have the field %s", misplaced))
+	}
+	if len(f.set) > 0 && len(r.Compose) == 0 {
+		r.warnings = []string{"it has no compose file, so it runs without --set"}
+	}
 	overrides = f.overridesFor(r, overrides)
 	if overrides["on"] == onSim && r.hasUserCode(overrides) && !r.savedInSimulator() {
 		return nil, named(errNotBuiltIn())
@@ -263,8 +287,6 @@ func (a *app) checkedRegression(ctx context.Context, name string, overrides map[
 		if err != nil {
 			return err
 		}
-		serial := map[string]bool{"--jobs": o.Real && f.jobs > 1}
-		r.warnings = append(r.warnings, ignored("runs in real time would disturb each other", serial)...)
 		if _, err := preflight(lab, o); err != nil {
 			return named(err)
 		}
@@ -295,9 +317,6 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	}
 	o.Set.FailFast = r.confirmation != nil || r.system != nil || r.Measured != nil // further seeds may take minutes, and add nothing
 	o.Known = r.Known(name)
-	if r.Open != "" && len(r.Signature) == 0 { // the set cannot tell which failures such a file expects
-		o.Set.FailFast = false
-	}
 	if r.untilFailure {
 		o.Set.FailFast, o.Known = true, nil
 	}
@@ -343,7 +362,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		if !run.Failed() || r.untilFailure || !first.Wants(run) {
 			return "", nil
 		}
-		return st.Save(run, lab)
+		return a.unsaved.folder(st.Save(run, lab)), nil
 	}
 	o.Brief = true
 	o.Check = requiringGuarantees(o.Check)
@@ -356,7 +375,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	}
 	runs := countRuns(r.File, lab, set, unjudged)
 	runs.Interrupted = ctx.Err() != nil
-	runs.Overridden = r.confirmation != nil || overrides["on"] == onDocker || overrides["check"] != ""
+	runs.Moved = r.confirmation != nil
 	for _, l := range set.Runs {
 		failure, failed := failures[l.Seed]
 		if !failed || !failure.Before(runs.Failure) {
@@ -372,9 +391,6 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		runs.Failure, t.Folder = r.measured, ""
 	}
 	r.Judge(&t, runs)
-	if n := advisoryFailures(set, r.ID()); n > 0 {
-		t.AddNote(fmt.Sprintf("%s failed in %s, but it is advisory here", r.ID(), phrase.Count(n, "run")))
-	}
 	if t.Held() {
 		noteWarnings(&t, set.Sum)
 	}

@@ -31,7 +31,7 @@ func TestAFixCanBeTriedWithSetInAReplayAndARegression(t *testing.T) {
 	wantAll(t, typeShop(t, Failed, "lab replay --set password=y"), "durable=no, password=y", "--set password=y")
 	wantAll(t, typeShop(t, Held, "lab replay --set durable=yes"), "durable=yes, password=y")
 	wantAll(t, typeShop(t, Failed, "lab regress regress --set password=y"), "lost.yaml --set password=y")
-	wantAll(t, typeShop(t, Held, "lab regress regress --set durable=yes"), "at most 3 runs", ": pass", "1 pass")
+	wantAll(t, typeShop(t, Held, "lab regress regress --set durable=yes"), "at most 4 runs", ": pass", "1 pass")
 	wantAll(t, typeShop(t, Usage, "lab regress regress --set durable"), "NAME=VALUE")
 	wantAll(t, typeShop(t, Usage, "lab regress regress --set durable=yes --note"), "--note")
 

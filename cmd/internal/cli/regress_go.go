@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -14,6 +15,7 @@ import (
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/gotest"
 	"faultlab/cmd/internal/hitrate"
+	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/usage"
 	"faultlab/internal/atomicfile"
@@ -23,29 +25,29 @@ import (
 
 // This file has the regressions of Go tests.
 
-// goMeasuredSeeds is the fewest seeds with which --measure runs a Go test, and the seeds of an unmeasured regression.
-const goMeasuredSeeds = 200
+// unmeasuredGoSeeds is the number of seeds of a Go test's regression whose hit rate is unknown.
+const unmeasuredGoSeeds = 200
 
 // saveGoRegression writes the regression of one failure of a test into a folder, and returns a line about it. An
 // existing file stays, since a user may have edited it.
-func (a *app) saveGoRegression(folder string, p *gotest.Package, t *gotest.Test, g *gotest.Group,
-	o gotest.Options) (string, error) {
+func (a *app) saveGoRegression(ctx context.Context, p *gotest.Package, t *gotest.Test, g *gotest.Group,
+	o gotest.Options, f *goTestFlags) (string, error) {
+	folder := f.save
 	name, exists := goRegressionName(folder, p, t, g)
 	if exists {
 		return "exists:     " + name, nil
 	}
 	r := &regression.File{
 		Format: labs.Format, Lab: regression.GoTestLab, Guarantee: t.Name, Broke: dateAndVersion(), Args: g.Args,
-		Printed: true,
 	}
 	r.Signature.Add(t.New(g))
 	r.Signature.Add(g.Signatures)
 	r.SetPackage(name, p.Dir)
 	r.AddFlag("seed", fmt.Sprint(g.Seeds[0]))
-	if o.FailFast || t.Runs == 1 { // such a sample was chosen for its failure
-		r.SetFlag("seeds", fmt.Sprint(goMeasuredSeeds))
-	} else {
-		setGoRate(r, t, 1)
+	chosen := o.FailFast || t.Runs == 1 // such a sample was chosen for its failure
+	weak := chosen || r.Weak(setGoRate(r, t, 1))
+	if chosen {
+		r.SetFlag("seeds", fmt.Sprint(unmeasuredGoSeeds))
 	}
 	text, err := r.Encode([]string{escape.Text(p.ImportPath + " " + t.Name + ": " + g.Reason)})
 	if err == nil {
@@ -57,10 +59,42 @@ func (a *app) saveGoRegression(folder string, p *gotest.Package, t *gotest.Test,
 	if err != nil {
 		return "", usage.Errorf("--save %s: %w", folder, usage.Cause(err))
 	}
-	if warning := blanketWarning(r); warning != "" {
-		a.warn(name + ": " + warning)
+	if weak {
+		if err := a.measureSavedGoTest(ctx, name, r, o.Build, f.output.Quiet); err != nil {
+			a.warn(fmt.Sprintf("%s is unknown unless it fails: %s; for a pass, %s", name, err, regression.Remedy))
+		}
 	}
 	return "saved:      " + name, nil
+}
+
+// measureSavedGoTest measures the hit rate of a regression that was just saved, and updates its file. buildFlags are
+// those of the command.
+func (a *app) measureSavedGoTest(ctx context.Context, name string, r *regression.File, buildFlags []string,
+	quiet bool) error {
+	f := &regressFlags{}
+	f.output.Quiet = quiet
+	o, err := a.goTestOptions(name, &regressionRun{File: r, buildFlags: buildFlags}, false)
+	if err != nil {
+		return err
+	}
+	suite, err := a.buildGoTests(ctx, o.Flags, quiet)
+	if err != nil {
+		return err
+	}
+	defer suite.Close()
+	_, t, err := a.measureGoTest(ctx, name, r, suite, o, f)
+	if err != nil {
+		return err
+	}
+	if t == nil {
+		return errors.New("no fresh seed hit the bug")
+	}
+	seeds := setGoRate(r, t, 1)
+	if err := r.NoteRate(name); err != nil || !r.Weak(seeds) {
+		return err
+	}
+	_, power := r.Power(seeds)
+	return errors.New(power)
 }
 
 // goRegressionName returns the path of the file that already has a failure, or else an unused path.
@@ -102,65 +136,38 @@ func setGoRate(r *regression.File, t *gotest.Test, fewest int) (seeds int) {
 	return seeds
 }
 
-// blanketWarning returns a warning if the regression of a Go test cannot tell its failure from others, and otherwise "".
-func blanketWarning(r *regression.File) string {
-	const remedy = "delete it, and save it again with lab go test --save"
-	if len(r.Signature) == 0 {
-		return "the file has no signature, so it excuses every failure of its test; " + remedy
-	}
-	if i := slices.IndexFunc(r.Signature, gotest.Bare); i >= 0 {
-		return "the signature " + r.Signature[i] + " has no message, so an open file excuses every failure of that test " +
-			"that ends in a plain t.Fail or t.FailNow; once the failure has a message, " + remedy
-	}
-	return ""
-}
-
-// addKnown adds the failures that the regression of a Go test expects. name is the path of its file.
-func addKnown(known *gotest.Known, name string, r *regression.File) {
-	known.All = append(known.All, r.Known(name)...)
-	if !r.Printed || slices.ContainsFunc(r.Signature, gotest.Bare) {
-		known.Unprinted = append(known.Unprinted, r.Known(name)...)
-	}
-}
-
-// knownGoTests returns a gotest.Options.Known for the open regressions under paths that do not hold now.
-func (a *app) knownGoTests(ctx context.Context, paths []string) (func(dir, test string) gotest.Known, error) {
+// knownGoTests returns a gotest.Options.Known for the open regressions under paths that still show their bugs. buildFlags
+// are those of the command.
+func (a *app) knownGoTests(ctx context.Context, paths, buildFlags []string) (func(dir, test string) labs.Known, error) {
 	names, err := regression.Find(paths)
 	files := make([]*regression.File, len(names))
 	for i := 0; i < len(names) && err == nil; i++ {
 		files[i], err = regression.Read(names[i])
 	}
-	f := &regressFlags{}
+	f := &regressFlags{buildFlags: buildFlags}
 	f.output.Quiet = true
-	return func(dir, test string) (known gotest.Known) {
+	return func(dir, test string) (known labs.Known) {
 		for i, file := range files {
-			if file.Open == "" || !file.IsGoTest(names[i], dir, test) || a.holdsNow(ctx, names[i], nil, f) {
-				continue
+			switch name := names[i]; {
+			case file.Open == "" || !file.IsGoTest(name, dir, test):
+			case file.Known(name) == nil:
+				a.warn(fmt.Sprintf(excusesNothing, name))
+			case a.stillFails(ctx, name, nil, f):
+				known = append(known, file.Known(name)...)
 			}
-			if warning := blanketWarning(file); warning != "" {
-				a.warn(names[i] + ": " + warning)
-			}
-			addKnown(&known, names[i], file)
 		}
 		return known
 	}, err
 }
 
-// goTestWarnings returns sentences about the flags and fields that the regression of a Go test does not use.
-func goTestWarnings(r *regressionRun, f *regressFlags) []string {
-	warnings := r.goTest.Ignored()
-	warnings = append(warnings, ignored("not applicable to a Go test, which runs in the simulator", map[string]bool{
-		"--on": f.on != "", "--bug": f.bug != "", "--bin": f.bin != "", "--check": f.check != nil, "--set": len(f.set) > 0,
-		"the field faults": r.Faults != nil, "the field compose": r.Compose != nil, "the field test": r.Test != nil,
-	})...)
-	if warning := blanketWarning(r.File); r.Open != "" && warning != "" {
-		warnings = append(warnings, warning)
-	}
-	return warnings
-}
-
-// goTestOptions returns the options of a Go test's regression, and adds to its warnings. name is the path of its file.
+// goTestOptions returns the options of a Go test's regression. name is the path of its file.
 func (a *app) goTestOptions(name string, r *regressionRun, hostAccess bool) (o gotest.Options, err error) {
+	misplaced := givenNames(map[string]bool{
+		"faults": r.Faults != nil, "compose": r.Compose != nil, "test": r.Test != nil, "machine": r.Machine != "",
+	})
+	if misplaced != "" {
+		return o, usage.Errorf("the regression of a Go test cannot have the field %s", misplaced)
+	}
 	if r.Package == "" || r.ID() == "" {
 		return o, usage.Errorf("the regression of a Go test needs the fields package and promise")
 	}
@@ -178,17 +185,21 @@ func (a *app) goTestOptions(name string, r *regressionRun, hostAccess bool) (o g
 	if o, err = f.parse(a.goTestCommand(f), append(args, r.Args...)); err != nil {
 		return o, usage.Errorf("%w", err)
 	}
-	r.warnings = ignored("not applicable in the field args", map[string]bool{
+	misplaced = givenNames(map[string]bool{
 		"--save": f.save != "", "--store": f.store.Dir != "", "--known": f.search.known != nil,
 		"--format": f.output.Formats != nil, "-C": o.Dir != "", "a package": o.Packages != nil, "--jobs": f.search.jobs != 0,
 	})
+	if misplaced != "" {
+		return o, usage.Errorf("the field args cannot have %s", misplaced)
+	}
 	if r.Date != "" {
 		if o.Date, err = gosim.ParseDate(r.Date); err != nil {
 			return o, usage.Errorf("date: %w", err)
 		}
 	}
 	o.Dir, o.Packages = relativePath(r.PackagePath(name)), nil
-	return o, permitBuildFlags("the regression", o.Build, hostAccess)
+	own := slices.DeleteFunc(slices.Clone(o.Build), func(flag string) bool { return slices.Contains(r.buildFlags, flag) })
+	return o, permitBuildFlags("the regression", own, hostAccess)
 }
 
 var packagePatterns = regexp.MustCompile(`^[\w.][\w./~-]*(,[\w.][\w./~-]*)*$`)
@@ -223,14 +234,7 @@ func (a *app) runGoRegression(ctx context.Context, name string, r *regressionRun
 		return result, fmt.Errorf("%s: %w", name, err)
 	}
 	defer suite.Close()
-	o.Known = func(_, test string) (known gotest.Known) {
-		if test != r.ID() { // it only shares the process; see goFailure
-			known.All = labs.Known{{Signature: test + "/*", Source: name}}
-		} else if !r.untilFailure {
-			addKnown(&known, name, r.File)
-		}
-		return known
-	}
+	o.Known = func(_, test string) labs.Known { return knownOfTest(name, r.File, test) }
 	var sets []*gotest.Results
 	if f.measure {
 		measured, err := a.measureGoRegression(ctx, name, r, suite, &o, f)
@@ -240,6 +244,9 @@ func (a *app) runGoRegression(ctx context.Context, name string, r *regressionRun
 		sets = append(sets, measured)
 	}
 	o.FailFast = true
+	if r.untilFailure {
+		o.Enough = func(t *gotest.Test) bool { return t.Failed+t.Doubted > 0 }
+	}
 	all, err := a.runGoTests(ctx, suite, o, f.output.Quiet)
 	if err != nil {
 		return result, err
@@ -257,21 +264,26 @@ func (a *app) runGoRegression(ctx context.Context, name string, r *regressionRun
 		}
 	}
 	r.Judge(&result, runs)
-	for _, t := range all.All() {
-		if t.Name != r.ID() && t.Failed > 0 && result.Held() {
-			result.AddNote("the file also runs " + t.Name + ", which failed")
-		}
-	}
 	if failed == nil || r.untilFailure {
 		return result, nil
 	}
 	if err = f.store.Open(r.Lab); err == nil {
 		result.Folder, err = f.store.SaveFiles(r.Lab, failed.Seed, failed.Seeds, failed.Save)
 	}
-	if err != nil { // the command in the result repeats the output
-		a.warn(err.Error())
-	}
+	a.unsaved.note(err)
 	return result, nil
+}
+
+// knownOfTest returns the failures that a regression expects of one of the tests that it runs. A crash of a shared process
+// is blamed on the test that was running, so a signature of the file's own test counts for each test.
+func knownOfTest(name string, r *regression.File, test string) labs.Known {
+	known := r.Known(name)
+	for _, f := range r.Known(name) {
+		if failure, own := strings.CutPrefix(f.Signature, r.ID()+"/"); own && failure != "*" && test != r.ID() {
+			known = append(known, labs.KnownFailure{Signature: test + "/" + failure, Source: name})
+		}
+	}
+	return known
 }
 
 // countGoRuns counts the runs of a regression's test.
@@ -283,36 +295,32 @@ func countGoRuns(r *regression.File, all *gotest.Results) regression.Runs {
 		}
 	}
 	for _, t := range all.All() {
-		if t.Name != r.ID() {
-			continue
+		if t.Name == r.ID() {
+			runs.Done, runs.Decided, runs.Why = t.Runs, t.Runs-t.Skipped, "the test was skipped"
 		}
-		runs = regression.Runs{Done: t.Runs, Decided: t.Runs - t.Skipped, Why: "the test skipped itself"}
-		if len(t.Groups) > 0 {
-			runs.Suspect = "the test is " + t.Rate() + ": " + t.Groups[0].Reason
+		if i := slices.IndexFunc(t.Groups, func(g *gotest.Group) bool { return !g.Failed() }); i >= 0 {
+			runs.Suspect = t.Name + " is " + t.Rate() + ": " + t.Groups[i].Reason
 		}
 	}
 	return runs
 }
 
-// goFailure describes the failure of a group for a regression. It returns nil if the group has none, or if the failure
-// belongs to another test. A crash of a shared process is blamed on the test that was running, so the file's signature
-// counts for each test of that process.
+// goFailure describes the failure of a group for a regression. It returns nil if the group has none.
 func goFailure(r *regression.File, t *gotest.Test, g *gotest.Group) *regression.Failure {
-	isFiles := func(signature string) bool {
-		return slices.Contains(r.Signature, r.ID()+strings.TrimPrefix(signature, t.Name))
-	}
-	own := t.Name == r.ID()
-	if !g.Failed() || !own && !(g.Together && slices.ContainsFunc(slices.Concat(g.Signatures, g.Unprinted), isFiles)) {
+	if !g.Failed() {
 		return nil
 	}
 	f := &regression.Failure{Kind: regression.Own, Seed: g.Seeds[0], Guarantee: t.Name, Reason: g.Reason}
-	if r.Open != "" && g.Known != "" {
+	switch {
+	case g.Known != "":
 		f.Kind = regression.Expected
-	} else if g.Doubted {
+	case g.Doubted:
 		f.Kind = regression.Doubted
+	case t.Name != r.ID():
+		f.Kind = regression.Other
 	}
 	if r.Open != "" && g.Known == "" {
-		f.Note = regression.NotOpenFor(t.New(g))
+		f.Note = r.NotOpenFor(t.New(g))
 	}
 	if !g.Doubted {
 		f.Note += regression.Caveat(g.Unsupported)
@@ -320,27 +328,47 @@ func goFailure(r *regression.File, t *gotest.Test, g *gotest.Group) *regression.
 	return f
 }
 
-// measureGoRegression measures the hit rate of a regression with the seeds after the file's first. It updates the file
-// and the seeds of own, which are the file's options. It returns the runs of the measurement.
+// measureGoRegression measures the hit rate of a regression. It updates the file and the seeds of own, which are the
+// file's options. It returns the runs of the measurement.
 func (a *app) measureGoRegression(ctx context.Context, name string, r *regressionRun, suite *gotest.Suite,
 	own *gotest.Options, f *regressFlags) (*gotest.Results, error) {
-	o := *own
-	o.Seed, o.Seeds, o.For = o.Seed+1, max(o.Seeds, goMeasuredSeeds), f.budget.value
-	all, err := a.runGoTests(ctx, suite, o, f.output.Quiet)
+	all, t, err := a.measureGoTest(ctx, name, r.File, suite, *own, f)
 	if err != nil {
 		return nil, err
 	}
+	if t == nil {
+		f.output.Say(name + " is unchanged: no fresh seed hit the bug; measure a build that has the bug, or raise --budget")
+		return all, nil
+	}
+	own.Seeds = setGoRate(r.File, t, own.Seeds)
+	_, power := r.Power(own.Seeds)
+	f.output.Say(name + ": " + power)
+	return all, r.NoteRate(name)
+}
+
+// measureGoTest runs the seeds after the first one of a regression, until they have enough hits or the budget is used up.
+// o are the file's options. It returns all runs, and the results of the file's test, which are nil if no seed hit the bug.
+func (a *app) measureGoTest(ctx context.Context, name string, r *regression.File, suite *gotest.Suite, o gotest.Options,
+	f *regressFlags) (all *gotest.Results, hit *gotest.Test, err error) {
+	o.Seed++
+	o.FailFast = false
+	o.For = f.budget.orDefault(labs.Traits{Deterministic: true, Kernel: true})
+	o.Enough = func(t *gotest.Test) bool {
+		return t.Name == r.ID() && goHits(r, t) >= hitrate.EnoughHits || t.Runs >= hitrate.MaxRuns
+	}
+	if !f.output.Quiet {
+		a.warn(fmt.Sprintf("measuring the hit rate of %s, for up to %s; Ctrl-C skips it", name, phrase.Duration(o.For)))
+	}
+	if all, err = a.runGoTests(ctx, suite, o, f.output.Quiet); err != nil {
+		return nil, nil, err
+	}
 	if ctx.Err() != nil {
-		return nil, &statusError{Unknown, fmt.Errorf("interrupted; %s is unchanged", name)}
+		return nil, nil, &statusError{Unknown, fmt.Errorf("interrupted; %s is unchanged", name)}
 	}
 	for _, t := range all.All() {
-		if t.Name == r.ID() && goHits(r.File, t) > 0 {
-			own.Seeds = setGoRate(r.File, t, own.Seeds)
-			_, power := r.Power(own.Seeds)
-			f.output.Say(name + ": " + power)
-			return all, r.NoteRate(name)
+		if t.Name == r.ID() && goHits(r, t) > 0 {
+			hit = t
 		}
 	}
-	f.output.Say(name + " is unchanged: no fresh seed hit the bug; measure a build that has the bug, or raise --budget")
-	return all, nil
+	return all, hit, nil
 }

@@ -59,6 +59,12 @@ func (p *startProgress) countRuns(stage string, runs int) {
 // measure is [hitrate.Meter.Measure] with a progress line.
 func (a *app) measure(ctx context.Context, m *hitrate.Meter, lab labs.Lab, o labs.Options,
 	quiet bool) (hitrate.Sample, error) {
+	if o.Real && !quiet {
+		a.warn(fmt.Sprintf("measuring the hit rate in real time, for up to %s; --budget sets that time, and Ctrl-C skips it",
+			phrase.Duration(m.Budget)))
+	} else {
+		a.announce("measuring the hit rate on fresh seeds", quiet)
+	}
 	ctx, progress := a.progressOf(ctx, lab, o, quiet)
 	defer progress.clear()
 	m.Progress = progress.countRuns
@@ -78,7 +84,7 @@ func chooseSeeds(r *regression.File, s hitrate.Sample, budget time.Duration, few
 	short := fmt.Sprintf("%s; --budget %s does not allow %g%%", text, phrase.Duration(budget), 100*hitrate.Goal)
 	switch {
 	case r.Weak(seeds):
-		return seeds, short + ", so the file may miss the bug after any change, and is unknown unless it fails"
+		return seeds, short + ", so the file is unknown unless it fails; measure it again with a larger --budget"
 	case seeds < needed:
 		return seeds, fmt.Sprintf("%s, which needs %d runs", short, needed)
 	}

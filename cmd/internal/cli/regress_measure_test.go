@@ -31,8 +31,10 @@ faults:
 func TestMeasureAddsHitRateToOldFile(t *testing.T) {
 	shop(t)
 	put(t, "r.yaml", unmeasuredFile)
-	wantAll(t, typeShop(t, Held, "lab regress r.yaml"), "not measured", "1 of unknown power")
-	wantAll(t, typeShop(t, Held, "lab regress r.yaml --measure --budget 100ms"), "r.yaml is unchanged")
+	wantAll(t, typeShop(t, Unknown, "lab regress r.yaml"), "not measured", "--measure", "seeds_suffice")
+	put(t, "trusted.yaml", unmeasuredFile+"seeds_suffice: every seed loses the write\n")
+	wantAll(t, typeShop(t, Held, "lab regress trusted.yaml"), "every seed loses the write", "1 of unknown power")
+	wantAll(t, typeShop(t, Unknown, "lab regress r.yaml --measure --budget 100ms"), "r.yaml is unchanged")
 	if text := contents(t, "r.yaml"); text != unmeasuredFile {
 		t.Errorf("a build without the bug changed the file:\n%s", text)
 	}
@@ -43,10 +45,12 @@ func TestMeasureAddsHitRateToOldFile(t *testing.T) {
 		wantAll(t, typeShop(t, Held, "lab regress r.yaml --format "+format), "power 99")
 	}
 	put(t, "r.yaml", strings.Replace(text, "at: 1s", "at: 2s", 1))
-	wantAll(t, typeShop(t, Held, "lab regress r.yaml"), "the file has changed")
+	wantAll(t, typeShop(t, Unknown, "lab regress r.yaml"), "the file has changed")
 	put(t, "r.yaml", strings.Replace(text, "hits: 20", "hits: 9999", 1))
 	wantAll(t, typeShop(t, Usage, "lab regress r.yaml"), "measured needs")
 	wantAll(t, typeShop(t, Usage, "lab regress r.yaml --budget 1s"), "needs --measure")
+	put(t, "r.yaml", text+"date: 2027-01-01\n")
+	wantAll(t, typeShop(t, Usage, "lab regress r.yaml"), "cannot have the field date")
 }
 
 func TestSaveReportsSmallBudget(t *testing.T) {
@@ -84,10 +88,9 @@ func TestOpenFileExcusesOnlyItsSignature(t *testing.T) {
 		status           int
 		want             string
 	}{
-		{"promise: A1", "A1/down", Held, "fail (known)"},
+		{"promise: A1", "A1/down", Failed, "not open for the signature A1/down"},
 		{"promise: A1", "C1/lost", Failed, "seed 1: C1"},
 		{"promise: A1", "A1/down C1/lost", Failed, "seed 1: C1"},
-		{"promise: C1", "A1/down C1/lost", Held, "fail (known)"},
 		{"promise: C1", "A1/down", Failed, "seed 1: A1"},
 		{"signature: C1/stale", "C1/stale", Held, "fail (known)"},
 		{"signature: C1/stale", "C1/lost", Failed, "C1/lost"},
@@ -143,23 +146,28 @@ func TestAvailabilityFileNeverExcusesDataLoss(t *testing.T) {
 		}
 		wantAll(t, text, "signature: [A1]", "seeds: 4")
 		// The first seed has only the expected failure.
-		text = strings.Replace(text, "seeds: 4", "seeds: 20", 1) + "open: known\n"
-		for _, text := range []string{text, strings.Replace(text, "signature: [A1]", "", 1)} {
-			put(t, name, text)
-			expect(t, l, "regress "+name, Failed, "data was lost")
-		}
+		put(t, name, strings.Replace(text, "seeds: 4", "seeds: 20", 1)+"open: known\n")
+		expect(t, l, "regress "+name, Failed, "data was lost")
 		return
 	}
 	t.Fatal("every seed violates C1")
 }
 
-func TestSaveOfProcessRunExecutesNothingByDefault(t *testing.T) {
+func TestSaveOfProcessRunExecutesNothingWithoutABudget(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l := twoBugsLab()
 	expect(t, l, "run register --nemesis none --time 1s", Failed)
 	const path = "store/latest/run.json"
 	put(t, path, strings.Replace(contents(t, path), `"on": "sim"`, `"on": "process"`, 1))
-	expect(t, l, "shrink --save r", Failed, "saved without shrinking", "was not measured")
+	expect(t, l, "shrink --save r.v2 --budget 0", Failed, "saved without shrinking", "saved: r.v2.yaml", "was not measured")
+}
+
+func TestSaveMeasuresARunInRealTime(t *testing.T) {
+	shop(t)
+	typeShop(t, Failed, losingRun)
+	out := typeShop(t, Failed, "lab shrink --attempts 0 --save r")
+	wantAll(t, out, "measuring the hit rate in real time, for up to 10m", "power 99")
+	wantAll(t, typeShop(t, Held, "lab regress r.yaml --set durable=yes"), "lowest power 99")
 }
 
 func TestStaleReadFileNeverLearnsDataLoss(t *testing.T) {
@@ -241,13 +249,18 @@ func TestRegressionWithTooFewDecidedRunsIsUnknown(t *testing.T) {
 		{"promise: C1", hitrate.Rate{}, 5, budget, Unknown, "2 of 10 runs decided: no budget left; correct that cause"},
 		{"promise: C1\nopen: later", hitrate.Rate{}, 5, budget, Unknown, "2 of 10 runs decided"},
 		{"", hitrate.Rate{}, 5, budget, Unknown, "2 of 10 runs decided"},
-		{"promise: C1", hitrate.Rate{}, 2, budget, Held, "5 of 10 runs unknown: no budget left"},
+		{"promise: C1\nseeds_suffice: yes", hitrate.Rate{}, 5, budget, Unknown, "2 of 10 runs decided"},
+		{"promise: C1\nseeds_suffice: yes", hitrate.Rate{}, 2, budget, Held, "5 of 10 runs unknown: no budget left"},
+		{"promise: C1\nseeds_suffice: no", hitrate.Rate{}, 1, budget, Unknown, "power unknown"},
+		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 60}, 1, budget, Held, "power 92"},
+		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 60}, 2, budget, Unknown, "5 of 10 runs unknown: no budget left; raise"},
+		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 80}, 1, budget, Unknown, "is below 90%; raise seeds in the file to 25"},
 		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 40}, 5, budget, Unknown, "2 of 10 runs decided"},
 		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 20}, 5, budget, Held, "power 98% with 2 runs"},
-		{"promise: C1", hitrate.Rate{Hits: 0, Runs: 40}, 1, budget, Unknown, "is too low; raise seeds"},
-		{"promise: C1", hitrate.Rate{Hits: 1, Runs: 400}, 1, budget, Unknown, "is too low; raise seeds"},
+		{"promise: C1", hitrate.Rate{Hits: 0, Runs: 40}, 1, budget, Unknown, "is below 90%; for a pass, run"},
+		{"promise: C1", hitrate.Rate{Hits: 1, Runs: 400}, 1, budget, Unknown, "is below 90%; raise seeds"},
 		{"promise: C1", hitrate.Rate{}, 99, scarce, Unknown, "0 of 10 runs decided: only 2 reads"},
-		{"promise: C1\nbroke: once", hitrate.Rate{}, 99, scarce, Held, "1 pass"},
+		{"promise: C1\nbroke: once\nseeds_suffice: yes", hitrate.Rate{}, 99, scarce, Held, "1 pass"},
 		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 40}, 99, scarce, Held, "with 10 runs"},
 	} {
 		write(test.fields, test.rate)

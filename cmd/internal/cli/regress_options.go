@@ -26,8 +26,9 @@ type regressionRun struct {
 
 	confirmation *confirmation // nil unless --on changes the runtime
 	untilFailure bool          // any failure ends the runs, and none is saved
+	buildFlags   []string      // of the user's own command, so the file may use them without host access
 
-	warnings []string            // about the file and the flags; they do not change the verdict
+	warnings []string            // about the flags that apply only to other files
 	measured *regression.Failure // of the runs of --measure; nil if none failed
 }
 
@@ -36,14 +37,10 @@ func (r *regressionRun) newResult(name, command string) regression.Result {
 	return regression.Result{File: name, Lab: r.Lab, Guarantee: r.Guarantee, Since: r.Holds, Command: command}
 }
 
-// ignored returns a warning that names the given flags and fields, which have no effect for this reason. It returns
-// nil if none was given.
-func ignored(reason string, given map[string]bool) []string {
+// givenNames returns the names that map to true, sorted and separated by commas.
+func givenNames(given map[string]bool) string {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(given)), func(name string) bool { return !given[name] })
-	if len(names) == 0 {
-		return nil
-	}
-	return []string{"ignored " + strings.Join(names, ", ") + ": " + reason}
+	return strings.Join(names, ", ")
 }
 
 // warn prints a warning on standard error.
@@ -61,9 +58,7 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
 			return nil, err
 		}
 	}
-	if all := run.Violations(); len(all) > 0 {
-		r.Guarantee = all[0].ID + " " + all[0].Name
-	}
+	r.SetFailure(run, mainViolation(run))
 	s, t := runspec.Of(lab, o), lab.Traits(o)
 	s.Nemesis, s.Vary = nil, nil // Faults has their result
 	s.PorcupineAll, s.Long = false, false

@@ -41,22 +41,16 @@ func countRuns(r *regression.File, lab labs.Lab, set *labs.Set, unjudged map[uin
 		}
 	}
 	id := r.ID()
+	at := slices.IndexFunc(set.Guarantees, func(c labs.Count) bool { return c.ID == id })
 	switch {
-	case id == "" || slices.ContainsFunc(set.Guarantees, func(c labs.Count) bool { return c.ID == id }):
+	case at >= 0 && set.Guarantees[at].Tier == labs.TierAdvisory:
+		runs.Suspect = fmt.Sprintf("%s is advisory with the selected checks, so its failure would not count; "+
+			"select it, or change promise in the file", id)
+	case id == "" || at >= 0:
 	case lab.Assertions == nil:
 		runs.Why = fmt.Sprintf("lab %s has no guarantee or check %s", lab.Name, id)
 	case runs.Decided == 0:
 		runs.Why = fmt.Sprintf("no run reached %s; an assertion gets another id when its message changes", id)
-	}
-	return runs
-}
-
-// advisoryFailures returns the number of runs in which a check failed, but did not count.
-func advisoryFailures(set *labs.Set, id string) (runs int) {
-	for _, l := range set.Runs {
-		if slices.ContainsFunc(l.Notes, func(f labs.Finding) bool { return f.ID == id }) {
-			runs++
-		}
 	}
 	return runs
 }

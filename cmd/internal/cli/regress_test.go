@@ -60,7 +60,7 @@ func TestFailedRunIsSavedAsShortRegressionAndRerun(t *testing.T) {
 		t.Errorf("%d lines:\n%s", n, out)
 	}
 	try(Held, "1 pass", "--bug", "none")
-	change("bug: ack-before-sync", "calm: 5s") // as on the build that mends it
+	change(", bug: ack-before-sync", "") // as on the build that mends it
 	try(Held, "1 pass", "--note")
 	if text := contents(t, "regress/lost-ack.yaml"); !strings.Contains(text, "\nholds: 20") {
 		t.Errorf("it does not say since when it holds:\n%s", text)

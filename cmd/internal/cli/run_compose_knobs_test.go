@@ -45,7 +45,8 @@ func TestDrawnVariablesAreShownRepeatedAndPinned(t *testing.T) {
 	}
 	typeShop(t, Failed, "lab regress lost.yaml")
 
-	put(t, "old.yaml", "format: 1\nlab: compose-shop\ncompose: [app]\nrun: {nemesis: all, time: 20s, seeds: 8}\n")
+	put(t, "old.yaml", "format: 1\nlab: compose-shop\ncompose: [app]\nrun: {nemesis: all, time: 20s, seeds: 8}\n"+
+		"seeds_suffice: the run above fails within 8 seeds\n")
 	typeShop(t, Held, "lab regress old.yaml")
 }
 

@@ -281,8 +281,8 @@ func TestOnlyTheCommandLineGrantsHostAccess(t *testing.T) {
 	out := typeShop(t, Failed, losingRun+" --allow-host-access")
 	wantAll(t, lineAfter(t, out, "repeat it:"), "--allow-host-access")
 	wantAll(t, lineAfter(t, out, "next:"), "--allow-host-access")
-	typeShop(t, Failed, "lab shrink --attempts 0 --save lost")
-	for _, line := range []string{"lab replay", "lab shrink", "lab regress lost.yaml"} {
+	typeShop(t, Failed, "lab shrink --attempts 0 --budget 0 --save lost")
+	for _, line := range []string{"lab replay", "lab shrink", "lab shrink --attempts 0 --save measured", "lab regress lost.yaml"} {
 		wantAll(t, typeShop(t, Usage, line), "privileged", "--allow-host-access")
 	}
 	typeShop(t, Failed, "lab replay --allow-host-access")
@@ -410,7 +410,7 @@ func TestComposeCommandIsShrunkAndRunAsARegression(t *testing.T) {
 	inWebProject(t, false)
 	const script = `while fetch web:8080; do sleep 0.1; done; exit 3`
 	expectOutput(t, Failed, underKill(script), "--allow-host-access")
-	expectOutput(t, Failed, strings.Fields("shrink --attempts 1 --save regress/down --allow-host-access"), "the same violation")
+	expectOutput(t, Failed, strings.Fields("shrink --attempts 1 --budget 0 --save regress/down --allow-host-access"), "the same violation")
 	expectOutput(t, Usage, []string{"regress", "regress"}, "--allow-host-access")
 	expectOutput(t, Failed, []string{"regress", "regress", "--allow-host-access"}, "exited with status 3")
 }
@@ -444,21 +444,19 @@ func TestAPlanIsPrintedWithoutBuildingAnImage(t *testing.T) {
 	}
 }
 
-func TestIgnoredSettingIsPrintedOnce(t *testing.T) {
+func TestHarmlessIgnoredSettingIsPrintedOnlyWithAPlan(t *testing.T) {
 	shop(t)
-	put(t, "app/compose.yaml", strings.Replace(shopFile, "db3: *db", "db3: {<<: *db, deploy: {update_config: {order: start-first}}}", 1))
+	put(t, "app/compose.yaml", shopFile+"networks: {default: {enable_ipv6: true}}\n")
 	const run = "lab run app --nemesis kill --time 30s --rate 30"
-	for _, c := range []struct{ line, want string }{
-		{run, "lab ignores these compose settings"},
-		{"lab replay", "lab ignores these compose settings"},
-		{run + " --seeds 2", "lab ignores these compose settings"},
-		{run + " --quiet", "compose.yaml:5"},
-		{run + " --print-plan", "compose.yaml:5"},
-	} {
-		out := typeShop(t, Held, c.line)
-		wantAll(t, out, c.want)
-		if n := strings.Count(out, "deploy.update_config"); n != 1 {
-			t.Errorf("%s names the setting %d times:\n%s", c.line, n, out)
+	for line, want := range map[string]int{run: 0, run + " --print-plan": 1} {
+		out := typeShop(t, Held, line)
+		if n := strings.Count(out, "networks.enable_ipv6"); n != want {
+			t.Errorf("%s names the setting %d times:\n%s", line, n, out)
 		}
 	}
+}
+
+func TestMisspeltVariableRefusesTheRun(t *testing.T) {
+	shop(t)
+	wantAll(t, typeShop(t, Usage, "lab run app --nemesis kill --set bgu=true"), `--set "bgu": the compose file has no such variable`)
 }

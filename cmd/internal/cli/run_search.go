@@ -55,6 +55,8 @@ func knownFailures(paths []string, lab labs.Lab, o labs.Options, notes io.Writer
 		}
 		if other := file.OtherSubject(name, lab, o); other != "" {
 			fmt.Fprintf(notes, "lab: --known skips %s, which is for another %s\n", escape.Line(name), other)
+		} else if file.Known(name) == nil {
+			fmt.Fprintf(notes, "lab: "+excusesNothing+"\n", escape.Line(name))
 		} else {
 			known = append(known, file.Known(name)...)
 		}

@@ -94,7 +94,7 @@ func TestThreeBugsFormThreeGroupsAndOnlyNewOnesFail(t *testing.T) {
 		expect(t, l, strings.TrimPrefix(g.Cheapest.Command, "lab "), Failed)
 	}
 
-	writeKnown(t, "stale", "lab: register\nopen: later\npromise: R1 keeps") // as written before signatures
+	writeKnown(t, "stale", "lab: register\nopen: later\nsignature: R1")
 	writeKnown(t, "compact", fmt.Sprintf("lab: register\nopen: later\nsignature: [%q]", compactCrash))
 	writeKnown(t, "index", fmt.Sprintf("lab: register\nsignature: [%q]", indexCrash))
 	writeKnown(t, "other", "lab: queue\nopen: later")
@@ -150,7 +150,7 @@ func TestKnownSkipsFilesOfOtherSystems(t *testing.T) {
 		"run: {image: 'db:1'}":                               true,
 		"run: {image: 'cache:2'}":                            false,
 	} {
-		writeKnown(t, "bug", "lab: kv\nopen: later\n"+fields)
+		writeKnown(t, "bug", "lab: kv\nopen: later\nsignature: C1\n"+fields)
 		var notes strings.Builder
 		known, err := knownFailures([]string{"regress"}, l, o, &notes)
 		if err != nil || (len(known) > 0) != applies || (notes.Len() == 0) != applies {

@@ -62,7 +62,7 @@ func expect(t *testing.T, l labs.Lab, command string, status int, texts ...strin
 func TestAnAdvisoryFailureIsANoteInEveryFormat(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l := tiered(labs.TierAdvisory, tooSlow)
-	for _, run := range []string{shortRun, shortRun + "--seeds 2 --store set ", "summary set "} {
+	for _, run := range []string{shortRun, shortRun + "--seeds 2 --store set ", "summary set --seeds 2 "} {
 		expect(t, l, run, Held, "note: X1 fast failed", "verdict: pass")
 		expect(t, l, run+"--format junit", Held, `failures="0" errors="0"`, `<skipped message="advisory, fail`)
 		expect(t, l, run+"--format github", Held, "!::")
@@ -77,7 +77,7 @@ func TestAnAdvisoryFailureIsANoteInEveryFormat(t *testing.T) {
 	if err := os.WriteFile("r.yaml", []byte("format: 1\nlab: register\npromise: X1\nrun: {time: 5s, nemesis: kill}\n"), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, l, "regress r.yaml", Held)
+	expect(t, l, "regress r.yaml", Unknown, "X1 is advisory")
 }
 
 func TestImplementationChecksAreShownOnlyIfTheyDoNotPass(t *testing.T) {
@@ -114,7 +114,7 @@ func TestTheSelectionIsSavedReplayedAndRepeated(t *testing.T) {
 		t.Errorf("the regression is\n%s", text)
 	}
 	expect(t, l, "regress r.yaml", Failed)
-	expect(t, l, "regress r.yaml --check guarantees", Held, "but it is advisory here")
+	expect(t, l, "regress r.yaml --check guarantees", Unknown, "X1 is advisory with the selected checks")
 }
 
 func TestARunOfAVersionWithoutTiersKeepsItsVerdict(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
@@ -52,11 +52,14 @@ starts fresh nodes and takes real time.
 --save also writes a regression file for lab regress. If few seeds hit the bug, it first searches
 for faults that hit more often. It then measures the hit rate on fresh seeds, and gives the file
 enough seeds to catch the bug with a probability of 99%, or says that --budget is too small.
+In real time, the measurement takes up to 10 minutes, and the search needs --budget. A file without
+a hit rate can fail, but it cannot pass.
+
 A run that no longer fails is saved without shrinking. So is a real-time run of a built-in lab,
 unless --attempts is given.
 
-The exit status is 1, that of the smallest or the saved run. It is 0 if a replay no longer fails,
-as on a build in which the bug is fixed.`,
+The exit status is 1, that of the smallest or the saved run. It is 0 if a simulated replay no
+longer fails, as on a build in which the bug is fixed. It is 2 if no attempt in real time fails.`,
 		Example: `  lab run LAB --bug BUG --nemesis all
   lab shrink
   lab shrink --save regress/lost-ack`,
@@ -75,9 +78,10 @@ as on a build in which the bug is fixed.`,
 			"(default: %d on real time, %d for simulated Go programs, otherwise %d)",
 			labs.Traits{}.ShrinkAttempts(), simulatedGo.ShrinkAttempts(), labs.ShrinkRuns))
 	c.Flags().Var(&f.budget, "budget", "with --save: the estimated CPU `time` for raising and measuring the hit rate, "+
-		"and for each later run of the file; 0 skips both (default: 0 on real time, 10m for simulated Go programs, otherwise 2m)")
+		"and for each later run of the file; 0 skips both (default: 10m on real time and for simulated Go programs, otherwise 2m)")
 	jobsFlag(c, &f.jobs)
 	addHostAccessFlag(c, &f.hostAccess)
+	a.addTrustFlag(c)
 	verboseOutputFlags(c, &out)
 	checkFlag(c, &f.check, "as in the saved run")
 	return c
@@ -85,7 +89,7 @@ as on a build in which the bug is fixed.`,
 
 func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st store.Store, f shrinkFlags) error {
 	if f.save != "" {
-		if filepath.Ext(f.save) == "" {
+		if !regression.IsYAML(f.save) { // lab regress would not find it in its folder
 			f.save += ".yaml"
 		}
 		if _, err := os.Stat(f.save); err == nil {
@@ -117,10 +121,13 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		out.Say("the run used real time, so it is saved without shrinking; give --attempts to shrink it first")
 		unshrunk = true
 	}
-	if !unshrunk || exact || f.budget.value > 0 { // otherwise no program is executed
-		if saved, lab, err = a.restartable(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
-			return err
-		}
+	if !unshrunk || exact || f.saveBudget(saved) > 0 {
+		saved, lab, err = a.restartable(ctx, dir, saved, lab, f.hostAccess, out.Quiet)
+	} else { // no program is executed now, but the regression would execute them
+		err = a.confirmPrograms(ctx, dir, saved, lab, f.hostAccess, true)
+	}
+	if err != nil {
+		return err
 	}
 	var small *labs.Run // the saved run, if only the regression needs more requests
 	if o, changed := saved.Again().WithFullLoad(); changed && f.save != "" {
@@ -172,16 +179,16 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		out.Say(fmt.Sprintf("the saved violation did not occur in %s; it is fixed, or it depends on timing",
 			phrase.Count(s.runs, "attempt")))
 	}
-	var failure error
+	var failure error = silentExit{Unknown}
 	if exact {
 		failure = otherFailure(ctx, lab, saved, out)
+		f.budget = budgetFlag{given: true} // a measurement would spend its whole budget on a bug that may be fixed
 	}
 	if failure == nil && ctx.Err() != nil { // a stopped run does not show that the build passes
 		return errInterrupted()
 	}
 	if f.save != "" {
-		f.budget = budgetFlag{given: true}
-		err = a.saveRegression(ctx, f, saved, saved, lab, out, exact && failure == nil)
+		err = a.saveRegression(ctx, f, saved, saved, lab, out, failure == nil)
 	}
 	return cmp.Or(err, failure)
 }
@@ -292,16 +299,11 @@ func faultNames(faults nemesis.Schedule) string {
 
 // showShrunk keeps and prints the smallest run. It also writes that run as a regression, if --save was given.
 func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *output.Writer, st store.Store,
-	f shrinkFlags) error {
+	f shrinkFlags) (err error) {
 	saved, run, runs, ended, save := s.saved, s.least, s.runs, s.ended, f.save
-	folder, err := a.saveForReplay(st, run, lab)
-	if err != nil {
-		return err
-	}
-	again := a.replayLine(lab, folder)
-	if err := st.SetLatest(folder); err != nil {
-		return err
-	}
+	folder := a.unsaved.folder(a.saveForReplay(st, run, lab))
+	again := cmp.Or(a.replayLine(lab, folder), st.Command(0))
+	a.unsaved.note(st.SetLatest(folder))
 	was, is := saved.Options, run.Options
 	var changes []string
 	compare := func(what string, from, to any) {
@@ -342,8 +344,9 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 		notes = append(notes, "this is the smallest run found within the limit of "+phrase.Count(runs, "run"))
 	}
 	result := runResult(run, lab, folder, again, notes...)
-	if save == "" {
-		result.Next = output.FollowUp{Next: a.name + " shrink " + shellQuote(folder) + " --save regress/NAME --attempts 0"}
+	if save == "" && folder != "" {
+		next := a.name + " shrink " + shellQuote(folder) + " --save regress/NAME --attempts 0" + hostArgument(lab)
+		result.Next = output.FollowUp{Next: next}
 	}
 	result.Next.Confirm = a.afterFailure(lab, run.Options, folder).Confirm
 	if err := out.PrintRun(result); err != nil {

@@ -22,13 +22,11 @@ import (
 // unmeasuredSeeds is the number of seeds of a regression whose hit rate is unknown.
 const unmeasuredSeeds = 3
 
-// saveBudget returns the budget for the regression of a run. Real time is spent only on request.
-func (f shrinkFlags) saveBudget(run *labs.Run) time.Duration {
-	if !run.Traits().Deterministic {
-		return f.budget.value
-	}
-	return f.budget.orDefault(run.Traits())
-}
+// unmeasured is the sentence about a file that is saved without a hit rate.
+const unmeasured = "its hit rate was not measured, so it is unknown unless it fails; for a pass, " + regression.Remedy
+
+// saveBudget returns the budget for the regression of a run.
+func (f shrinkFlags) saveBudget(run *labs.Run) time.Duration { return f.budget.orDefault(run.Traits()) }
 
 // mainViolation returns the id of a failed run's most basic violation, or "" if only a node broke.
 func mainViolation(run *labs.Run) string {
@@ -62,9 +60,13 @@ func newDraft(path string, run *labs.Run, lab labs.Lab, id string) (draft, error
 // returns a sentence about the power.
 func (a *app) strengthen(ctx context.Context, f shrinkFlags, d *draft, run, original *labs.Run, lab labs.Lab,
 	out *output.Writer) (string, error) {
+	m := &hitrate.Meter{Hit: d.Hit, Seed: run.Options.Seed, Budget: f.saveBudget(run)}
+	if !run.Traits().Deterministic && !f.budget.given { // the default budget has too few runs to compare plans
+		return a.measureDraft(ctx, f, d, m, out)
+	}
 	a.announce("searching for faults that hit the bug more often", out.Quiet)
 	ctx, progress := a.progressOf(ctx, lab, run.Options, out.Quiet)
-	m := &hitrate.Meter{Hit: d.Hit, Seed: run.Options.Seed, Budget: f.saveBudget(run), Progress: progress.countRuns}
+	m.Progress = progress.countRuns
 	better, err := m.Improve(ctx, lab, run, original)
 	progress.clear()
 	if err != nil {
@@ -117,7 +119,6 @@ func (a *app) measureDraft(ctx context.Context, f shrinkFlags, d *draft, m *hitr
 		failed.Add(run.Signatures())
 	}
 	m.Hit = func(run *labs.Run) bool { collect(run); return d.Hit(run) }
-	a.announce("measuring the hit rate on fresh seeds", out.Quiet)
 	sample, err := a.measure(ctx, m, lab, o, out.Quiet)
 	if err != nil {
 		return "", err
@@ -187,8 +188,7 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run, original *
 	}
 	out.Say("saved: " + path)
 	out.Say("run it with " + a.name + " regress " + shellQuote(path) + hostArgument(lab))
-	out.Say(cmp.Or(power, "its hit rate was not measured, so it may miss the bug; "+
-		"run it with --measure on a build that has the bug"))
+	out.Say(cmp.Or(power, unmeasured))
 	if ctx.Err() != nil {
 		return nil
 	}

@@ -63,13 +63,22 @@ func (f *Flags) testFlags() *flag.FlagSet {
 	set.UintVar(&f.count, "count", 1, usage.Expected("int"))
 	set.UintVar(&f.parallel, "parallel", defaultParallel, usage.Expected("int"))
 	set.DurationVar(&f.timeout, "timeout", defaultTimeout, usage.Expected("duration"))
-	set.StringVar(&f.shuffle, "shuffle", "off", "")
+	f.shuffle = "off"
+	set.Func("shuffle", "off, on or a number", f.setShuffle)
 	set.StringVar(&f.vet, "vet", "off", "")
 	set.StringVar(&f.coverMode, "covermode", "", "")
 	set.StringVar(&f.coverPackages, "coverpkg", "", "")
 	set.StringVar(&f.CoverProfile, "coverprofile", "", "")
 	set.Func("cpu", "numbers from 1 to 1024, separated by commas", f.setCPUs)
 	return set
+}
+
+func (f *Flags) setShuffle(value string) (err error) {
+	if value != "off" && value != "on" {
+		_, err = strconv.ParseInt(value, 10, 64)
+	}
+	f.shuffle = value
+	return err
 }
 
 func (f *Flags) setCPUs(list string) error {
@@ -95,14 +104,8 @@ func (f *Flags) addCoverage() {
 	}
 }
 
-// Ignored returns a sentence about each flag that has no effect.
+// Ignored returns a sentence about each flag that has no effect. No such flag could change a verdict.
 func (f *Flags) Ignored() (sentences []string) {
-	if f.shuffle != "off" {
-		sentences = append(sentences, "-shuffle is ignored: tests run alone, and then in the order of their source")
-	}
-	if f.vet != "off" {
-		sentences = append(sentences, "-vet is ignored: run go vet separately")
-	}
 	if f.coverMode != "" && f.coverMode != "set" {
 		sentences = append(sentences, "-covermode is always set: lab records whether a statement ran with any seed")
 	}
@@ -194,6 +197,8 @@ func (f *Flags) validate() error {
 	switch {
 	case f.count == 0 || f.parallel == 0:
 		return usage.Errorf("-count and -parallel must be at least 1")
+	case f.vet != "off":
+		return usage.Errorf("-vet is not supported: run go vet separately")
 	case list.Set(f.List) != nil:
 		return usage.Errorf("-list %s: expected a regular expression", f.List)
 	case len(f.Packages) == 0 && slices.ContainsFunc(f.args, func(arg string) bool { return strings.HasSuffix(arg, "/...") }):
@@ -249,6 +254,7 @@ func (f *Flags) testArgs() (args []string) {
 	add(f.short, "short")
 	add(f.fullPath, "fullpath")
 	add(f.cpus != nil, "cpu="+strings.ReplaceAll(strings.Trim(fmt.Sprint(f.cpus), "[]"), " ", ","))
+	add(f.shuffle != "off", "shuffle="+f.shuffle)
 	add(f.count != 1, "count="+strconv.Itoa(int(f.count)))
 	add(f.parallel != defaultParallel, "parallel="+strconv.Itoa(int(f.parallel)))
 	add(f.timeout != defaultTimeout, "timeout="+phrase.Duration(f.timeout))

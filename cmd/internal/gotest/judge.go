@@ -31,7 +31,6 @@ type outcome struct {
 
 	unsupported []string // see gapsOf
 	failedCalls []gosim.FailedCall
-	unprinted   []symptom // the symptoms without printed messages; see Known.Unprinted
 }
 
 // judge returns the outcome of a run. dir is the folder of the test's package.
@@ -40,18 +39,9 @@ func judge(test, dir string, output []byte, exit gosim.TestExit) outcome {
 }
 
 func judgeTranscript(test string, t *transcript, exit gosim.TestExit) outcome {
-	old := t.unprinted()
 	if exit.Crashed && !exit.Stopped { // a panic fails its test too, after any output
-		t.errors = slices.DeleteFunc(t.errors, func(m message) bool { return m.guessed })
+		t.errors = slices.DeleteFunc(t.errors, func(m message) bool { return m.guessed && len(m.calls) == 0 })
 	}
-	o := judgeMessages(test, t, exit)
-	if o.verdict == history.Fail {
-		o.unprinted = judgeMessages(test, old, exit).symptoms
-	}
-	return o
-}
-
-func judgeMessages(test string, t *transcript, exit gosim.TestExit) outcome {
 	unsupported, failed := gapsOf(t, exit)
 	t.errors = certainFirst(t.errors, failed)
 	o := describe(test, t, exit)
@@ -59,20 +49,24 @@ func judgeMessages(test string, t *transcript, exit gosim.TestExit) outcome {
 	o.unsupported, o.failedCalls = unsupported, failed
 	if o.verdict == history.Fail {
 		o.addErrors(test, t.errors)
-		if !exit.Crashed || exit.Stopped { // a panic marks its test and the parents as failed
-			o.addSilentFailures(test, t)
-		}
 		if exit.Stopped { // an open regression for the errors must not excuse the limit
 			o.symptoms = append(o.symptoms, symptom{test: test, text: "limit"})
 			o.reason += "; it then reached a limit" + phrase.Colon(exit.Why)
 		}
 	}
-	if o.verdict == history.NotJudged && t.has(test, "run") && len(exit.Unsupported) > 0 {
+	skip := slices.IndexFunc(t.lines, func(l Line) bool { return l.Action == "skip" })
+	if o.verdict <= history.Pass && skip >= 0 && len(exit.Unsupported) > 0 {
 		o.verdict, o.cause = history.Undetermined, exit.Unsupported[0]
-		o.reason = "it skipped itself after it used " + exit.Unsupported[0] + ", which the simulator does not support"
+		o.reason = fmt.Sprintf("%s skipped itself, and the test used %s, which the simulator does not support",
+			t.lines[skip].Test, exit.Unsupported[0])
 	}
 	return o
 }
+
+const (
+	noMessage      = "it failed without an error message"
+	noTestsWarning = "testing: warning: no tests to run" // go test looks for this line too
+)
 
 // describe returns the verdict of a run, and describes its end. The symptoms lack the failures that the test reported.
 func describe(test string, t *transcript, exit gosim.TestExit) outcome {
@@ -99,11 +93,14 @@ func describe(test string, t *transcript, exit gosim.TestExit) outcome {
 		o.describeErrors(test, t.errors)
 		o.symptoms = []symptom{exitSymptom(test, t, exit)}
 	case t.has(test, "fail"):
-		o.reason, o.excerpt = "it failed without an error message", t.from("--- FAIL: Example")
+		o.reason, o.excerpt = noMessage, t.from("--- FAIL: Example")
+		o.symptoms = []symptom{{test: test, text: "error"}}
 		if strings.HasPrefix(test, "Example") {
 			o.reason, o.message = "its output differs from its Output comment", o.excerpt
 			o.symptoms = []symptom{newSymptom(test, "output", afterLine(o.excerpt), "")}
 		}
+	case exit.Status == 0 && t.has(test, "pass") && slices.Contains(t.printed, noTestsWarning):
+		return outcome{reason: "-run and -skip select none of its subtests"}
 	case exit.Status == 0 && t.has(test, "pass"):
 		return outcome{verdict: history.Pass}
 	case exit.Status == 0 && t.has(test, "skip"):
@@ -177,6 +174,7 @@ func (o *outcome) addErrors(test string, errors []message) {
 		if m.printed {
 			s.text = "error" + phrase.Colon(m.gist)
 		}
+		s.calls = m.calls
 		o.symptoms = append(o.symptoms, s)
 	}
 	if len(errors) > 0 {
@@ -184,33 +182,17 @@ func (o *outcome) addErrors(test string, errors []message) {
 	}
 }
 
-// addSilentFailures adds a symptom for each test or subtest that failed without a message, as with t.Fail.
-func (o *outcome) addSilentFailures(test string, t *transcript) {
-	explained := map[string]bool{}
-	explain := func(name string) { // the failure of a subtest also explains those of its parents
-		for i, c := range name + "/" {
-			if c == '/' {
-				explained[name[:i]] = true
-			}
-		}
-	}
-	for _, s := range o.symptoms {
-		explain(s.test)
-	}
-	for _, l := range t.lines { // a subtest ends before its parent
-		own := l.Test == test || strings.HasPrefix(l.Test, test+"/")
-		if l.Action == "fail" && own && !explained[l.Test] {
-			o.symptoms = append(o.symptoms, symptom{test: l.Test, text: "error"})
-			explain(l.Test)
-		}
-	}
-}
-
 // describeErrors describes a run by its first error. The excerpt has a few more.
 func (o *outcome) describeErrors(test string, errors []message) {
 	const most = 5
 	first := errors[0]
-	o.cause, o.reason = first.test+" "+first.place+first.gist, oneLine(first.text())
+	o.cause, o.reason = fmt.Sprint(first.test, first.calls, first.place, first.gist), oneLine(first.text())
+	if first.lines == nil {
+		o.reason = noMessage
+		if len(first.calls) > 0 {
+			o.reason = path.Base(first.calls[0]) + ": " + noMessage
+		}
+	}
 	if first.test != test {
 		o.reason = first.test + ": " + o.reason
 	}
@@ -222,7 +204,7 @@ func (o *outcome) describeErrors(test string, errors []message) {
 		return // the reason says it all
 	}
 	for _, m := range errors[:min(len(errors), most)] {
-		o.excerpt += m.text() + "\n"
+		o.excerpt += cmp.Or(m.text(), "    "+noMessage) + "\n"
 	}
 	if more := len(errors) - most; more > 0 {
 		o.excerpt += "    and " + phrase.Count(more, "more error") + "\n"

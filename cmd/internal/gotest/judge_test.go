@@ -27,6 +27,9 @@ func TestJudgeReadsTheOutputAndTheExit(t *testing.T) {
 	}{
 		{"a pass", passed, status(0), history.Pass, ""},
 		{"a pass despite an unsupported call", passed, status(0, "mount"), history.Pass, ""},
+		{"a subtest that skips after one", start + "\x16--- SKIP: TestA/b (0.00s)\n" + passed, status(0, "mount"),
+			history.Undetermined, "TestA/b skipped itself"},
+		{"no selected subtest", passed + noTestsWarning + "\n", status(0), history.NotJudged, "none of its subtests"},
 		{"an error", failed, status(1), history.Fail, "a_test.go:3: wrong"},
 		{"an error that TestMain ignores", failed, status(0), history.Fail, "a_test.go:3: wrong"},
 		{"an error after an unsupported call", failed, status(1, "mount"), history.Fail, "a_test.go:3: wrong"},
@@ -44,11 +47,10 @@ func TestJudgeReadsTheOutputAndTheExit(t *testing.T) {
 
 func TestErrorDoesNotHideAnotherFailureOfItsRun(t *testing.T) {
 	const (
-		start  = "\x16=== RUN   TestA\n"
-		parent = gosim.FailureMark + "TestA\n"
-		loud   = "\x16=== RUN   TestA/loud\n    a_test.go:3: wrong\n" + gosim.FailureMark + "TestA/loud\n" + parent +
+		start = "\x16=== RUN   TestA\n"
+		loud  = "\x16=== RUN   TestA/loud\n    a_test.go:3: wrong\n" + gosim.FailureMark + "TestA/loud\n" +
 			"\x16--- FAIL: TestA/loud (0.00s)\n"
-		silent = "\x16=== RUN   TestA/silent\n" + gosim.FailureMark + "TestA/silent\n" + parent +
+		silent = "\x16=== RUN   TestA/silent\n" + gosim.FailureMark + "TestA/silent\n" +
 			"\x16--- FAIL: TestA/silent (0.00s)\n"
 		end = "\x16--- FAIL: TestA (0.00s)\n"
 	)
@@ -60,7 +62,7 @@ func TestErrorDoesNotHideAnotherFailureOfItsRun(t *testing.T) {
 		want   []string
 	}{
 		{start + loud + end, failed, []string{"TestA/loud/error: wrong"}},
-		{start + parent + end, failed, []string{"TestA/error"}},
+		{start + gosim.FailureMark + "TestA\n" + end, failed, []string{"TestA/error"}},
 		{start + silent + end, failed, []string{"TestA/silent/error"}},
 		{start + loud + silent + end, failed, []string{"TestA/loud/error: wrong", "TestA/silent/error"}},
 		{start + loud, stopped, []string{"TestA/loud/error: wrong", "TestA/limit"}},

@@ -14,26 +14,39 @@ import (
 
 // This file describes what the runtime has observed in a run: leaks, races that were allowed, stalls and switches.
 
-// A note is something in a run that is worth a look, but does not fail the test.
+// A note is a leak or a race that the flags allow.
 type note struct{ reason, cause, excerpt string }
 
 // addObservations adds the runtime's reports to a judged run. If leaksFail is false, a leak is only a note.
 func (o *outcome) addObservations(test string, leaksFail bool) {
+	o.addLeaks(test, leaksFail)
+	const remedy = "; stop the test's goroutines before it ends, or run it without --leaks"
+	if why := o.exit.LateCrash; why != "" && leaksFail {
+		o.ruleOutPass("late", "lab could not look for leaks, because after the test: "+why+remedy)
+	}
+	if n := o.exit.Undecided; n > 0 && leaksFail {
+		goroutines := phrase.Count(n, "goroutine") + " that still ran or could be woken"
+		o.ruleOutPass("undecided", "the search for leaks gave up on "+goroutines+remedy)
+	}
 	for _, line := range o.lines {
 		if _, why, found := strings.Cut(line.Text, gosim.RaceLimitMark); found {
-			o.notes = append(o.notes, note{gosim.RaceLimitMark + why, why, ""})
+			o.ruleOutPass(why, gosim.RaceLimitMark+why+"; make the test smaller, or run it without -race")
 		}
 	}
 	if race := firstRace(o.lines); race != "" {
 		o.notes = append(o.notes, note{"a data race happened", "race", race})
 	}
-	if why := o.exit.LateCrash; why != "" && leaksFail {
-		o.notes = append(o.notes, note{"lab could not look for leaks, because after the test: " + why, "late", ""})
+}
+
+// ruleOutPass makes a run that has passed unknown.
+func (o *outcome) ruleOutPass(cause, reason string) {
+	if o.verdict == history.Pass {
+		o.verdict, o.cause, o.reason = history.Undetermined, cause, reason
 	}
-	if n := o.exit.Undecided; n > 0 && leaksFail {
-		reason := "the search for leaks gave up on " + phrase.Count(n, "goroutine") + " that still ran or could be woken"
-		o.notes = append(o.notes, note{reason, "undecided", ""})
-	}
+}
+
+// addLeaks adds the leaks of a run that has passed. If leaksFail is false, they are only a note.
+func (o *outcome) addLeaks(test string, leaksFail bool) {
 	if len(o.exit.Leaks) == 0 || o.verdict != history.Pass {
 		return
 	}
@@ -52,7 +65,8 @@ func (o *outcome) addObservations(test string, leaksFail bool) {
 	}
 	o.verdict, o.reason, o.cause, o.excerpt = history.Fail, leak.reason, leak.cause, leak.excerpt
 	for _, g := range groups {
-		o.symptoms = append(o.symptoms, symptom{test, "leak in " + closure.ReplaceAllString(path.Base(g.Function), ""), g.Line})
+		function := closure.ReplaceAllString(path.Base(g.Function), "")
+		o.symptoms = append(o.symptoms, symptom{test: test, text: "leak in " + function, place: g.Line})
 	}
 }
 

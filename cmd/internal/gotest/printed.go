@@ -144,38 +144,50 @@ func finalLines(all []printedLine) []printedLine {
 // logCall matches a statement that logs a message, and does not fail its test.
 var logCall = regexp.MustCompile(`\.Logf?\(`)
 
-// addFailure records the message with which a test has just failed, if it has one. The last message of package testing
-// is the error, unless the test has only logged it, and has printed the failure.
-func (t *transcript) addFailure(test string) {
+// addFailure records the message with which a test has just failed. calls are as in [gosim.FailureMark].
+func (t *transcript) addFailure(test string, calls []string) {
+	m := t.failureMessage(test)
+	var outermost string
+	if len(calls) > 0 {
+		outermost = calls[len(calls)-1]
+	}
+	if previous, hasError := t.failedAt[test]; hasError && m.guessed {
+		if previous == outermost {
+			return // one assertion may call Error and then FailNow
+		}
+		m = message{test: test, printed: true, guessed: true} // the output after an error is likely to be a log
+	}
+	if !m.printed {
+		t.failedAt[test] = outermost
+	}
+	if m.guessed || m.isEmpty() || !m.printed && t.isLog(m.place) {
+		m.calls = calls
+	}
+	t.errors = append(t.errors, m)
+}
+
+// failureMessage returns the message with which a test has just failed. It has no lines if there is none. The last
+// message of package testing is the error, unless the test has only logged it, and has printed the failure.
+func (t *transcript) failureMessage(test string) message {
 	m, logged := t.last[test]
 	delete(t.last, test)
 	output := t.printed[t.reported:]
 	t.reported = len(t.printed)
-	switch {
-	case !logged:
-		// After Error, a test may call FailNow without a message of its own.
-		if p := printedMessage(test, output); p.lines != nil && !(p.guessed && t.hasError[test]) {
-			t.errors = append(t.errors, p)
-		}
-		return
-	case len(output) > 0:
-		sinceLog := output[max(0, len(output)-(len(t.printed)-m.after)):]
-		var p message
-		if t.isLog(m.place) {
-			p = printedMessage(test, output)
-		}
-		if p.lines == nil || p.guessed {
-			p = printedMessage(test, sinceLog)
-		}
-		// Another goroutine may print between the message of Error and the failure.
-		if p.lines != nil && (t.isLog(m.place) || !p.guessed) {
-			p.logged = &m
-			t.errors = append(t.errors, p)
-			return
-		}
+	if !logged {
+		return printedMessage(test, output)
 	}
-	t.errors = append(t.errors, m)
-	t.hasError[test] = true
+	var p message
+	if t.isLog(m.place) {
+		p = printedMessage(test, output)
+	}
+	if p.lines == nil || p.guessed {
+		p = printedMessage(test, output[max(0, len(output)-(len(t.printed)-m.after)):])
+	}
+	// Another goroutine may print between the message of Error and the failure.
+	if p.lines != nil && (t.isLog(m.place) || !p.guessed) {
+		return p
+	}
+	return m
 }
 
 // isLog reports whether the source at FILE:LINE calls Log or Logf.
@@ -193,17 +205,4 @@ func (t *transcript) lastWords() string {
 		return printedMessage("", t.printed[t.reported:]).gist
 	}
 	return last
-}
-
-// unprinted returns the transcript as lab 1.4.0 read it, which ignored printed messages.
-func (t *transcript) unprinted() *transcript {
-	old := &transcript{lines: t.lines, last: t.last}
-	for _, m := range t.errors {
-		if m.logged != nil {
-			old.errors = append(old.errors, *m.logged)
-		} else if !m.printed {
-			old.errors = append(old.errors, m)
-		}
-	}
-	return old
 }

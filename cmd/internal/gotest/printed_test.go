@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
-	"faultlab/labs"
 	"faultlab/nodes/cluster/gosim"
 )
 
@@ -26,7 +25,8 @@ const (
 // judgeOutput judges a run of TestA. The first line of its source calls Log, and the second calls Error.
 func judgeOutput(t *testing.T, output string, exit gosim.Exit) (o outcome, dir string) {
 	dir = t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "a_test.go"), []byte("t.Log(x)\nt.Error(x)\ncheck(x)\n"), 0o666); err != nil {
+	const source = "t.Log(x)\nt.Error(x)\ncheck(x)\nfunc f() {\n\tif lost {\n\t\tt.FailNow()\n"
+	if err := os.WriteFile(filepath.Join(dir, "a_test.go"), []byte(source), 0o666); err != nil {
 		t.Fatal(err)
 	}
 	return judge("TestA", dir, []byte("\x16=== RUN   TestA\n"+output), gosim.TestExit{Exit: exit}), dir
@@ -70,37 +70,47 @@ func TestPrintedMessagesKeepTheOtherSignaturesOfTheirRun(t *testing.T) {
 	const wrong = "TestA/error: wrong, at t.Error(x)"
 	status, crash := gosim.Exit{Status: 1}, gosim.Exit{Status: 2, Crashed: true}
 	for _, c := range []struct {
-		output        string
-		exit          gosim.Exit
-		want, earlier string // the signatures now, and in version 1.4.0
+		output string
+		exit   gosim.Exit
+		want   string
 	}{
-		{"electing...\n" + fails + failed, status, "TestA/error", "TestA/error"},
-		{"FAILED\n" + fails + failed, status, "TestA/error", "TestA/error"},
-		{"noise\n" + errs + "noise\n" + fails + "noise\n" + fails + failed, status, wrong, wrong},
-		{errs + fails + "Fatal: lost\n" + fails + failed, status, wrong + "|TestA/error: lost", wrong},
-		{errs + fails + "FAIL: lost\n" + fails + failed, status, wrong + "|TestA/error: FAIL lost", wrong},
-		{"slow\n" + fails + "lost\n" + fails + failed, status, "TestA/error: slow|TestA/error: lost", "TestA/error"},
-		{logs + "lost\n" + fails + failed, status, "TestA/error: lost", "TestA/error: started, at t.Log(x)"},
-		{"noise\n" + fails + failed + "panic: x\n", crash, "TestA/crash", "TestA/crash"},
-		{"noise\nlost\n", status, "TestA/exit 1: lost", "TestA/exit 1: lost"},
-		{"Fatal: lost\n" + frames, status, "TestA/exit 1: lost", "TestA/exit 1"},
+		{"electing...\n" + fails + failed, status, "TestA/error"},
+		{"FAILED\n" + fails + failed, status, "TestA/error"},
+		{"noise\n" + errs + "noise\n" + fails + "noise\n" + fails + failed, status, wrong},
+		{errs + fails + "Fatal: lost\n" + fails + failed, status, wrong + "|TestA/error: lost"},
+		{errs + fails + "FAIL: lost\n" + fails + failed, status, wrong + "|TestA/error: FAIL lost"},
+		{"slow\n" + fails + "lost\n" + fails + failed, status, "TestA/error: slow|TestA/error: lost"},
+		{logs + "lost\n" + fails + failed, status, "TestA/error: lost"},
+		{"noise\n" + fails + failed + "panic: x\n", crash, "TestA/crash"},
+		{"noise\nlost\n", status, "TestA/exit 1: lost"},
+		{"Fatal: lost\n" + frames, status, "TestA/exit 1: lost"},
 	} {
 		o, dir := judgeOutput(t, c.output, c.exit)
-		got, earlier := strings.Join(signatures(o.symptoms, dir), "|"), strings.Join(signatures(o.unprinted, dir), "|")
-		if o.verdict != history.Fail || got != c.want || earlier != c.earlier {
-			t.Errorf("%q has the signatures %q and %q, want %q and %q", c.output, got, earlier, c.want, c.earlier)
+		if got := strings.Join(signatures(o.symptoms, dir), "|"); o.verdict != history.Fail || got != c.want {
+			t.Errorf("%q has the signatures %q, want %q", c.output, got, c.want)
 		}
 	}
 }
 
-func TestOnlyAnEarlierFileExcusesAPrintedFailureBesideItsOwn(t *testing.T) {
-	o, dir := judgeOutput(t, errs+fails+"Fatal: lost\n"+fails+failed, gosim.Exit{Status: 1})
-	file := labs.Known{{Signature: "TestA/error: wrong, at t.Error(x)", Source: "a.yaml"}}
-	if g := (&Test{dir: dir, expected: Known{All: file}}).newGroup(1, o); g.Known != "" {
-		t.Error("a new file excuses the printed failure")
+func TestFailureWithoutItsOwnMessageIsNamedByItsCalls(t *testing.T) {
+	const wrong, silent = "TestA/error: wrong, at t.Error(x)", "TestA/error, at if lost { t.FailNow()"
+	from := func(places ...string) string {
+		return gosim.FailureMark + "TestA\t" + strings.Join(places, "\t") + "\n"
 	}
-	g := (&Test{dir: dir, expected: Known{All: file, Unprinted: file}}).newGroup(1, o)
-	if g.Known != "a.yaml" || !strings.Contains(g.Reason, "excuses every") {
-		t.Errorf("an earlier file gives %+v", g)
+	failNow := from("/a/a_test.go:6")
+	for output, want := range map[string]string{
+		failNow: silent,
+		from("/b/harness.go:9", "/a/a_test.go:3"): "TestA/error, at harness.go:9, from check(x)",
+		"noise\n" + failNow:                       "TestA/error: noise, at if lost { t.FailNow()",
+		logs + failNow:                            "TestA/error: started, at if lost { t.FailNow()",
+		"    a_test.go:2: 17\n" + from("/a/a_test.go:2", "/a/a_test.go:3"): "TestA/error, at t.Error(x), from check(x)",
+		"Fatal: lost\n" + failNow:                              "TestA/error: lost",
+		errs + from("/a/a_test.go:2") + failNow:                wrong + "|" + silent,
+		errs + from("/a/a_test.go:2") + from("/a/a_test.go:2"): wrong,
+	} {
+		o, dir := judgeOutput(t, output+failed, gosim.Exit{Status: 1})
+		if got := strings.Join(signatures(o.symptoms, dir), "|"); got != want {
+			t.Errorf("%q has the signatures %q, want %q", output, got, want)
+		}
 	}
 }

@@ -66,7 +66,7 @@ type Test struct {
 	Lines []Line `json:"-"` // the output of its first run
 
 	dir      string // of its package
-	expected Known
+	expected labs.Known
 	hits     map[string]int  // the number of runs with each signature
 	survived map[string]bool // the unsupported calls with which it has passed
 }
@@ -85,12 +85,9 @@ type Group struct {
 	Unsupported []string `json:"unsupported,omitempty"` // the calls and programs that the run used and the machine lacks
 	Switches    []string `json:"switches,omitempty"`    // the last ones between goroutines, with --switches
 
-	Lines    []Line   `json:"-"` // the whole output
-	Args     []string `json:"-"` // the flags of Command, without the package and the seed
-	Together bool     `json:"-"` // the test shared its process
-	cause    string
-
-	Unprinted []string `json:"-"` // the signatures of the first run without its printed messages; see Known
+	Lines []Line   `json:"-"` // the whole output
+	Args  []string `json:"-"` // the flags of Command, without the package and the seed
+	cause string
 }
 
 // Failed reports whether the runs have a failure, doubted or not.
@@ -142,11 +139,6 @@ func (t *Test) add(seed uint64, o outcome, repeat func() (command string, args [
 	for _, signature := range g.Signatures {
 		t.hits[signature]++
 	}
-	for _, signature := range g.Unprinted {
-		if !slices.Contains(g.Signatures, signature) {
-			t.hits[signature]++
-		}
-	}
 	t.Known = cmp.Or(t.Known, g.Known)
 	if t.Reason = ""; t.Verdict == history.NotJudged {
 		t.Reason = o.reason
@@ -160,22 +152,17 @@ func (t *Test) add(seed uint64, o outcome, repeat func() (command string, args [
 func (t *Test) newGroup(seed uint64, o outcome) *Group {
 	g := &Group{
 		Verdict: o.verdict, Reason: o.reason, Seeds: []uint64{seed}, Excerpt: o.excerpt, Lines: o.lines,
-		Unsupported: o.unsupported, Together: o.together, cause: o.cause, Switches: describeSwitches(o.exit.Switches),
+		Unsupported: o.unsupported, cause: o.cause, Switches: describeSwitches(o.exit.Switches),
 	}
 	if o.verdict != history.Fail {
 		return g
 	}
 	g.Signatures = signatures(o.symptoms, t.dir)
-	g.Unprinted = signatures(o.unprinted, t.dir)
 	if call := o.doubt(func(call string) bool { return t.survived[call] }); call != "" {
 		g.Verdict, g.Doubted = history.Undetermined, true
 		g.Reason += "; this failure is doubted, because the test used " + call + ", which the simulator does not support"
 	}
-	g.Known = source(t.expected.All, g.Signatures)
-	if blind := source(t.expected.Unprinted, g.Unprinted); g.Known == "" && blind != "" {
-		g.Known = blind
-		g.Reason += "; the open file lacks the printed message, so it excuses every failure that this test prints"
-	}
+	g.Known = source(t.expected, g.Signatures)
 	return g
 }
 
@@ -223,10 +210,10 @@ func (g *Group) addSignatures(more []string) {
 func (t *Test) Hits(signature string) int { return t.hits[signature] }
 
 // HasOpenRegression reports whether an open regression expects some failure of the test.
-func (t *Test) HasOpenRegression() bool { return len(t.expected.All) > 0 }
+func (t *Test) HasOpenRegression() bool { return len(t.expected) > 0 }
 
 // New returns the signatures of a group that no open regression expects.
-func (t *Test) New(g *Group) []string { return t.expected.All.New(g.Signatures) }
+func (t *Test) New(g *Group) []string { return t.expected.New(g.Signatures) }
 
 // Counted returns the test's verdict, except that a known failure passes.
 func (t *Test) Counted() history.Verdict {

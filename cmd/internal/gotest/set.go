@@ -37,7 +37,9 @@ type Options struct {
 	FixedLatency bool // as in gosim.TestRun
 
 	// Known returns the failures that open regressions expect of a test in a folder. It may be nil.
-	Known func(dir, test string) Known
+	Known func(dir, test string) labs.Known
+	// Enough is called with the test of each counted run, and ends the set if it returns true. It may be nil.
+	Enough func(*Test) bool
 	// Command returns the command line of lab go test with these arguments.
 	Command func(args []string) string
 	// Progress is called with the oldest unfinished run, before each wait for a run. t is nil for a run of several tests in
@@ -156,7 +158,7 @@ func (s *Suite) Run(ctx context.Context, o Options) (*Results, error) {
 		}
 		r.Seeds = int(j.seed-o.Seed) + 1
 		o.count(j, result, flags)
-		if o.FailFast && j.Counted() == history.Fail {
+		if o.FailFast && j.Counted() == history.Fail || o.Enough != nil && o.Enough(j.Test) {
 			break
 		}
 	}

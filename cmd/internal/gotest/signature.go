@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path"
@@ -11,7 +12,6 @@ import (
 
 	"faultlab/cmd/internal/phrase"
 	"faultlab/internal/excerpt"
-	"faultlab/labs"
 )
 
 // This file derives the signatures of a failed run. As with labs.Run.Signatures, they depend neither on the seed nor on
@@ -20,37 +20,28 @@ import (
 // signatureWords is the number of a message's words that a signature keeps.
 const signatureWords = 16
 
-// Known lists the failures that open regressions expect of a test.
-type Known struct {
-	All labs.Known
-	// Unprinted is the part of All that excuses a run whatever messages it has printed. It comes from the files that
-	// version 1.4.0 saved, and from those with a [Bare] signature.
-	Unprinted labs.Known
-}
-
-// Bare reports whether a signature is that of a test that has failed without a message.
-func Bare(signature string) bool { return strings.HasSuffix(signature, "/error") }
-
 // A symptom is one failure of a run.
 type symptom struct {
-	test  string // with its subtests
-	text  string // the kind of failure, and the gist of its message
-	place string // FILE:LINE; may be ""
+	test  string   // with its subtests
+	text  string   // the kind of failure, and the gist of its message
+	place string   // FILE:LINE; may be ""
+	calls []string // see message; they replace the place
 }
 
 func newSymptom(test, kind, message, place string) symptom {
-	return symptom{test, kind + phrase.Colon(excerpt.Gist(message, signatureWords)), place}
+	return symptom{test: test, text: kind + phrase.Colon(excerpt.Gist(message, signatureWords)), place: place}
 }
 
 // signatures returns the distinct signatures of some symptoms. dir is the folder of the test's package.
 func signatures(symptoms []symptom, dir string) (all []string) {
 	statements, seen := map[string]string{}, map[string]bool{}
 	for _, s := range symptoms {
-		if _, read := statements[s.place]; !read {
-			statements[s.place] = statementAt(dir, s.place)
+		key := fmt.Sprint(s.place, s.calls)
+		if _, read := statements[key]; !read {
+			statements[key] = cmp.Or(describeCalls(dir, s.calls), statementAt(dir, s.place))
 		}
 		signature := s.test + "/" + s.text
-		if statement := statements[s.place]; statement != "" {
+		if statement := statements[key]; statement != "" {
 			signature += ", at " + statement
 		}
 		if !seen[signature] {
@@ -61,18 +52,47 @@ func signatures(symptoms []symptom, dir string) (all []string) {
 	return all
 }
 
-// statementAt returns the line of source at FILE:LINE, or "" if the package has no such line. It tells apart assertions
-// with the same message, such as "got 1, want 2". A line that occurs earlier in its function gets a number.
-func statementAt(dir, place string) string {
+// describeCalls returns the statements of some calls, each after the head of its block, such as its condition. A call
+// outside the package has only its FILE:LINE.
+func describeCalls(dir string, calls []string) string {
+	indent := func(line string) int { return len(line) - len(strings.TrimLeft(line, " \t")) }
+	var all []string
+	for _, place := range calls {
+		text, lines := cmp.Or(statementAt(dir, place), path.Base(place)), sourceUpTo(dir, place)
+		for _, line := range slices.Backward(lines) {
+			if strings.TrimSpace(line) != "" && indent(line) < indent(lines[len(lines)-1]) {
+				if indent(line) > 0 { // the head of a function says nothing about the failure
+					text = plainLine(line) + " " + text
+				}
+				break
+			}
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, ", from ")
+}
+
+// sourceUpTo returns the lines of a package's file up to FILE:LINE, or nil if the package has no such line.
+func sourceUpTo(dir, place string) []string {
 	file, number, _ := strings.Cut(path.Base(place), ":")
 	source, err := os.ReadFile(filepath.Join(dir, file))
 	lines := strings.Split(string(source), "\n")
 	at, _ := strconv.Atoi(number) // 0 for a place without a line
 	if err != nil || at < 1 || at > len(lines) {
+		return nil
+	}
+	return lines[:at]
+}
+
+// statementAt returns the line of source at FILE:LINE, or "" if the package has no such line. It tells apart assertions
+// with the same message, such as "got 1, want 2". A line that occurs earlier in its function gets a number.
+func statementAt(dir, place string) string {
+	lines := sourceUpTo(dir, place)
+	if lines == nil {
 		return ""
 	}
-	statement, occurrences := plainLine(lines[at-1]), 0
-	for _, line := range slices.Backward(lines[:at]) {
+	statement, occurrences := plainLine(lines[len(lines)-1]), 0
+	for _, line := range slices.Backward(lines) {
 		if plainLine(line) == statement {
 			occurrences++
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/excerpt"
 	"faultlab/nodes/cluster/gosim"
 )
 
@@ -40,26 +41,34 @@ type transcript struct {
 	last    map[string]message // by test
 	missing []string           // the first programs that package os/exec did not find
 
-	dir      string          // of the package
-	printed  []string        // the lines that are not from package testing
-	reported int             // the part of printed before the last failure, or the last start or end of a test
-	hasError map[string]bool // by test: it has called Error or a similar method
-	logs     map[string]bool // the results of isLog
+	dir      string            // of the package
+	printed  []string          // the lines that are not from package testing
+	reported int               // the part of printed before the last failure, or the last start or end of a test
+	failedAt map[string]string // by test: the outermost call of its last Error or a similar method
+	logs     map[string]bool   // the results of isLog
 }
 
 // A message is what a test has passed to Log, Error or a similar method, or has printed before it failed.
 type message struct {
 	test, place string // the place is FILE:LINE
 	lines       []string
-	after       int // the number of printed lines before it
+	after       int      // the number of printed lines before it
+	calls       []string // that made the test fail, as FILE:LINE; only if the message does not identify the failure
 
-	printed bool     // the fields below are only for such a message
-	guessed bool     // it has no label such as "Fatal:", so it may be other output
-	gist    string   // for its signature
-	logged  *message // the test's last log before it; may be nil
+	printed bool   // the fields below are only for such a message
+	guessed bool   // it has no label such as "Fatal:", so it may be other output
+	gist    string // for its signature
 }
 
 func (m message) text() string { return strings.Join(m.lines, "\n") }
+
+// isEmpty reports whether a message has no words for a signature.
+func (m message) isEmpty() bool {
+	if m.printed {
+		return m.gist == ""
+	}
+	return excerpt.Gist(m.text(), signatureWords) == ""
+}
 
 var (
 	progressLine  = regexp.MustCompile(`^\s*(?:=== (RUN|PAUSE|CONT|NAME) *(\S*)|--- (PASS|FAIL|SKIP): (\S+) \((\S+)\))$`)
@@ -69,11 +78,11 @@ var (
 
 // readTranscript reads the output of the package in the folder dir.
 func readTranscript(dir string, output []byte) *transcript {
-	t := &transcript{last: map[string]message{}, dir: dir, hasError: map[string]bool{}, logs: map[string]bool{}}
+	t := &transcript{last: map[string]message{}, dir: dir, failedAt: map[string]string{}, logs: map[string]bool{}}
 	// A frame may interrupt a line. Since Go 1.27, the characters ^O and ^N enclose an error.
 	text := strings.NewReplacer("\n"+frame, "\n"+frame, frame, "\n"+frame, "\x0f", "", "\x0e", "").
 		Replace(string(bytes.ToValidUTF8(output, []byte("\uFFFD"))))
-	var test, marked string // marked is the test of the previous line, if that was a gosim.FailureMark
+	var test string
 	inMessage := false
 	for line := range strings.Lines(strings.TrimPrefix(text, "\n")) {
 		line = strings.TrimSuffix(line, "\n")
@@ -81,15 +90,11 @@ func readTranscript(dir string, output []byte) *transcript {
 			t.addMissing(program)
 			continue
 		}
-		if name, failed := strings.CutPrefix(line, gosim.FailureMark); failed {
-			// A test also marks its parents, whose last messages are no errors.
-			if !strings.HasPrefix(marked, name+"/") {
-				t.addFailure(name)
-			}
-			marked = name
+		if mark, failed := strings.CutPrefix(line, gosim.FailureMark); failed {
+			fields := strings.Split(mark, "\t")
+			t.addFailure(fields[0], fields[1:])
 			continue
 		}
-		marked = ""
 		if framed, ok := strings.CutPrefix(line, frame); ok {
 			test, inMessage = t.addProgress(framed, test), false
 			continue

@@ -13,11 +13,12 @@ import (
 const (
 	// MaxRuns limits the size of a sample, and the seeds of a regression.
 	MaxRuns = 5000
+	// EnoughHits end a measurement. The lower bound is then at least two thirds of the observed rate.
+	EnoughHits = 20
 
-	batch      = 4       // the fewest seeds that run together
-	seedBlock  = 100_000 // fresh seeds start at a multiple of this
-	enoughHits = 20      // end a measurement; the lower bound is then at least two thirds of the observed rate
-	quickHits  = 8       // end the measurement of a plan that is known to hit in most runs
+	batch     = 4       // the fewest seeds that run together
+	seedBlock = 100_000 // fresh seeds start at a multiple of this
+	quickHits = 8       // end the measurement of a plan that is known to hit in most runs
 )
 
 // A Meter runs fault plans within a budget. It uses no seed twice, so the luck that selected a plan does not enter its
@@ -126,7 +127,7 @@ func (m *Meter) run(ctx context.Context, stage string, lab labs.Lab, o labs.Opti
 
 // Measure runs a plan with fresh seeds, until it has enough hits or the budget is used up.
 func (m *Meter) Measure(ctx context.Context, lab labs.Lab, o labs.Options) (s Sample, err error) {
-	wanted, n := enoughHits, batch
+	wanted, n := EnoughHits, batch
 	if m.frequent || o.Real {
 		wanted = quickHits
 	}

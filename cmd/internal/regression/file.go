@@ -41,8 +41,9 @@ type File struct {
 	Open      string `yaml:"open,omitempty"`    // why it is known to fail still; a failure is then expected
 
 	Signature Signatures   `yaml:"signature,omitempty,flow"`
-	Printed   bool         `yaml:"printed,omitempty"` // the signatures of a Go test cover the messages that it prints
 	Measured  *Measurement `yaml:"measured,omitempty,flow"`
+
+	SeedsSuffice string `yaml:"seeds_suffice,omitempty"` // why the file may pass with a low or unknown power
 
 	Compose []string `yaml:"compose,omitempty,flow"` // the compose files, relative to the regression's file
 	Date    string   `yaml:"date,omitempty"`         // of a simulated compose file
@@ -50,6 +51,7 @@ type File struct {
 	Package string   `yaml:"package,omitempty"`      // the folder of a Go test, relative to the regression's file
 
 	InitializedDisks bool `yaml:"initialized_disks,omitempty"` // accepted, and ignored
+	Printed          bool `yaml:"printed,omitempty"`           // likewise
 
 	Test map[string]any `yaml:"test,omitempty,flow"` // the lab's variant, if lab test made the run
 
@@ -68,14 +70,15 @@ func Fields() []nemesis.Member {
 		{Name: "open",
 			About: "why the regression is still expected to fail; its own failure then does not affect the exit status"},
 		{Name: "signature", About: "the signatures of the bug's failures, the main one first; `open` excuses only these"},
-		{Name: "printed", About: "the signatures of a Go test include its [printed messages](#go-tests)"},
 		{Name: "measured", About: "how many `runs` with fresh seeds were `hits` of the bug; " +
 			"`plan` is a hash of the faults and the load that were measured"},
+		{Name: "seeds_suffice", About: "why the file may pass with [a low or unknown power](#hit-rate-and-power), as free text"},
 		{Name: "compose", About: "the compose file and its overrides; " +
 			"these paths and that of a `workload` file are relative to the regression file"},
 		{Name: "date", About: "the [simulated date](compose.md#the-date) of a compose file; if it is absent, 1 January 2026"},
 		{Name: "machine", About: "the [profile](go-kernel.md#profiles) of a compose file's simulated machines"},
 		{Name: "initialized_disks", About: "has no effect; every seed starts with empty volumes"},
+		{Name: "printed", About: "has no effect"},
 		{Name: "package", About: "with `lab: go-test`, the folder of the Go package, relative to the regression file; " +
 			"`promise` is then the name of the test, and `args` has its flags"},
 		{Name: "test", About: "the settings of `lab test`, if that command made the run"},
@@ -148,8 +151,10 @@ func decode(name string, from io.Reader) (*File, error) {
 	if err := r.checkFlags(); err != nil {
 		return nil, usage.Errorf("%s: %w", name, err)
 	}
-	if slices.Contains([]string{"false", "no", "off"}, strings.ToLower(r.Open)) { // any other text is a reason
-		r.Open = ""
+	for _, reason := range []*string{&r.Open, &r.SeedsSuffice} {
+		if slices.Contains([]string{"false", "no", "off"}, strings.ToLower(*reason)) { // any other text is a reason
+			*reason = ""
+		}
 	}
 	return r, nil
 }

@@ -47,7 +47,7 @@ func TestAResultKeepsItsJSONKeys(t *testing.T) {
 
 func TestOpenFalseExcusesNoFailure(t *testing.T) {
 	for value, open := range map[string]bool{"false": false, "False": false, "no": false, "~": false, "true": true, "no fix": true} {
-		r, err := Parse("r.yaml", []byte("format: 1\nlab: queue\nopen: "+value))
+		r, err := Parse("r.yaml", []byte("format: 1\nlab: queue\nsignature: Q1\nopen: "+value))
 		if err != nil || (r.Known("") != nil) != open {
 			t.Errorf("open: %s gives %+v, %v", value, r, err)
 		}

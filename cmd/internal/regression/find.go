@@ -26,9 +26,9 @@ func Find(paths []string) (files []string, err error) {
 			continue
 		}
 		before := len(files)
-		err = filepath.WalkDir(path, func(name string, d fs.DirEntry, err error) error {
-			isYAML := slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(name)))
-			if err == nil && !d.IsDir() && isYAML && !isComposeFile(name) {
+		// With the final separator, the walk follows a link to a folder.
+		err = filepath.WalkDir(path+string(filepath.Separator), func(name string, d fs.DirEntry, err error) error {
+			if err == nil && !d.IsDir() && IsYAML(name) && !isComposeFile(name) {
 				files = append(files, name)
 			}
 			return err
@@ -42,6 +42,11 @@ func Find(paths []string) (files []string, err error) {
 		}
 	}
 	return files, nil
+}
+
+// IsYAML reports whether a file has an extension with which [Find] finds it in a folder.
+func IsYAML(name string) bool {
+	return slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(name)))
 }
 
 // isComposeFile reports whether a YAML file in a folder of regressions is a compose file, and therefore no regression.

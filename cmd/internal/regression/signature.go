@@ -2,12 +2,15 @@ package regression
 
 import (
 	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"faultlab/labs"
+	"faultlab/nemesis"
 )
 
 // This file tells the bug of a regression from other failures.
@@ -41,8 +44,7 @@ func (r *File) SetFailure(run *labs.Run, id string) {
 			r.Guarantee = j.ID + " " + j.Name
 		}
 	}
-	main := r.symptoms("")
-	r.Signature = slices.DeleteFunc(run.Signatures(), func(s string) bool { return !main.Covers([]string{s}) })
+	r.Signature = slices.DeleteFunc(run.Signatures(), func(s string) bool { return !covers(r.mainSignature(), s) })
 	r.Signature.Add(r.Companions(run))
 }
 
@@ -53,45 +55,55 @@ func (r *File) Companions(run *labs.Run) []string {
 	if !r.Hit(run) || !run.Gravest(r.ID()) {
 		return nil
 	}
-	named := r.symptoms("")[0].Signature + "/"
+	named := r.mainSignature() + "/"
 	return slices.DeleteFunc(run.Signatures(), func(s string) bool { return strings.HasPrefix(s, named) })
 }
 
-// symptoms returns the file's signatures, or else one that covers its whole guarantee. name is the file's path.
-func (r *File) symptoms(name string) (all labs.Known) {
-	for _, signature := range r.Signature {
-		all = append(all, labs.KnownFailure{Signature: signature, Source: name})
+// mainSignature returns the file's first signature, or else one that covers its whole guarantee.
+func (r *File) mainSignature() string {
+	if len(r.Signature) == 0 {
+		return cmp.Or(r.ID(), "crash") + "/*"
 	}
-	if all == nil {
-		return labs.Known{{Signature: cmp.Or(r.ID(), "crash") + "/*", Source: name}}
+	return r.Signature[0]
+}
+
+// covers reports whether a signature of a file, which may end in "/*", covers the signature of a failure.
+func covers(listed, signature string) bool {
+	return labs.Known{{Signature: listed}}.Covers([]string{signature})
+}
+
+// These signatures have neither a message nor a function, so unrelated failures share them.
+var (
+	vagueCrash  = regexp.MustCompile(`^crash/(other|exit|` + nemesis.StartCrash + `( exit)?)$`)
+	vagueGoTest = regexp.MustCompile(`^\S+/(error|crash|hang|limit|output|exit -?\d+)$`)
+)
+
+func (r *File) isVague(signature string) bool {
+	if r.Lab == GoTestLab {
+		return vagueGoTest.MatchString(signature)
+	}
+	return vagueCrash.MatchString(signature)
+}
+
+// Known returns the failures that the file expects: its signatures that identify a failure, if it is open. name is the
+// file's path.
+func (r *File) Known(name string) (all labs.Known) {
+	for _, signature := range r.Signature {
+		if r.Open != "" && !r.isVague(signature) {
+			all = append(all, labs.KnownFailure{Signature: signature, Source: name})
+		}
 	}
 	return all
 }
 
-// Known returns the failures that the file expects, which are none unless it is open. name is the file's path.
-func (r *File) Known(name string) labs.Known {
-	if r.Open == "" {
-		return nil
-	}
-	return r.symptoms(name)
+// Describes reports whether the file lists a signature.
+func (r *File) Describes(signature string) bool {
+	return slices.ContainsFunc(r.Signature, func(listed string) bool { return covers(listed, signature) })
 }
-
-// Describes reports whether a signature belongs to the file's bug.
-func (r *File) Describes(signature string) bool { return r.symptoms("").Covers([]string{signature}) }
 
 // Hit reports whether a run has the main signature of the file's bug.
 func (r *File) Hit(run *labs.Run) bool {
-	all := run.Signatures()
-	return len(r.symptoms("")[:1].New(all)) < len(all)
-}
-
-// excuses reports whether the file expects all failures of a run. A file without signatures does not say which other
-// guarantees its bug violates, so it excuses those that accompany its own and are no graver.
-func (r *File) excuses(run *labs.Run) bool {
-	if len(r.Signature) == 0 {
-		return r.Open != "" && run.Gravest(r.ID())
-	}
-	return r.Known("").Covers(run.Signatures())
+	return slices.ContainsFunc(run.Signatures(), func(s string) bool { return covers(r.mainSignature(), s) })
 }
 
 // A FailureKind says how a failure relates to a file. Of several failed runs, the one of the lowest kind is reported.
@@ -121,8 +133,13 @@ func (f Failure) Before(other *Failure) bool {
 }
 
 // NotOpenFor returns the clause that says why an open file does not excuse a failure.
-func NotOpenFor(signatures []string) string {
-	return "; the file is not open for the signature " + strings.Join(signatures, ", ")
+func (r *File) NotOpenFor(signatures []string) string {
+	clause := "; the file is not open for the signature " + strings.Join(signatures, ", ")
+	if i := slices.IndexFunc(signatures, r.isVague); i >= 0 {
+		return fmt.Sprintf("%s; %s identifies no failure, so give that failure a message, or list %s/* to excuse all of its kind",
+			clause, signatures[i], guaranteeOf(signatures[i]))
+	}
+	return clause + "; if the cause is the file's bug, list that under signature"
 }
 
 // Caveat returns a clause with the unsupported calls of a failed run, or "" if it has none.
@@ -144,7 +161,7 @@ func (r *File) Failure(run *labs.Run, lab labs.Lab) (f Failure) {
 	}
 	hides := func(id string) bool { return doubted(id) && !run.Doubted() }
 	switch {
-	case r.excuses(run):
+	case r.Known("").Covers(run.Signatures()):
 		f.Kind = Expected
 		if !run.Has(id) && len(all) > 0 {
 			id = all[0].ID
@@ -153,7 +170,7 @@ func (r *File) Failure(run *labs.Run, lab labs.Lab) (f Failure) {
 		certain := slices.IndexFunc(unexpected, func(signature string) bool { return !doubted(guaranteeOf(signature)) })
 		id = guaranteeOf(unexpected[max(certain, 0)])
 		f.Reason = run.Reason
-		f.Note = NotOpenFor(unexpected)
+		f.Note = r.NotOpenFor(unexpected)
 	case run.Broke(id) && !hides(id):
 		f.Kind = Own
 	case len(all) > 0 && !hides(all[0].ID):

@@ -1,6 +1,7 @@
 package regression
 
 import (
+	"strings"
 	"testing"
 
 	"faultlab/checker/history"
@@ -42,6 +43,35 @@ func TestACertainFailureIsReportedBeforeADoubtedOne(t *testing.T) {
 		f := r.Failure(&c.run, labs.Lab{})
 		if f.Kind != c.kind || f.Guarantee != c.guarantee || (f.Reason == doubted.Reason) != (c.kind == Doubted) {
 			t.Errorf("%s: the failure is %+v, want kind %d of %q", c.name, f, c.kind, c.guarantee)
+		}
+	}
+}
+
+func TestSignatureWithoutAMessageExcusesNothing(t *testing.T) {
+	for _, c := range []struct {
+		lab, signature string
+		excuses        bool
+	}{
+		{"echo", "crash/other", false}, {"echo", "crash/exit", false}, {"echo", "crash/start-crash", false},
+		{"echo", "crash/exit: bad checksum", true}, {"echo", "crash/*", true},
+		{GoTestLab, "TestA/error", false}, {GoTestLab, "TestA/b/exit 3", false}, {GoTestLab, "TestA/limit", false},
+		{GoTestLab, "TestA/error, at t.Fail()", true}, {GoTestLab, "TestA/exit 3: no disk", true},
+	} {
+		r := &File{Lab: c.lab, Open: "later", Signature: Signatures{c.signature}}
+		explained := strings.Contains(r.NotOpenFor(r.Signature), "identifies no failure")
+		if r.Known("").Covers(r.Signature) != c.excuses || explained == c.excuses {
+			t.Errorf("%s: the file expects %v, and says %q", c.signature, r.Known(""), r.NotOpenFor(r.Signature))
+		}
+	}
+}
+
+func TestExpectedFailureDoesNotHideIncompleteRuns(t *testing.T) {
+	r := &File{Open: "later", Signature: Signatures{"C1"}}
+	for _, runs := range []Runs{{Interrupted: true}, {Suspect: "a run reached a limit"}} {
+		var result Result
+		runs.Failure = &Failure{Kind: Expected}
+		if r.Judge(&result, runs); result.Verdict != history.Undetermined {
+			t.Errorf("%+v gives %+v", runs, result)
 		}
 	}
 }

@@ -1,6 +1,6 @@
 # Clients of a partitioned region reuse codes, and get through only after the signing key of those logins has been dropped.
 # The other clients wait meanwhile, which keeps their sessions active. Each reuse must still end its session.
-# Few seeds hit the bug, so the runs start at one that does. TestLateReuseOfCodeEndsSessionButLateRetryDoesNot always hits it.
+# Few seeds hit the bug, so the runs start at one that does.
 format: 1
 lab: identity
 promise: I2 one-live-refresh
@@ -37,3 +37,4 @@ faults:
   - {kind: client, form: retry, at: 298s, for: 28.5s, nodes: [c1, c2, c3, c4]}
   - {kind: client, form: retry, at: 298.3s, for: 29s, nodes: [a1, a2, a3, a4, b1, b2, b3, b4]}
 measured: {hits: 18, runs: 143, plan: "09323690"}
+seeds_suffice: TestLateReuseOfCodeEndsSessionButLateRetryDoesNot always hits this bug

@@ -13,3 +13,4 @@ faults:
   - {kind: manual, form: request, at: 4700ms, anytime: true, nodes: [c1], request: '{"type":"promote","home":"B","to":"C"}'}
   - {kind: manual, form: request, at: 5050ms, anytime: true, nodes: [b1], request: '{"type":"promote","home":"B","to":"B"}'}
 measured: {hits: 2, runs: 66, plan: 8f3ab3b4}
+seeds_suffice: TestRepairDoesNotTruncateASurveyedMirror always hits this bug

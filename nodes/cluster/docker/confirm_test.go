@@ -70,7 +70,7 @@ faults: [{kind: kill, form: one, at: 1s, for: 1s, nodes: [n2]}]
 	lab("run register --bug panic-at-1000 --nemesis kill:n2 --time 15s --rate 500 --clients 30", cmd.Failed)
 	lab("replay --on docker", cmd.Failed, "real containers", "with 1 fault: kill", "confirmed on containers: crash/")
 	lab("regress large.yaml --on docker --bug panic-at-1000", cmd.Failed, "the number is too large", "--on docker")
-	lab("regress large.yaml --on docker", cmd.Held, "power unknown")
+	lab("regress large.yaml --on docker", cmd.Unknown, "power unknown")
 }
 
 func TestComposeFailureOfGoServicesIsConfirmedOnContainers(t *testing.T) {

@@ -20,7 +20,8 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/overlay"
 )
 
-// FailureMark starts the line that a test binary from [BuildTests] prints whenever a test fails. The test's name follows.
+// FailureMark starts the line that a test binary from [BuildTests] prints whenever a test fails. The test's name follows,
+// and then the calls outside the standard library that made it fail, the innermost first. Each is a tab and FILE:LINE.
 // Package testing prints errors and logs alike, so only this line shows which message was an error.
 const FailureMark = overlay.FailureMark
 

@@ -3,6 +3,7 @@
 package gosim
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -16,14 +17,21 @@ import ("os/exec"; "testing")
 func TestLog(t *testing.T) { t.Log("fine") }
 func TestError(t *testing.T) { t.Error("wrong") }
 func TestFatal(t *testing.T) { t.Fatal(exec.Command("git").Run()) }
+func check(t *testing.T) { t.Fail() }
+func TestSub(t *testing.T) { t.Run("a", func(t *testing.T) { check(t) }) }
 `)
 	output, status := outputOfTests(t, dir)
+	output = regexp.MustCompile(`\t\S*/`).ReplaceAllString(output, " ") // the folder of each call
 	if status != 1 {
 		t.Fatalf("status %d:\n%s", status, output)
 	}
 	for line, want := range map[string]bool{
-		FailureMark + "TestLog": false, FailureMark + "TestError": true, FailureMark + "TestFatal": true,
-		MissingMark + "git": true,
+		FailureMark + "TestLog m_test.go:3":               false,
+		FailureMark + "TestError m_test.go:4":             true,
+		FailureMark + "TestFatal m_test.go:5":             true,
+		FailureMark + "TestSub/a m_test.go:6 m_test.go:7": true,
+		FailureMark + "TestSub m_test.go:6 m_test.go:7":   false,
+		MissingMark + "git":                               true,
 	} {
 		if strings.Contains(output, line+"\n") != want {
 			t.Errorf("the presence of %q is not %t:\n%s", line, want, output)

@@ -110,7 +110,7 @@ try_export() { expect 0 export first/latest >history.edn; }
 try_replay() { expect 1 replay first/latest $consent; }
 try_stop() { expect 0 replay first/latest --stop-at 1s $consent; }
 try_containers() { expect 1 replay first/latest --on docker $consent; }
-try_shrink() { expect 1 shrink first/latest --attempts 2 --save regress/bug $consent; }
+try_shrink() { expect 1 shrink first/latest --attempts 2 --budget 0 --save regress/bug $consent; }
 try_regress() { expect 1 regress regress $consent; }
 try_explain() { expect 1 explain first/latest --budget 0.05 $consent; }
 try_inspect() { expect 0 inspect events first/latest --limit 5 $consent; }

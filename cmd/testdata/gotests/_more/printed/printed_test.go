@@ -17,5 +17,8 @@ func TestPrints(t *testing.T) {
 		debug.PrintStack()
 		fmt.Printf("wrote /tmp/history-%d.html\n", rand.Int())
 	}
+	if os.Getenv("LOST") != "" {
+		t.FailNow()
+	}
 	t.FailNow()
 }

@@ -1,13 +1,14 @@
 package overlay
 
 import (
+	"fmt"
 	"path"
-	"strconv"
 )
 
 // This file has the changes that only test binaries need. The folder _tests has their functions.
 
-// FailureMark starts the line that a test binary prints whenever a test fails. The test's name follows.
+// FailureMark starts the line that a test binary prints whenever a test fails. The test's name follows, and then the
+// calls that made it fail, the innermost first. Each call is a tab and FILE:LINE. The standard library is left out.
 const FailureMark = "\x16=== ERROR "
 
 // MissingMark starts the line that a test binary prints if package os/exec does not find a program. Its name follows.
@@ -15,13 +16,14 @@ const MissingMark = "\x16=== MISSING "
 
 func (e *editor) addTests() {
 	e.addToRuntime("_tests")
-	e.link("testing", "lab.go", "labTestsStart()", "labTestFails()")
+	e.link("testing", "lab.go", "labTestsStart()", "labTestFails(name string)")
 	e.link("os/exec", "lab.go", "labMissing(program string)")
-	e.files["runtime/lab_marks.go"] = "package runtime\n\nconst labMissingMark = " + strconv.Quote(MissingMark) + "\n"
+	e.files["runtime/lab_marks.go"] = fmt.Sprintf("package runtime\n\nconst labMissingMark, labFailureMark = %q, %q\n",
+		MissingMark, FailureMark)
 	const notFound = `return "", &Error{file, ErrNotFound}`
 	e.patch([]prologue{
 		{"testing/testing.go", "M.Run", "labTestsStart()"},
-		{"testing/testing.go", "common.Fail", "labTestFails(); print(" + strconv.Quote(FailureMark) + `, c.name, "\n")`},
+		{"testing/testing.go", "common.Fail", "labTestFails(c.name)"},
 		{"testing/newcover.go", "coverReport", "return"}, // lab reads the counters from memory
 		{"runtime/proc.go", "runExitHooks", "labFindLeaks(code)"},
 		{"runtime/proc.go", "schedule", "labLeave()"},

@@ -5,6 +5,7 @@ package runtime
 import (
 	"internal/goarch"
 	"internal/runtime/syscall/linux"
+	"internal/stringslite"
 	"unsafe"
 )
 
@@ -31,10 +32,36 @@ func labInherit(child, parent *g) {
 	child.labPolicy = labPolicyState{} // the runtime reuses each g
 }
 
-// labTestFails is called when a test reports a failure. Later switches cannot have caused it.
+// labTestFails is called when a test reports a failure. Later switches cannot have caused it. It prints the
+// line that FailureMark describes.
 //
 //go:linkname labTestFails
-func labTestFails() { labTest.failed = true }
+func labTestFails(name string) {
+	labTest.failed = true
+	const skipped = 3 // Callers, this function and Fail
+	pcs := make([]uintptr, 64)
+	frames := CallersFrames(pcs[:Callers(skipped, pcs)])
+	var calls []Frame
+	for f, more := frames.Next(); more; f, more = frames.Next() { // the last frame is the runtime's
+		if f.Function == "testing.(*common).Fail" {
+			return // a subtest marks its parent
+		}
+		if f.Function == "runtime.gopanic" && calls == nil {
+			break // package testing reports a panic
+		}
+		// The path of a file in the standard library is relative, and has no version.
+		if stringslite.HasPrefix(f.File, "/") || stringslite.HasPrefix(f.File, "./") || stringslite.IndexByte(f.File, '@') >= 0 {
+			calls = append(calls, f)
+		}
+	}
+	printlock()
+	print(labFailureMark, name)
+	for _, f := range calls {
+		print("\t", f.File, ":", f.Line)
+	}
+	print("\n")
+	printunlock()
+}
 
 // labSwitch is called when a goroutine is about to continue. It does not return if the goroutine must wait longer. Unless
 // that happens, it changes nothing that the program can observe.
