@@ -19,6 +19,7 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
+          check-latest: true
           cache: false
       - name: Check that the tag names the program's version
         run: make && ./lab version | grep -F "lab ${GITHUB_REF_NAME#v},"

@@ -55,6 +55,7 @@ type forge struct {
 	env             []string // added to the environment of every step
 	caches          []cacheEntry
 	jobs            int
+	latestPatch     int // of Go
 }
 
 type cacheEntry struct{ key, path, archive string }
@@ -170,7 +171,11 @@ func (j *job) steps(steps []step) {
 			j.shell(j.runner, `git clone -q "$1" work`, j.project)
 		case "actions/setup-go@v7":
 			j.path, j.exported = os.Getenv("PATH"), append(j.exported, "GOTOOLCHAIN=local")
-			j.context["steps."+s.ID+".outputs.go-version"] = "1.27.0"
+			version := with["go-version"] + ".0"
+			if with["check-latest"] == "true" {
+				version = fmt.Sprint(with["go-version"], ".", j.latestPatch)
+			}
+			j.context["steps."+s.ID+".outputs.go-version"] = version
 		case "actions/cache/restore@v6":
 			j.restore(s.ID, with)
 		case "actions/cache/save@v6":

@@ -118,7 +118,7 @@ func TestActionIsGreenOnTheFirstDayAndRedAtACommitWithABug(t *testing.T) {
 	f.commit(f.project, "main.go", correct,
 		"go.mod", read(t, "labs/maelstrom/start/go/go.mod"), "node.go", read(t, "labs/maelstrom/start/go/node.go"))
 
-	j := f.run(workflow...).expect(green, "No regression files were found", "### g-set, seed 1:")
+	j := f.run(workflow...).expect(green, "### g-set, seed 1:")
 	j.uploaded("run.xml")
 	if !j.compiled() {
 		t.Error("the first job did not compile lab")
@@ -148,19 +148,35 @@ func TestActionIsGreenOnTheFirstDayAndRedAtACommitWithABug(t *testing.T) {
 	j.uploaded("regress.xml", "g-set/*/report.html", "g-set/*/nodes/n0/disk.tar")
 }
 
-func TestManualsWorkflowsFailOnAnUnknownVerdict(t *testing.T) {
-	uses := 0
-	for _, page := range allPages(t) {
-		for _, b := range blocks(read(t, page)) {
-			n := strings.Count(b.text, actionFolder+"@")
-			uses += n
-			if strings.Count(b.text, "fail-on-unknown: true") != n || b.kind == "yaml gitlab" && strings.Contains(b.text, "$?") {
-				t.Errorf("%s has a job that accepts an unknown verdict:\n%s", page, b.text)
-			}
+// idle returns a use of the Action that builds lab, and then fails because it has nothing to test.
+func idle(t *testing.T) step {
+	return withInputs(documentedYAML[[]step](t, "yaml github design"), "lab", "", "flags", "")[0]
+}
+
+const nothingToTest = "There is nothing to test"
+
+func TestActionFailsIfItsRegressionsAreMissing(t *testing.T) {
+	f := newForge(t)
+	f.commit(f.project, "empty/README.md", "No regression file yet.\n")
+	for path, message := range map[string]string{
+		"regress": "cannot read the regression regress", "empty": "empty has no regression files", "": nothingToTest,
+	} {
+		f.run(withInputs([]step{checkout(), idle(t)}, "regressions", path)...).expect(red, message)
+	}
+}
+
+func TestActionCompilesAgainForNewSourceOrANewPatchOfGo(t *testing.T) {
+	f := newForge(t)
+	f.run(idle(t)).expect(red, nothingToTest)
+	for file, want := range map[string]bool{"docs/page.md": false, "labs/README.md": true} {
+		f.commit(f.source, file, "text\n")
+		if j := f.run(idle(t)).expect(red, nothingToTest); j.compiled() != want {
+			t.Errorf("after a change of %s: compiled is %v", file, j.compiled())
 		}
 	}
-	if uses == 0 {
-		t.Error("no page uses the Action")
+	f.latestPatch++
+	if !f.run(idle(t)).compiled() {
+		t.Error("the job kept the build of an older patch of Go")
 	}
 }
 
@@ -178,24 +194,10 @@ func TestActionRunsADesign(t *testing.T) {
 	if len(f.caches) != 1 {
 		t.Errorf("a failed job must save the build, and must not advance the seeds: %v", f.caches)
 	}
-	byDefault := withInputs(design)
-	delete(byDefault[1].With, "fail-on-unknown")
-	f.run(append(byDefault, step{Run: "lab version"})...).
+	f.run(append(withInputs(design, "fail-on-unknown", "False\n"), step{Run: "lab version"})...).
 		expect(green, "seeds 1 to 2: unknown", "::warning title=lab::", ", commit ")
-	f.run(withInputs(design, "fail-on-unknown", "True\n")...).expect(red, "seeds 3 to 4: unknown")
+	f.run(design...).expect(red, "seeds 3 to 4: unknown")
 	f.run(withInputs(design, "lab", "a/b\n::error::injected")...).expect(red, "no verdict (exit status 254)\n\n    lab: ")
-
-	// The cache key depends on lab's source, and not on its manual. Go is installed only for a compilation.
-	idle := withInputs(design, "lab", "", "flags", "")[1]
-	noGo := step{Run: `mkdir ../old; cd ../old; echo 'exit 2' >go; chmod +x go; pwd >>"$GITHUB_PATH"`}
-	for _, file := range []string{"docs/page.md", "labs/README.md"} {
-		f.commit(f.source, file, "text\n")
-		j := f.run(checkout(), noGo, idle).expect(green)
-		want := file == "labs/README.md"
-		if installed := slices.Contains(j.used, "actions/setup-go@v7"); j.compiled() != want || installed != want {
-			t.Errorf("after a change of %s: compiled is %v, and installed Go is %v", file, j.compiled(), installed)
-		}
-	}
 }
 
 func TestActionExcusesNothingForAnOpenFileThatHolds(t *testing.T) {
@@ -203,7 +205,8 @@ func TestActionExcusesNothingForAnOpenFileThatHolds(t *testing.T) {
 	const (
 		name = "regress/stale-read.yaml"
 		open = "format: 1\nlab: multi-master\nopen: later\npromise: O1\nfaults: []\n" +
-			"run: {seed: 1, seeds: 1, time: 1s, clients: 6, check: O1%s}\n"
+			"run: {seed: 1, seeds: 1, time: 1s, clients: 6, check: O1%s}\nsignature: O1/*\n" +
+			"seeds_suffice: with the usual rate, each seed shows the bug\n"
 		bug    = "read-local-no-quorum"
 		gentle = ", rate: 1" // at this rate, the file holds even with the bug
 	)
@@ -219,20 +222,14 @@ func TestActionExcusesNothingForAnOpenFileThatHolds(t *testing.T) {
 }
 
 func TestActionKeepsTheGoOfTheJob(t *testing.T) {
-	idle := withInputs(documentedYAML[[]step](t, "yaml github design"), "lab", "", "flags", "")[0]
-	report := step{Run: `echo "<$(go env GOVERSION)> <$GOTOOLCHAIN>"`}
-	for _, c := range []struct {
-		release, toolchain string
-		installs           bool
-	}{{"go1.22.1", "local", false}, {"go1.26.8", "", false}, {"go1.20.3", "", true}} {
+	report := step{If: "always()", Run: `echo "<$(go env GOVERSION)> <$GOTOOLCHAIN>"`}
+	for _, toolchain := range []string{"local", ""} {
 		f := newForge(t) // with an empty cache
-		// Like the shim of a version manager, this go works only in the project.
-		own := step{Run: `mkdir ../own; cd ../own; pwd >>"$GITHUB_PATH"; echo GOTOOLCHAIN=` + c.toolchain + ` >>"$GITHUB_ENV"
-			printf '%s\n' '#!/bin/bash' '[[ $PWD == */work ]] || exit 1' "[[ \$2 != GOROOT ]] || exec echo '$(go env GOROOT)'" \
-				'echo ` + c.release + `' >go; chmod +x go`}
-		j := f.run(own, idle, report).expect(green, "<"+c.release+"> <"+c.toolchain+">")
-		if installed := slices.Contains(j.used, "actions/setup-go@v7"); !j.compiled() || installed != c.installs {
-			t.Errorf("%+v: compiled is %v, and installed Go is %v", c, j.compiled(), installed)
+		// This go fails in the Action's checkout, so it cannot build lab.
+		own := step{Run: `mkdir ../own; cd ../own; pwd >>"$GITHUB_PATH"; echo GOTOOLCHAIN=` + toolchain + ` >>"$GITHUB_ENV"
+			printf '%s\n' '#!/bin/bash' '[[ $PWD == */work ]] || exit 1' 'echo go1.26.8' >go; chmod +x go`}
+		if j := f.run(own, idle(t), report).expect(red, nothingToTest, "<go1.26.8> <"+toolchain+">"); !j.compiled() {
+			t.Error("the job did not compile lab")
 		}
 	}
 }
@@ -277,8 +274,10 @@ func main() { println(cmd.Origin); for _, a := range os.Args { print("<", a, ">"
 	}
 
 	// An executable is not built. Two uses in one job upload two artifacts.
-	ready := withInputs(own, "program", "ready", "lab", "", "flags", "")[1]
-	if j := f.run(step{Run: "touch ready; chmod +x ready"}, ready, ready).expect(green); len(j.artifacts) != 2 {
+	ready := withInputs(own, "program", "ready")[1]
+	ready.If = "always()"
+	create := step{Run: `printf '#!/bin/sh\nexit 7\n' >ready; chmod +x ready`}
+	if j := f.run(create, ready, ready).expect(red, "exit status 7"); len(j.artifacts) != 2 {
 		t.Errorf("the artifacts are %v", j.artifacts)
 	}
 }

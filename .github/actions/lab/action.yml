@@ -22,11 +22,11 @@ inputs:
     description: More arguments for lab run or lab go test. Quotes group words; nothing is expanded.
     default: ""
   regressions:
-    description: A folder of regression files, or one file. It need not exist. If empty, no regression file runs.
-    default: regress
+    description: A folder of regression files, or one file. With auto, the folder regress if it has any. If empty, none runs.
+    default: auto
   fail-on-unknown:
     description: Whether the job fails if the verdict on the new seeds is unknown.
-    default: "false"
+    default: "true"
   fail-on-doubt:
     description: Whether the job fails on a violation that an unsupported system call or a busy machine could have caused.
     default: "true"
@@ -59,24 +59,23 @@ runs:
         INPUT_FAIL_ON_DOUBT: ${{ inputs.fail-on-doubt }}
         INPUT_WORKING_DIRECTORY: ${{ inputs.working-directory }}
 
+    # setup-go changes PATH and GOTOOLCHAIN for the rest of the job, which a later step undoes.
+    - name: Install the latest patch of Go
+      id: go
+      if: steps.plan.outputs.build != 'none'
+      uses: actions/setup-go@v7
+      with:
+        go-version: ${{ steps.plan.outputs.go }}
+        check-latest: true
+        cache: false
+
     - name: Restore the build
       id: restore
       if: steps.plan.outputs.build != 'none'
       uses: actions/cache/restore@v6
       with:
         path: ${{ steps.plan.outputs.cache }}
-        key: ${{ steps.plan.outputs.cache-key }}
-
-    # setup-go changes PATH and GOTOOLCHAIN for the rest of the job, so it runs only if the job has no usable Go.
-    - name: Install Go
-      id: go
-      if: >-
-        steps.plan.outputs.has-go != 'true' && (steps.plan.outputs.build == 'package' ||
-        steps.plan.outputs.build == 'lab' && steps.restore.outputs.cache-hit != 'true')
-      uses: actions/setup-go@v7
-      with:
-        go-version-file: ${{ steps.plan.outputs.source }}/go.mod
-        cache: false
+        key: ${{ steps.plan.outputs.cache-key }}-go${{ steps.go.outputs.go-version }}
 
     - name: Install lab
       id: install
@@ -101,7 +100,7 @@ runs:
       uses: actions/cache/save@v6
       with:
         path: ${{ steps.plan.outputs.cache }}
-        key: ${{ steps.plan.outputs.cache-key }}
+        key: ${{ steps.plan.outputs.cache-key }}-go${{ steps.go.outputs.go-version }}
 
     - name: Restore the next seed
       if: inputs.lab != '' || inputs.go-test != ''

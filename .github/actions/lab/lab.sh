@@ -45,23 +45,20 @@ plan() {
 	[[ $doubt =~ ^(true|True|TRUE|false|False|FALSE)?$ ]] || fail "The input fail-on-doubt must be true or false."
 	words "$flags" >/dev/null || fail "The input flags has a quote that is not closed."
 	words "$packages" >/dev/null || fail "The input go-test has a quote that is not closed."
+	[ -z "$packages" ] || GOTOOLCHAIN=local go version >/dev/null 2>&1 ||
+		fail "The input go-test needs Go. Run actions/setup-go before this action."
 
-	local build=lab go root version
-	# A version manager selects Go by the working directory.
-	go=$(GOTOOLCHAIN=local go env GOVERSION 2>/dev/null) || go=
-	[ -z "$packages" ] || [ -n "$go" ] || fail "The input go-test needs Go. Run actions/setup-go before this action."
+	local build=lab root version
 	version=$(source_files)
 	if [ -d "$program" ]; then
 		root=$(module) || fail "The input program names a folder that is not in a Go module."
-		build=package version+=$go$(cat "$root"/go.mod)
+		build=package version+=$(cat "$root"/go.mod)
 	elif [ -n "$program" ]; then
 		[ -x "$program" ] || fail "The input program names neither a folder nor an executable."
 		build=none
 	fi
 	output build "$build"
-	output source "$source"
-	# Go has known GOTOOLCHAIN since release 1.21, and can then download the release that go.mod requires.
-	if [[ $go =~ go1\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 21 ]; then output has-go true; fi
+	output go "$(sed -nE 's/^go ([0-9]+\.[0-9]+).*/\1/p' "$source/go.mod")" # without the patch
 	output job-go "$(command -v go || true)"
 	output job-toolchain "${GOTOOLCHAIN:-}"
 	version=$(digest <<<"$version")
@@ -83,9 +80,6 @@ plan() {
 install() {
 	unset GOOS GOARCH # the job may have set them to build its node
 	local folder=$LAB_CACHE/bin name=lab root
-	# The go of a version manager may work only in the project, and lab is built in another folder.
-	root=$(GOTOOLCHAIN=local go env GOROOT 2>/dev/null) || root=
-	[ -z "$root" ] || [ ! -x "$root/bin/go" ] || PATH=$root/bin:$PATH
 	export GOTOOLCHAIN=auto GOWORK=off
 	if [ -d "$program" ]; then
 		folder=$(mktemp -d "$RUNNER_TEMP/faultlab/program-XXXXXX") root=$(module)
@@ -150,9 +144,9 @@ judge() {
 # has_doubted succeeds if the JSON report of the command $1 has a doubted failure. Only top-level keys have this indent.
 has_doubted() { grep -q '^  "doubted": [t1-9]' "$LAB_REPORTS/${1// /-}.json"; }
 
-# has_regressions succeeds if $1 is a file, or a folder that contains a YAML file.
-has_regressions() {
-	[ -f "$1" ] || { [ -d "$1" ] && [ -n "$(cd -- "$1" && find . -iname '*.yaml' -o -iname '*.yml')" ]; }
+# default_regressions prints the name of the folder regress, if that folder contains a YAML file.
+default_regressions() {
+	[ ! -d regress ] || [ -z "$(find regress/ -iname '*.yaml' -o -iname '*.yml')" ] || echo regress
 }
 
 prepare_upload() {
@@ -168,13 +162,14 @@ prepare_upload() {
 
 run_tests() {
 	local word failed=0 status=0
-	if has_regressions "$regressions"; then
+	if [ "$regressions" = auto ]; then regressions=$(default_regressions); fi
+	[ -n "$regressions$lab$packages" ] ||
+		fail "There is nothing to test. Set the input lab or go-test, or add a regression file with lab shrink --save."
+	if [ -n "$regressions" ]; then
 		judge regress -- "$regressions" || failed=1
 		if grep -qs '^      "became": "holds now"' "$LAB_REPORTS/regress.json"; then
 			echo "::warning title=lab::An open regression file now holds. If its bug is fixed, remove its field open."
 		fi
-	elif [ -n "$regressions" ]; then
-		printf 'No regression files were found. `lab shrink --save` writes one.\n\n' | tee -a "$GITHUB_STEP_SUMMARY"
 	fi
 	if [ -n "$lab$packages" ]; then
 		local command=run arguments=("$lab" --keep first)
@@ -191,8 +186,8 @@ run_tests() {
 		if [ "$status" = 2 ] && [[ $doubt != [fF]* ]] && has_doubted "$command"; then
 			echo "::error title=lab::The new seeds have a doubted failure. See the summary, or set fail-on-doubt to false."
 			failed=1
-		elif [ "$status" = 2 ] && [[ $strict != [tT]* ]]; then
-			echo "::warning title=lab::The verdict on the new seeds is unknown. Set fail-on-unknown to fail the job."
+		elif [ "$status" = 2 ] && [[ $strict == [fF]* ]]; then
+			echo "::warning title=lab::The verdict on the new seeds is unknown, and fail-on-unknown is false."
 		elif [ "$status" != 0 ]; then
 			failed=1
 		fi
