@@ -176,9 +176,9 @@ func (m *mailbox) withViolation(err error) error {
 
 // checkMailbox reports the ways in which assertions may not reach lab.
 func (c *cluster) checkMailbox(ctx context.Context) {
-	if c.MailboxIsPolled() {
-		c.system.noteOnce("FUSE is not available, so two processes that open the SDK's output within milliseconds of each " +
-			"other may overwrite assertions, and a kill loses those that the C++ SDK has buffered; see docs/guides/antithesis.md")
+	if c.MailboxIsPolled() && !c.system.file.Ignores("fuse") {
+		c.Report(nodes.ID(c.system.about.Services[0]), sdk.Unreadable{Why: "may have lost assertions, because the Docker " +
+			"engine has no FUSE; provide /dev/fuse, use --on sim, or add fuse to x-lab.ignore"})
 	}
 	for _, id := range c.Having(ctx, sdk.VendorLibrary) {
 		c.system.noteOnce("service " + string(id) + " " + hasVendorLibrary)

@@ -3,6 +3,7 @@
 package compose
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -31,8 +32,7 @@ func main() { Serve(Functions{"add": add, "read": read}, Consent{ValueBytes: 409
 }
 
 func TestVariablesOfTheFileFixTheKnobsOfTheirNames(t *testing.T) {
-	s, notes := loadLongValues(t, "{requests-value-bytes: 500, requests-bursts: often, clip: 1}")
-	expectText(t, strings.Join(notes, "\n"), "requests-bursts must be a whole number")
+	s, _ := loadLongValues(t, "{requests-value-bytes: 500, requests-bursts: 1, clip: 1}")
 	for _, values := range drawn(s.Lab(), labs.Options{}) {
 		if values["requests-value-bytes"]+values["requests-bursts"] != "" {
 			t.Fatalf("a seed drew %v", values)
@@ -42,12 +42,15 @@ func TestVariablesOfTheFileFixTheKnobsOfTheirNames(t *testing.T) {
 	expectText(t, run.Judged[0].Reason, "corrupt data: read returned the value", "bytes instead of")
 
 	set := map[string]string{"requests-value-bytes": "0", "requests-bursts": "rarely"}
+	_, err := Load(t.Context(), s.file.Paths, Options{Simulated: true, Set: set})
+	expectText(t, fmt.Sprint(err), "requests-bursts must be a whole number")
+	set["requests-bursts"] = "2"
 	overridden, err := Load(t.Context(), s.file.Paths, Options{Simulated: true, Set: set})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer overridden.Close()
-	if got := overridden.hello().Set["requests-bursts"]; got != "rarely" {
+	if got := overridden.hello().Set["requests-bursts"]; got != "2" {
 		t.Errorf("the client gets %q", got)
 	}
 	if run := mustSimulate(t, overridden, 3*time.Second, "none"); run.Failed() {
