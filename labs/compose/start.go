@@ -174,7 +174,8 @@ func (s *System) withoutLeader(why string) error {
 		s.options.Note("faults cannot target the leader, because " + why)
 		return nil
 	}
-	if err := s.file.CannotApply("x-lab.client", "client", "faults cannot target the leader, because %s;\nfix the client", why); err != nil {
+	err := s.file.CannotApply("x-lab.client", "client", "faults cannot target the leader, because %s;\nfix the client", why)
+	if err != nil {
 		return &labs.Invalid{Err: err}
 	}
 	return nil

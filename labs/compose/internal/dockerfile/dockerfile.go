@@ -164,7 +164,8 @@ func (r *reader) apply(n *parser.Node) (err error) {
 	case "EXPOSE", "HEALTHCHECK", "LABEL", "MAINTAINER", "SHELL", "USER":
 		return nil
 	}
-	if words, err = r.expandAll(words, r.variables()); err != nil || len(words) == 0 {
+	words, err = r.expandAll(words, r.variables())
+	if err != nil || len(words) == 0 {
 		return err
 	}
 	switch name {
@@ -207,7 +208,8 @@ func (r *reader) declare(words []string) (err error) {
 		case given != nil:
 			value = *given
 		case hasDefault:
-			if value, err = r.expand(value, r.variables()); err != nil {
+			value, err = r.expand(value, r.variables())
+			if err != nil {
 				return err
 			}
 		default:

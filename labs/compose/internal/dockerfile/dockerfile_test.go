@@ -39,7 +39,7 @@ func describe(image *Image) string {
 	words := slices.Concat(image.Entrypoint, image.Cmd)
 	program, err := image.Program(words[0], image.WorkingDir)
 	mounts, unknown := image.Mounts(words[0], image.WorkingDir)
-	if err = cmp.Or(err, unknown); err != nil {
+	if err := cmp.Or(err, unknown); err != nil {
 		return err.Error()
 	}
 	var files []string
@@ -56,15 +56,19 @@ const (
 
 func TestOrdinaryDockerfilesAreUnderstood(t *testing.T) {
 	for text, want := range map[string]string{
-		builder + "RUN go build -o /app ./cmd/tool" + final:                                           "./cmd/tool [] [/app] in / with []",
-		builder + "RUN cd cmd/store && go build -o /app main.go" + final:                              "./cmd/store/main.go [] [/app] in / with []",
-		builder + "RUN go build -o /app acme.com/kv/cmd/tool" + final:                                 "acme.com/kv/cmd/tool [] [/app] in / with []",
-		builder + "RUN go build; mv kv /app" + final:                                                  ". [] [/app] in / with []",
-		builder + "ENV GOFLAGS=-tags=a\nRUN go build -o /app" + final:                                 `. ["-tags=a"] [/app] in / with []`,
-		builder + "ARG TAGS\nRUN go build -tags \"$TAGS\" -o /app" + final:                            `. ["-tags="] [/app] in / with []`,
-		builder + "RUN <<END\nset -e\ngo build \\\n -o /app .\nEND" + final:                           ". [] [/app] in / with []",
-		builder + "RUN go install ./...\nCMD [\"tool\"]":                                              "./cmd/tool [] [tool] in /src with [/src /src/cmd /src/cmd/store /src/cmd/tool /src/conf /src/conf/a.yaml]",
-		builder + "RUN go build -o /app\nCMD [\"a\"]\nFROM build\nRUN rm -r *\nENTRYPOINT [\"/app\"]": ". [] [/app] in /src with [/src]",
+		builder + "RUN go build -o /app ./cmd/tool" + final:                 "./cmd/tool [] [/app] in / with []",
+		builder + "RUN cd cmd/store && go build -o /app main.go" + final:    "./cmd/store/main.go [] [/app] in / with []",
+		builder + "RUN go build -o /app acme.com/kv/cmd/tool" + final:       "acme.com/kv/cmd/tool [] [/app] in / with []",
+		builder + "RUN go build; mv kv /app" + final:                        ". [] [/app] in / with []",
+		builder + "ENV GOFLAGS=-tags=a\nRUN go build -o /app" + final:       `. ["-tags=a"] [/app] in / with []`,
+		builder + "ARG TAGS\nRUN go build -tags \"$TAGS\" -o /app" + final:  `. ["-tags="] [/app] in / with []`,
+		builder + "RUN <<END\nset -e\ngo build \\\n -o /app .\nEND" + final: ". [] [/app] in / with []",
+
+		builder + "RUN go install ./...\nCMD [\"tool\"]": "./cmd/tool [] [tool] in /src with " +
+			"[/src /src/cmd /src/cmd/store /src/cmd/tool /src/conf /src/conf/a.yaml]",
+
+		builder + "RUN go build -o /app\nCMD [\"a\"]\nFROM build\nRUN rm -r * && mkdir /etc\n" +
+			"ENTRYPOINT [\"/app\"]": ". [] [/app] in /src with [/src]",
 
 		`ARG GO=1.27
 FROM --platform=$BUILDPLATFORM golang:${GO}-alpine AS build
@@ -83,7 +87,8 @@ COPY conf/*.yaml ./
 COPY conf /etc/store
 ENTRYPOINT ["store"]
 CMD ["-v"]
-`: `./cmd/store ["-tags=netgo" "-ldflags=-X main.mode=fast"] [store -v] in /srv with [/data /etc/store /etc/store/a.yaml /srv /srv/a.yaml]`,
+`: `./cmd/store ["-tags=netgo" "-ldflags=-X main.mode=fast"] [store -v] in /srv with ` +
+			`[/data /etc/store /etc/store/a.yaml /srv /srv/a.yaml]`,
 	} {
 		if got := describe(read(t, text, types.BuildConfig{})); got != want {
 			t.Errorf("%s\n got %s\nwant %s", text, got, want)
@@ -102,8 +107,8 @@ func TestStepWithAnUnknownEffectIsAnError(t *testing.T) {
 		build + ` -ldflags "-X main.v=$(cat V)"` + final:                  "Dockerfile:4: lab cannot compute",
 		build + final + "RUN echo sync=off > /app.conf":                   "Dockerfile:8: lab cannot apply a pipe, a redirection",
 		build + final + "COPY --from=acme/conf /a.conf /":                 "Dockerfile:8: lab does not know the files of the image",
-		build + final + "COPY secret.txt /":                               "Dockerfile:8: secret.txt: the build context has no such file",
-		build + strings.Replace(final, "scratch", "acme/base", 1):         "Dockerfile:5: lab does not know the settings of the image",
+		build + final + "COPY secret.txt /":                               "Dockerfile:8: secret.txt: the build context has no",
+		build + strings.Replace(final, "scratch", "acme/base", 1):         "Dockerfile:5: lab does not know the settings",
 		"FROM scratch\nCOPY conf/a.yaml /app\nCMD [\"/app\"]":             `no go build in the Dockerfile makes "/app"`,
 		"FROM scratch\nCOPY bin/app /app\nCMD [\"/app\"]":                 ErrPrebuilt.Error(),
 	} {

@@ -67,8 +67,8 @@ func (m *Image) find(word, dir string) string {
 // maxMounts limits the files and folders of an image, because each run copies them.
 const maxMounts = 2000
 
-// sourceCode matches the names of the files that only the build reads.
-var sourceCode = regexp.MustCompile(`\.go$|^go\.(mod|sum|work)$`)
+// omitted matches the paths that only the build reads, and those that a machine has of its own.
+var omitted = regexp.MustCompile(`\.go$|/go\.(mod|sum|work)$|^/(|etc|tmp|dev|proc|sys|etc/(hosts|hostname|resolv\.conf))$`)
 
 // Mounts returns the files and folders of the image, parents first. It omits Go programs, their source, and the file that
 // the first word of a command starts in the folder dir.
@@ -79,7 +79,7 @@ func (m *Image) Mounts(word, dir string) (mounts []gosim.Mount, err error) {
 	program := m.find(word, dir)
 	for _, name := range slices.Sorted(maps.Keys(m.files)) {
 		switch e := m.files[name]; {
-		case name == program || name == "/" || e.program != nil || sourceCode.MatchString(path.Base(name)):
+		case name == program || e.program != nil || omitted.MatchString(name):
 		case e.unknown != nil:
 			return nil, e.unknown
 		default:
@@ -113,7 +113,8 @@ var (
 
 // copy applies COPY or ADD.
 func (r *reader) copy(n *parser.Node, words []string) error {
-	if len(words) < 2 || len(n.Heredocs) > 0 || strings.EqualFold(n.Value, "ADD") && slices.ContainsFunc(words, unpacked.MatchString) {
+	unpacks := strings.EqualFold(n.Value, "ADD") && slices.ContainsFunc(words, unpacked.MatchString)
+	if len(words) < 2 || len(n.Heredocs) > 0 || unpacks {
 		return fmt.Errorf("lab cannot apply this form of %s", n.Value)
 	}
 	flags, err := r.expandAll(n.Flags, r.variables())

@@ -25,6 +25,7 @@ var (
 	// harmlessOutput matches the redirections that a Go program does not notice.
 	harmlessOutput = regexp.MustCompile(`\s[12&]?>>?\s*(&[12]|/dev/null|/etc/(passwd|group|timezone)\b)`)
 	withDefault    = regexp.MustCompile(`\$\{\w+:?[-+][^}]*\}`)
+	substitution   = regexp.MustCompile("\\$\\(|`")
 	assignment     = regexp.MustCompile(`^[A-Za-z_]\w*=`)
 )
 
@@ -46,7 +47,8 @@ func (r *reader) run(n *parser.Node, words []string) error {
 		}
 		before := maps.Clone(image.files)
 		source := cmp.Or(mount["source"], mount["src"], ".")
-		if err := r.copyFrom(mount["from"], []string{source}, cmp.Or(mount["target"], mount["dst"], mount["destination"])); err != nil {
+		target := cmp.Or(mount["target"], mount["dst"], mount["destination"])
+		if err := r.copyFrom(mount["from"], []string{source}, target); err != nil {
 			return err
 		}
 		mounted := maps.Clone(image.files)
@@ -79,16 +81,17 @@ func (s *script) interpret(text string) error {
 			})
 			p := shellwords.Parser{ParseEnv: true, Getenv: func(name string) string { return s.env[name] }}
 			words, invalid := p.Parse(rest)
-			if err = cmp.Or(err, invalid); err != nil {
+			if err := cmp.Or(err, invalid); err != nil {
 				return fmt.Errorf("lab cannot read the script: %w", err)
 			}
-			if p.Position < 0 {
-				rest = ""
-			} else if rest = string([]rune(rest)[p.Position:]); rest[0] == ';' || strings.HasPrefix(rest, "&&") {
-				rest = strings.TrimLeft(rest, ";& \t")
-			} else {
+			operator := ";"
+			if p.Position >= 0 {
+				operator = string([]rune(rest)[p.Position:])
+			}
+			if operator[0] != ';' && !strings.HasPrefix(operator, "&&") {
 				return errors.New("lab cannot apply a pipe, a redirection or a condition")
 			}
+			rest = strings.TrimLeft(operator, ";& \t")
 			if err := s.execute(words); err != nil {
 				return err
 			}
@@ -100,7 +103,7 @@ func (s *script) interpret(text string) error {
 // execute runs one command.
 func (s *script) execute(words []string) error {
 	env := s.env.Clone()
-	computed := slices.ContainsFunc(words, func(word string) bool { return strings.Contains(word, "$(") || strings.Contains(word, "`") })
+	computed := slices.ContainsFunc(words, substitution.MatchString)
 	for len(words) > 0 && (words[0] == "export" || words[0] == "env" || assignment.MatchString(words[0])) {
 		if name, value, assigns := strings.Cut(words[0], "="); assigns {
 			env[name] = value

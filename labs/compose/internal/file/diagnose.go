@@ -55,7 +55,8 @@ func reword(path []*node, message string) string {
 		return fieldName(path[:n-1]) + `: write an item of the list as "- NAME=VALUE", or remove the dashes`
 	case n > 3 && path[n-3].kind == yaml.SequenceNode && strings.HasSuffix(message, "must be a string") &&
 		strings.HasPrefix(message, fieldName(path[:n-1])+" "):
-		return fmt.Sprintf("%s: YAML reads the item with %q as a mapping: put the item in quotes", fieldName(path[:n-1]), last.key+":")
+		return fmt.Sprintf("%s: YAML reads the item with %q as a mapping: put the item in quotes",
+			fieldName(path[:n-1]), last.key+":")
 	case !strings.Contains(message, field):
 		return field + ": " + message
 	case last.key == "" && strings.HasPrefix(message, field+" "):

@@ -57,7 +57,7 @@ func isHarmless(s types.ServiceConfig, key string) bool {
 	case "user":
 		return slices.Contains([]string{"root", "0"}, strings.Split(s.User, ":")[0])
 	case "sysctls":
-		return !slices.ContainsFunc(slices.Collect(maps.Keys(s.Sysctls)), func(name string) bool { return !harmlessSysctl.MatchString(name) })
+		return len(slices.DeleteFunc(slices.Collect(maps.Keys(s.Sysctls)), harmlessSysctl.MatchString)) == 0
 	}
 	return slices.Contains(harmlessKeys, key) || strings.HasPrefix(key, "networks.") // see checkNetworkOptions
 }
@@ -144,7 +144,8 @@ func (f *File) CheckNetworks() error {
 			if other == name || slices.ContainsFunc(slices.Collect(maps.Keys(a.Networks)), shared) {
 				continue
 			}
-			peers := a.Image == b.Image && reflect.DeepEqual(a.Build, b.Build) && f.Programs[name].Package == f.Programs[other].Package
+			sameImage := a.Image == b.Image && reflect.DeepEqual(a.Build, b.Build)
+			peers := sameImage && f.Programs[name].Package == f.Programs[other].Package
 			if peers || hasWord(settings, other) {
 				return f.CannotApply(f.Field(name, "networks"), "networks", "%s and %s share no network, but the simulator "+
 					"connects all services;\nuse --on docker", name, other)

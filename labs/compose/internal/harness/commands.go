@@ -80,7 +80,8 @@ func Find(files map[string]map[string]fs.FileMode) (commands []Command, notes []
 	loaded := Templates(with(commands, Parallel, Serial, Singleton, Anytime))
 	for _, template := range Templates(commands) {
 		if len(loaded) > 0 && !slices.Contains(loaded, template) {
-			notes = append(notes, fmt.Sprintf("the template %s cannot run, because it has no driver and no anytime command", template))
+			notes = append(notes,
+				fmt.Sprintf("the template %s cannot run, because it has no driver and no anytime command", template))
 			commands = slices.DeleteFunc(commands, func(c Command) bool { return c.Template() == template })
 		}
 	}
