@@ -29,6 +29,7 @@ type Model struct {
 	fails bool // the results of failed operations count too
 	open  func(q Question) piece
 
+	starlark  bool
 	overdraft bool // a bank's balances may be negative
 }
 
@@ -41,7 +42,7 @@ type Question struct {
 	//   - a bank has the total of its first read, or the most common total if that read is doubtful.
 	Initial *history.Value
 	// NullRead is the meaning of a read without a value: "initial" (it saw the initial value) or "unobserved" (it saw
-	// nothing). "" means "unobserved" for counters and for registers that are never deleted, and "initial" otherwise.
+	// nothing, as in Knossos's files). "" means "initial".
 	NullRead string
 	// Mismatch means that a failed compare-and-set or use of a lease was definitely rejected, and so observed a state that
 	// causes the rejection. Otherwise such a failure constrains nothing.
@@ -55,6 +56,16 @@ type Question struct {
 	Race bool
 	// Confirm, if not nil, has Porcupine repeat the checks of linearizability, and collects its results.
 	Confirm *history.Confirmation
+}
+
+// skipsNulls reports whether a read of null observed nothing.
+func (q Question) skipsNulls() bool { return q.NullRead == "unobserved" }
+
+// adviseOnNulls names the option for Knossos's convention in the failure of a history that has reads of null.
+func (q Question) adviseOnNulls(r *history.Result) {
+	if r.Verdict == history.Fail && q.NullRead == "" {
+		r.Reason += "; if null means that a read's result was not recorded, as in Knossos's files, use --null-read unobserved"
+	}
 }
 
 func (q Question) budget() linear.Budget {
@@ -88,6 +99,13 @@ type Judgement struct {
 	Assumptions []string
 
 	bug error // of a Starlark model; Judge returns it in place of the judgement
+}
+
+// doubt makes a pass unknown, because the history may hide a violation.
+func (j *Judgement) doubt(format string, args ...any) {
+	if j.Verdict == history.Pass {
+		j.Result, j.Holds, j.Broken = history.Doubted(format, args...), nil, nil
+	}
 }
 
 // An Example shows one anomaly.
@@ -172,16 +190,16 @@ func abridged(text string, most int) string {
 	return strings.ToValidUTF8(text[:most], "") + "..."
 }
 
-// Judge checks a stream of operations in Jepsen's format, which may be in any order. The error is a read error, a
-// *history.SyntaxError for an operation that the model does not know, or an error that wraps ErrModelBug.
+// Judge checks a stream of operations in Jepsen's format, which may be in any order. The error is that of
+// [Model.Accepts], a read error, a *history.SyntaxError for an operation that the model does not know, or an error that
+// wraps ErrModelBug.
 //
 // If every value is a pair of a key and a value, as in jepsen.independent, each key is a separate history.
 func (m Model) Judge(ops iter.Seq2[history.Op, error], q Question) (Judgement, error) {
-	if q.Initial != nil {
-		if err := m.Begins(*q.Initial); err != nil {
-			return Judgement{}, err
-		}
+	if err := m.Accepts(q); err != nil {
+		return Judgement{}, err
 	}
+	q.Txn.Anomalies = m.spell(q.Txn.Anomalies)
 	const look = 1000 // operations that are examined to decide whether values are pairs
 	s := newSplitter(m, q)
 	var first []history.Op
@@ -211,6 +229,9 @@ func (m Model) Judge(ops iter.Seq2[history.Op, error], q Question) (Judgement, e
 		if err := s.begin(first); err != nil {
 			return Judgement{}, err
 		}
+	}
+	if err := s.origin.Unread(); err != nil {
+		return Judgement{}, err
 	}
 	j := s.judgement()
 	if j.bug != nil {

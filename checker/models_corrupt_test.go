@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 
 	"faultlab/checker"
@@ -220,6 +219,9 @@ func (s sequential) linearizable(ops []simOp, done int, state []int) bool {
 		for choice := 0; first && choice < s.choices; choice++ {
 			next, out, ok := s.step(state, op, choice)
 			seen := slices.ContainsFunc(tried, func(t []int) bool { return slices.Equal(t, next) })
+			if op.out == nil && op.f == "read" && s.name == "linearizable-counter" {
+				op.out = 0 // null is the initial value
+			}
 			if !ok || seen || op.ok() && !s.sameResult(out, op.out) {
 				continue
 			}
@@ -268,17 +270,6 @@ func corrupt(r *rand.Rand, op *simOp, ops []simOp) {
 	}
 }
 
-// failsOnlyByNullReads reports whether the judgement j says that it ignored reads of null, and the history fails if they
-// are checked. The oracle checks them, and a corrupted value may contradict nothing but such a read.
-func failsOnlyByNullReads(t *testing.T, model string, ops []simOp, j checker.Judgement) bool {
-	ignoresNull := func(assumption string) bool { return strings.Contains(assumption, "a read of null observed nothing") }
-	if !slices.ContainsFunc(j.Assumptions, ignoresNull) {
-		return false
-	}
-	strict, err := judge(t, model, simText(t, ops), checker.Question{NullRead: "initial"})
-	return err == nil && strict.Verdict == history.Fail
-}
-
 func TestLinearizableModelsNeverPassACorruptedCompletionSilently(t *testing.T) {
 	for _, s := range sequentials() {
 		t.Run(s.name, func(t *testing.T) {
@@ -310,7 +301,7 @@ func TestLinearizableModelsNeverPassACorruptedCompletionSilently(t *testing.T) {
 				valid := s.linearizable(ops, 0, nil)
 				j, err := judge(t, s.name, simText(t, ops), checker.Question{})
 				silent := !slices.ContainsFunc(j.Assumptions, func(a string) bool { return !slices.Contains(clean.Assumptions, a) })
-				missed := !valid && j.Verdict == history.Pass && silent && !failsOnlyByNullReads(t, s.name, ops, j)
+				missed := !valid && j.Verdict == history.Pass && silent
 				if valid && (err != nil || j.Verdict == history.Fail) || missed {
 					t.Fatalf("seed %d: %s %s (%v), oracle: %t\n%s", seed, j.Verdict, j.Reason, err, valid, simText(t, ops))
 				}

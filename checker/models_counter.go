@@ -80,10 +80,8 @@ func readNumber(c call, p *premises) (n *amount, null bool, err error) {
 		return nil, false, nil
 	}
 	if c.answered.Kind == history.Nil {
-		if p.NullRead != "initial" {
-			p.assume("a read of null observed nothing (with --null-read initial it observed the initial value)")
-		}
-		return nil, p.NullRead == "initial", nil
+		p.readsNull = true
+		return nil, true, nil
 	}
 	value, ok := amountOf(c.answered)
 	if !ok {

@@ -12,8 +12,7 @@ import (
 	"faultlab/checker/linear"
 )
 
-// Begins returns an error if a counter or a bank cannot start with Question.Initial. All other models accept any value.
-// A model that has no use for the value ignores it, and says so in Judgement.Assumptions.
+// Begins returns an error if the model cannot start with Question.Initial.
 func (m Model) Begins(initial history.Value) error {
 	if initial.Kind == history.Nil {
 		return nil
@@ -29,24 +28,24 @@ func (m Model) Begins(initial history.Value) error {
 		_, err := bankStart(initial, m.overdraft)
 		return err
 	}
+	if m.ignoresInitial(initial) {
+		return fmt.Errorf("the model %s cannot start in that state", m.Name)
+	}
 	return nil
 }
 
-// ignoresInitial reports whether the model disregards the given initial value and starts in a different state.
-func (m Model) ignoresInitial(initial *history.Value) bool {
-	if initial == nil || initial.Kind == history.Nil {
-		return false
-	}
+// ignoresInitial reports whether the model would start in another state than the given one.
+func (m Model) ignoresInitial(initial history.Value) bool {
 	switch m.Name {
 	case "register", "cas-register", "multi-register", "kv", "counter", "linearizable-counter", "bank":
 		return false
 	case "mutex", "owned-mutex":
-		if slices.Contains([]string{"unlocked", "free", "released", "false", "0"}, strings.ToLower(named(*initial))) {
+		if slices.Contains([]string{"unlocked", "free", "released", "false", "0"}, strings.ToLower(named(initial))) {
 			return false
 		}
 	}
 	empty := initial.Kind >= history.List && len(initial.List()) == 0
-	return !empty && len(prefill(m.Name, initial, "")) == 0
+	return !empty && len(prefill(m.Name, &initial, "")) == 0
 }
 
 // prefill returns the inputs of the operations that bring a new object of the named model to the given initial state.
@@ -163,17 +162,18 @@ func mentioned(op linear.Op, say func(value string)) {
 }
 
 // initial returns the value that a register with these operations holds at first. Without Question.Initial that is nil,
-// unless the register is seen to hold 0 or "" and no operation writes that value.
+// unless the register is seen to hold 0 or "" and no operation writes that value. By default, a read of null rules out 0.
 func (o *objects) initial(ops []linear.Op) string {
 	if o.q.Initial != nil {
 		return shown(own(*o.q.Initial, ops))
 	}
 	first := nilValue
-	if seen, written := uses(ops, "0"); seen && !written {
+	nulls := func(op linear.Op) bool { _, null := op.Out.(nothing); return null }
+	wasEmpty := o.q.NullRead == "" && slices.ContainsFunc(ops, nulls)
+	if seen, written := uses(ops, "0"); seen && !written && !wasEmpty {
 		first = "0"
 	}
 	// If a store returns "" for a missing key, clients may still write "" to that store.
-	nulls := func(op linear.Op) bool { _, null := op.Out.(nothing); return null }
 	if seen, written := uses(ops, emptyText); seen && first == nilValue && (!written || !slices.ContainsFunc(ops, nulls)) {
 		first = emptyText
 	}

@@ -17,6 +17,9 @@ type turn func(o *objects, c call) (in, out any, err error)
 // The type nothing is the output of a read that returned no value.
 type nothing struct{}
 
+// unrecorded is the output of a read of null that observed nothing; see Question.NullRead.
+type unrecorded struct{}
+
 // mismatchedReply is the output of an operation whose reply does not match its request. Such a reply is the node's
 // failure.
 type mismatchedReply struct{}
@@ -39,6 +42,11 @@ type objects struct {
 	named    history.Value   // the key that a value itself contains, if any
 	other    []Example       // replies that do not match their requests
 	notes    eventNotes
+
+	readsNull  bool           // a read of null counts as the initial value of a register or a counter
+	addsReturn bool           // some add of a counter returned a number other than its delta
+	lockNames  map[int]string // by Op.Index, the values in the invocations of acquire and release
+	otherLocks bool           // the history does not pass if those values name separate locks
 
 	registers registerFacts
 }
@@ -76,6 +84,9 @@ func (o *objects) add(c call) error {
 		return err
 	}
 	op := linear.From(c.Op, in, out)
+	if _, skipped := out.(unrecorded); skipped {
+		op = unobserved(op)
+	}
 	if c.Outcome == history.Failed {
 		if !isConditional(in) {
 			o.drop(op)
@@ -93,6 +104,12 @@ func (o *objects) add(c call) error {
 	}
 	o.ops = append(o.ops, op)
 	return nil
+}
+
+// unobserved returns a read whose result was not recorded.
+func unobserved(read linear.Op) linear.Op {
+	read.Outcome, read.Out = history.Unknown, nil
+	return read
 }
 
 // drop records a failed operation, which the check ignores.
@@ -164,6 +181,7 @@ func (o *objects) answer() (a Judgement) {
 		o.q.Initial = new(spelled(*o.q.Initial, o.ops))
 		o.fill()
 	}
+	valueless := o.valueless()
 	starts := o.likelyStarts()
 	var original []linear.Op // o.check modifies o.ops
 	if len(starts) > 0 {
@@ -173,16 +191,40 @@ func (o *objects) answer() (a Judgement) {
 	a.Result = report.Result()
 	a.Ops = slices.DeleteFunc(a.Ops, func(index int) bool { return index == prefillIndex })
 	switch {
-	case a.Verdict == history.Pass && o.answers() == 0:
+	case a.Verdict == history.Pass && (valueless || o.answers() == 0):
 		a.Result = history.Doubted("%s cannot be checked: no read returned a value, "+
 			"and no other reply shows the state of the %s", plural(len(o.ops), "operation"), o.name)
+	case o.otherLocks:
+		a.doubt("the history does not pass if the values of acquire and release name separate locks: " +
+			"put the name of a lock into the field key, or remove the values")
 	case a.Verdict == history.Fail:
+		if o.readsNull {
+			o.q.adviseOnNulls(&a.Result)
+		}
 		o.q.Confirm = nil // the checks for a hint decide no verdict
 		o.suggestInitial(starts, original)
 	case a.Verdict == history.Undetermined && o.q.over() == nil:
 		a.Reason += fmt.Sprintf("; --model %s needs a higher --budget than %d", o.name, cmp.Or(o.q.Steps, defaultSearchSteps))
 	}
 	return a
+}
+
+// valueless reports whether all operations read and write only null, as when a file has its values in another field.
+// Call it before o.check.
+func (o *objects) valueless() bool {
+	for _, op := range o.ops {
+		switch op.In.(type) {
+		case linear.Read, linear.Write, linear.RegisterSteps:
+		default:
+			return false
+		}
+		hasValue := false
+		mentioned(op, func(value string) { hasValue = hasValue || value != nilValue })
+		if hasValue {
+			return false
+		}
+	}
+	return true
 }
 
 // answers counts the replies that could have been wrong: reads, rejections, and operations on a lock that has more than

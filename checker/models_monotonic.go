@@ -9,6 +9,7 @@ import (
 // monotonicReader reads the history of numbers that never decrease. It ignores failed and unknown operations, which is
 // sound because a number may grow by any amount at any time.
 type monotonicReader struct {
+	sawNumber    bool // some read returned a value other than null
 	unkeyed      bool // some read returned a plain number
 	returnsValue bool // some increment returned a result other than its argument
 }
@@ -43,6 +44,7 @@ func (r *monotonicReader) read(c call, p *premises) (any, error) {
 		if len(numbers) == 0 {
 			return nil, err
 		}
+		r.sawNumber = r.sawNumber || slices.ContainsFunc(numbers, func(n keyedNumber) bool { return n.value != nil })
 		r.unkeyed = r.unkeyed || numbers[0].key == theNumber && numbers[0].value != nil
 		return monotonicStep{f: c.f, numbers: numbers}, nil
 	case "add", "inc", "increment", "write":
@@ -57,6 +59,7 @@ func (r *monotonicReader) readUpdate(c call, p *premises) any {
 		return nil
 	}
 	numbers, _ := readNumbers(c, &premises{}) // any other result is only an acknowledgement
+	numbers = slices.DeleteFunc(numbers, func(n keyedNumber) bool { return n.value == nil })
 	if len(numbers) == 0 || c.f == "write" {
 		p.assume(assumeUnchecked(c.f))
 		return nil
@@ -107,6 +110,9 @@ func (r *monotonicReader) check(h *history.History, p *premises) history.Result 
 		if other := check(true); other.Verdict != history.Fail {
 			return other
 		}
+	}
+	if result.Verdict == history.Pass && !r.sawNumber && !r.returnsValue {
+		return history.Doubted("every read returned null, so no numbers can be compared")
 	}
 	return result
 }

@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"cmp"
 	"slices"
 
 	"faultlab/checker/history"
@@ -81,9 +80,9 @@ func (o *objects) elements(c call) (any, error) {
 		return texts(c.answered), nil
 	case c.answered.Kind != history.Nil:
 		return nil, errUnknownOperation
-	case o.q.NullRead == "unobserved":
+	case o.q.skipsNulls():
 		o.notes.note(c.at, assumeUnobserved)
-		return nil, nil
+		return unrecorded{}, nil
 	}
 	o.notes.note(c.at, "a read of null returned an empty collection; see --null-read")
 	return []string{}, nil
@@ -130,10 +129,52 @@ func (o *objects) locking(c call, owner string) (in, out any, err error) {
 	if c.asked.Kind > history.Bool || c.answered.Kind > history.Bool {
 		o.notes.note(c.at, "the value of an acquire or a release does not name a lock or a result, and is ignored")
 	}
+	if c.asked.Kind > history.Bool && hasArgument(c) {
+		if o.lockNames == nil {
+			o.lockNames = map[int]string{}
+		}
+		o.lockNames[c.Index] = shown(c.asked)
+	}
 	if c.asked.Kind > history.Bool && c.answered.Kind == c.asked.Kind {
 		err = acknowledged(c)
 	}
 	return in, out, err
+}
+
+// hasArgument reports whether c.asked comes from an invocation, and not from the completion.
+func hasArgument(c call) bool {
+	in := invocation(c.Op)
+	if c.key != "" {
+		_, in.Value, _ = split(in.Value)
+	}
+	return !in.Uninvoked && in.Value.Kind != history.Nil
+}
+
+// checkMutex checks a lock. If all operations have values, those may name several locks, so a pass must also hold for
+// that reading.
+func checkMutex(o *objects) linear.Report {
+	report := linear.Check(linear.Mutex(), o.ops, o.q.budget())
+	if report.Verdict != history.Pass {
+		return report
+	}
+	var named []linear.Op
+	for _, op := range o.ops {
+		name, has := o.lockNames[op.Index]
+		if !has {
+			return report
+		}
+		switch in := op.In.(type) {
+		case linear.Acquire:
+			op.In = linear.Acquire{Key: in.Key + " " + name, Owner: in.Owner}
+		case linear.Release:
+			op.In = linear.Release{Key: in.Key + " " + name, Owner: in.Owner}
+		}
+		named = append(named, op)
+	}
+	unconfirmed := o.q.budget()
+	unconfirmed.Confirm = nil
+	o.otherLocks = linear.Check(linear.Mutex(), named, unconfirmed).Verdict != history.Pass
+	return report
 }
 
 func lease(o *objects, c call) (in, out any, err error) {
@@ -173,6 +214,9 @@ func counter(o *objects, c call) (in, out any, err error) {
 		}
 		if whole && n != by {
 			o.notes.note(c.at, assumeAddReturnsValue)
+			o.addsReturn = true
+		}
+		if whole && (n != by || hasArgument(c)) {
 			return linear.Increment{Key: c.key, By: by}, n, nil
 		}
 		return linear.Increment{Key: c.key, By: by}, nil, acknowledged(c)
@@ -181,10 +225,11 @@ func counter(o *objects, c call) (in, out any, err error) {
 		case whole || c.Outcome != history.OK:
 			return in, n, nil
 		case c.answered.Kind != history.Nil:
-		case cmp.Or(o.q.NullRead, "unobserved") == "unobserved":
+		case o.q.skipsNulls():
 			o.notes.note(c.at, assumeUnobserved)
-			return in, nil, nil
+			return in, unrecorded{}, nil
 		default:
+			o.readsNull = true
 			return in, number(o.q.Initial), nil
 		}
 	}

@@ -115,8 +115,11 @@ func (s setRule) valid(ops []simOp) bool {
 func validCausalReverse(ops []simOp) bool {
 	for _, read := range acked(ops, "read") {
 		for _, later := range ops {
-			if v, writes := later.in.(int); !writes || later.outcome == "fail" || !slices.Contains(read.values(), v) {
+			if v, writes := later.in.(int); !writes || !slices.Contains(read.values(), v) {
 				continue
+			}
+			if later.outcome == "fail" {
+				return false
 			}
 			for _, first := range acked(ops, "write") {
 				if first.before(later) && !slices.Contains(read.values(), first.in.(int)) {

@@ -41,7 +41,7 @@ func (*queueReader) read(c call, p *premises) (any, error) {
 func (r *queueReader) check(h *history.History, p *premises) history.Result {
 	enqueued := map[string]bool{}
 	attempts := map[string]int{} // enqueues that did not fail
-	drained := false
+	drained, repeated := false, ""
 	for i := range h.Ops {
 		q, _ := h.Ops[i].In.(QueueOp[string])
 		drained = drained || q.Drain
@@ -52,8 +52,8 @@ func (r *queueReader) check(h *history.History, p *premises) history.Result {
 		if h.Ops[i].Outcome != history.Failed {
 			attempts[q.Value]++
 		}
-		if r.ordered && attempts[q.Value] > 1 {
-			p.assume("the order of a value that was enqueued more than once is not checked")
+		if attempts[q.Value] > 1 {
+			repeated = q.Value
 		}
 	}
 	h = rewritten(h, func(op *history.Op) {
@@ -72,6 +72,10 @@ func (r *queueReader) check(h *history.History, p *premises) history.Result {
 	result := queue.Check(h)
 	if lost, _ := result.Evidence["lost"].(int); lost > 0 && !drained {
 		p.assume("the queue was empty at the end, although the history has no drain")
+	}
+	if r.ordered && repeated != "" && result.Verdict == history.Pass {
+		return history.Doubted("%s was enqueued more than once, so its order cannot be checked; "+
+			"enqueue unique values, or use the model fifo-queue", repeated)
 	}
 	return result
 }

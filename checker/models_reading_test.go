@@ -22,8 +22,8 @@ func TestNullReadIsJudgedOrReported(t *testing.T) {
 		{name: "a key is gone", models: "kv", initial: `{"k":1}`, lines: gone[2:], want: history.Fail},
 		{name: "a key is deleted", models: "kv register", lines: several(gone[0], "0 delete [:k nil]", gone[2]), want: history.Pass, assumes: "found no key"},
 		{name: "a deleted key has no initial value", models: "kv", initial: `{"k":1}`, lines: several("0 delete :k", gone[1]), want: history.Fail},
-		{name: "ignored", models: "register cas-register", lines: append(gone, gone[2]), want: history.Pass, assumes: "(2 times, first in line 6)"},
-		{name: "ignored", models: "linearizable-counter", lines: several("0 read nil -> 0", "0 add 1", "0 read nil"), want: history.Pass, assumes: "not checked"},
+		{name: "ignored", models: "register cas-register", nullRead: "unobserved", lines: append(gone, gone[2]), want: history.Pass, assumes: "(2 times, first in line 6)"},
+		{name: "ignored", models: "linearizable-counter", nullRead: "unobserved", lines: several("0 read nil -> 0", "0 add 1", "0 read nil"), want: history.Pass, assumes: "not checked"},
 		{name: "initial", models: "linearizable-counter", nullRead: "initial", lines: several("0 add 1", "0 read nil"), want: history.Fail},
 		{name: "no key", models: "kv", lines: several(gone[0], "0 read nil"), refusedAt: 4, reason: "a key for read"},
 	})
@@ -175,7 +175,7 @@ func TestClientsThatChangeKeysAtOneInstantStayInOrder(t *testing.T) {
 	}
 }
 
-func TestEveryModelAcceptsAnInitialValue(t *testing.T) {
+func TestModelsStartInTheGivenInitialState(t *testing.T) {
 	twice := several("0 acquire nil", "1 acquire nil")
 	runWhole(t, []wholeCase{
 		{name: "unlocked", models: "mutex owned-mutex", initial: "unlocked", lines: twice, want: history.Fail},
@@ -184,14 +184,8 @@ func TestEveryModelAcceptsAnInitialValue(t *testing.T) {
 		{name: "filled", models: "fifo-queue", initial: "[a b]", lines: several("0 dequeue nil -> :a", "0 dequeue nil -> :b"), want: history.Pass},
 		{name: "filled", models: "stack", initial: "[1 2]", lines: several("0 pop nil -> 1"), want: history.Fail},
 		{name: "filled", models: "linearizable-set append-log", initial: "[1 2]", lines: several("0 read nil -> [1 2]"), want: history.Pass},
-		{name: "ignored", models: "set linearizable-set", initial: "7", lines: several("0 add 1", "0 read nil -> [1]"), want: history.Pass, assumes: "--initial 7 is ignored"},
 		{name: "inferred", models: "register", lines: several("0 read nil -> 0"), want: history.Pass, assumes: "initial value is 0"},
 	})
-	for _, m := range checker.Models {
-		if err := m.Begins(history.Integer(0)); err != nil {
-			t.Errorf("%s: %v", m.Name, err)
-		}
-	}
 }
 
 func TestASearchThatRunsOutNamesTheFlagAndTheModel(t *testing.T) {

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 
 	"faultlab/checker/history"
@@ -15,6 +16,7 @@ type registerFacts struct {
 	deletes   bool
 	texts     bool           // an operation is a textUpdate
 	versions  map[int]int64  // that reads returned, by Op.Index
+	numbered  bool           // some read returned a version other than 0, so 0 is not just an unset field
 	wholeKeys map[int]string // for a delete of a pair, by its place in objects.ops: the pair as a composite key
 }
 
@@ -78,11 +80,12 @@ func register(o *objects, c call) (in, out any, err error) {
 	}
 	switch c.f {
 	case "read", "r", "get":
-		if version, _ := c.more("version").Int(); version != 0 {
+		if version, has := c.more("version").Int(); has {
 			if o.registers.versions == nil {
 				o.registers.versions = map[int]int64{}
 			}
 			o.registers.versions[c.Index] = version
+			o.registers.numbered = o.registers.numbered || version != 0
 		}
 		if c.answered.Kind != history.Nil {
 			return linear.Read{Key: key}, shown(c.answered), nil
@@ -133,11 +136,13 @@ func checkRegisters(model func(initial string) linear.Model[string]) func(o *obj
 		// In a key-value store, and wherever a register can be deleted, a read of null means that the key does not
 		// exist.
 		store := o.name == "kv" || facts.deletes || facts.texts
-		observed := o.q.NullRead == "initial" || o.q.NullRead == "" && store
 		switch {
-		case facts.nulls > 0 && !observed:
+		case facts.nulls == 0:
+		case o.q.skipsNulls():
 			o.notes.noteMany(facts.firstNull, facts.nulls, assumeUnobserved)
-		case facts.nulls > 0 && o.q.NullRead == "":
+		case !store:
+			o.readsNull = true
+		case o.q.NullRead == "":
 			o.notes.noteMany(facts.firstNull, facts.nulls, "a read of null found no key; see --null-read")
 		}
 		firsts := make(map[string]string, len(byKey))
@@ -157,8 +162,9 @@ func checkRegisters(model func(initial string) linear.Model[string]) func(o *obj
 				op.In = linear.Write{Key: key, Value: missing}
 			}
 			if _, null := op.Out.(nothing); null {
-				if op.Out = nil; observed {
-					op.Out = missing
+				op.Out = missing
+				if o.q.skipsNulls() {
+					*op = unobserved(*op)
 				}
 			}
 		}
@@ -242,8 +248,11 @@ func multiRegister(o *objects, c call) (in, out any, err error) {
 			return nil, nil, errUnknownOperation
 		case i < len(told) && len(told[i].List()) > 2 && told[i].List()[2].Kind != history.Nil:
 			read = linear.RegisterRead{Known: true, Value: shown(told[i].List()[2])}
-		case c.Outcome == history.OK && o.q.NullRead != "initial":
+		case c.Outcome != history.OK:
+		case o.q.skipsNulls():
 			o.notes.note(c.at, assumeUnobserved)
+		default:
+			o.readsNull = true
 		}
 		steps, results = append(steps, step), append(results, read)
 	}
@@ -267,13 +276,8 @@ func checkMultiRegister(o *objects) linear.Report {
 		steps := op.In.(linear.RegisterSteps)
 		reads, _ := op.Out.([]linear.RegisterRead)
 		for i, r := range reads {
-			if steps[i].Set || r.Known {
-				continue
-			}
-			if reads[i].Known = q.NullRead == "initial"; reads[i].Known {
-				if reads[i].Value = rest; all[steps[i].Key] != "" {
-					reads[i].Value = all[steps[i].Key]
-				}
+			if !steps[i].Set && !r.Known && !q.skipsNulls() {
+				reads[i] = linear.RegisterRead{Known: true, Value: cmp.Or(all[steps[i].Key], rest)}
 			}
 		}
 	}

@@ -54,15 +54,18 @@ func (r *setReader) check(h *history.History, p *premises) history.Result {
 // checkElements looks for lost and unexpected elements.
 func (r *setReader) checkElements(h *history.History, p *premises) history.Result {
 	last, reads := lastRead(h)
-	covered := false // some add was acknowledged before the last read started
+	covered := false       // some add was acknowledged before the last read started
+	var late []*history.Op // the other acknowledged adds
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		switch {
 		case last == nil || op.In.(SetOp[string]).Read || op.Outcome != history.OK:
 		case op.Before(last):
 			covered = true
-		case r.full || !r.jepsen:
+		case r.full:
 			p.assume("adds acknowledged after the last read started are not checked for loss")
+		default:
+			late = append(late, op)
 		}
 	}
 	var result history.Result
@@ -81,6 +84,12 @@ func (r *setReader) checkElements(h *history.History, p *premises) history.Resul
 	}
 	if !covered {
 		return history.Doubted("no add was acknowledged before the last read, %s, started", name(last))
+	}
+	for _, op := range late {
+		if e := op.In.(SetOp[string]).Element; !r.jepsen && !slices.Contains(last.In.(SetOp[string]).All, e) {
+			return history.Doubted("the last read, %s, lacks %s, whose add was acknowledged after that read started; "+
+				"end the history with a read", name(last), e)
+		}
 	}
 	if reads > 1 {
 		p.assume("only the last read is checked for lost and unexpected elements (set-full checks every read)")
@@ -195,13 +204,24 @@ type reverseReader struct{}
 
 func (*reverseReader) read(c call, p *premises) (any, error) { return readSetOp(c, p, c.f == "write") }
 
-func (*reverseReader) check(h *history.History, p *premises) history.Result {
-	written := addedElements(h)
+func (*reverseReader) check(h *history.History, _ *premises) history.Result {
+	result := Reverse[string]{View: viewed[SetOp[string]]}.Check(h)
+	if result.Verdict == history.Fail {
+		return result
+	}
+	written, attempts := addedElements(h), addedElements(anyAttempt(h))
 	for i := range h.Ops {
-		if slices.ContainsFunc(h.Ops[i].In.(SetOp[string]).All, func(e string) bool { return !written[e] }) {
-			p.assume("a value that was read, but whose write failed or is not in the history, is ignored")
-			break
+		op := &h.Ops[i]
+		for _, e := range op.In.(SetOp[string]).All {
+			switch {
+			case written[e]:
+			case attempts[e]:
+				return history.Refuted([]int{op.Index}, "%s shows %s, whose write failed", name(op), e)
+			case result.Verdict == history.Pass:
+				result = history.Doubted("%s shows %s, whose write is not in the history, so its order cannot be checked; "+
+					"record every write", name(op), e)
+			}
 		}
 	}
-	return Reverse[string]{View: viewed[SetOp[string]]}.Check(h)
+	return result
 }

@@ -253,19 +253,13 @@ const wantSameKey = "the key of the invocation, %s, not %s"
 // judgement returns the verdict on the whole history, with all assumptions.
 func (s *splitter) judgement() Judgement {
 	a := s.answer()
-	if a.Verdict == history.Pass && s.ok == 0 {
-		a.Result = history.Doubted("there is nothing to judge: no operation succeeded (%s)", plural(s.seen, "operation"))
-		a.Holds, a.Broken = nil, nil
+	if s.ok == 0 {
+		a.doubt("there is nothing to judge: no operation succeeded (%s)", plural(s.seen, "operation"))
 	}
 	if a.Verdict == history.Pass && s.uninvoked != nil {
 		if why, doubtful := s.dependsOnStart(); doubtful {
-			a.Result = history.Doubted("the completion in %s has no invocation, so its start time is unknown%s",
-				lineOf(*s.uninvoked), why)
-			a.Holds, a.Broken = nil, nil
+			a.doubt("the completion in %s has no invocation, so its start time is unknown%s", lineOf(*s.uninvoked), why)
 		}
-	}
-	if s.m.ignoresInitial(s.q.Initial) {
-		s.notes.assume(fmt.Sprintf("--initial %s is ignored, since %s cannot start in that state", s.q.Initial, s.m.Name))
 	}
 	a.Assumptions = slices.Concat(s.origin.Assumptions(), s.notes.sentences(), a.Assumptions)
 	return a

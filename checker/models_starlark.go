@@ -66,7 +66,7 @@ func (s Starlark) Model() Model {
 	// arguments.
 	functions, _ := s.program.Functions()
 	return Model{
-		Name: s.program.Name, About: "a model in Starlark", keyed: true, whole: true,
+		Name: s.program.Name, About: "a model in Starlark", keyed: true, whole: true, starlark: true,
 		open: func(q Question) piece {
 			return &starlarkPiece{program: s.program, functions: functions, q: q, polls: map[string]int{}}
 		},

@@ -116,7 +116,9 @@ func (o *objects) checkTexts(firsts map[string]string) linear.Report {
 	for i := range o.ops {
 		op := &o.ops[i]
 		value, read := op.Out.(string)
-		if version := o.registers.versions[op.Index]; read && version != 0 && keys[keyOf(op.In)].versioned {
+		version, has := o.registers.versions[op.Index]
+		shows := version != 0 || has && o.registers.numbered && value != ""
+		if read && shows && keys[keyOf(op.In)].versioned {
 			op.Out = versionedRead{value, version}
 		}
 	}

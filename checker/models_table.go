@@ -32,9 +32,9 @@ func objectModels() []Model {
 		object("linearizable-set", "a set is linearizable", "add v, remove v, contains v (true or false), read [v ...]",
 			set, plain(linear.Set)),
 		object("mutex", "a lock is linearizable, and any process may release it", "acquire, release",
-			mutex, plain(linear.Mutex)),
+			mutex, checkMutex),
 		object("owned-mutex", "a lock is linearizable, and only the process that holds it releases it", "acquire, release",
-			ownedMutex, plain(linear.Mutex)),
+			ownedMutex, checkMutex),
 		object("fenced-lease", "fencing tokens only increase, and a token is rejected once a higher token has been used",
 			"acquire token, use token", lease, plain(linear.FencedLease)),
 		object("linearizable-counter", "a counter is linearizable", "add n, read n", counter, checkCounter),
@@ -62,8 +62,12 @@ func plain[S comparable](model func() linear.Model[S]) func(o *objects) linear.R
 func checkCounter(o *objects) linear.Report {
 	first := number(o.q.Initial)
 	for i := range o.ops {
-		if n, ok := o.ops[i].Out.(int64); ok {
-			o.ops[i].Out = n - first
+		op := &o.ops[i]
+		if _, adds := op.In.(linear.Increment); adds && !o.addsReturn {
+			op.Out = nil // the completion only repeats the delta
+		}
+		if n, ok := op.Out.(int64); ok {
+			op.Out = n - first
 		}
 	}
 	model := linear.BoundedCounter(math.MinInt64, math.MaxInt64)

@@ -114,8 +114,8 @@ func TestQuestionOptionsControlHistoryInterpretation(t *testing.T) {
 		want              history.Verdict
 		reason            string
 	}{
-		{"a null read says nothing", "register", nullRead, checker.Question{}, history.Undetermined, "no read returned a value"},
-		{"unless it saw the initial value", "register", nullRead, checker.Question{NullRead: "initial"}, history.Fail, "was 1"},
+		{"an unobserved read says nothing", "register", nullRead, checker.Question{NullRead: "unobserved"}, history.Undetermined, "no read returned a value"},
+		{"a read of null saw the initial value", "register", nullRead, checker.Question{}, history.Fail, "was 1"},
 		{"0 is the first value where it is read and not written", "register", zeroRead, checker.Question{}, history.Pass, ""},
 		{"1 is not", "register", oneRead, checker.Question{}, history.Fail, ""},
 		{"nor is 0 where another is given", "register", oneRead, checker.Question{Initial: &zero}, history.Fail, ""},
@@ -134,7 +134,7 @@ func TestQuestionOptionsControlHistoryInterpretation(t *testing.T) {
 		{"values may be of any kind", "list-append", words, checker.Question{}, history.Fail, "T2 read x=[1 a] and T1 read x=[a 1]"},
 		{"the string 1 is not the number 1", "rw-register", `{:type :ok, :process 0, :f :txn, :value [[:w :x "1"]]} {:type :ok, :process 1, :f :txn, :value [[:r :x 1]]}`, checker.Question{}, history.Pass, "which T1 read and no transaction wrote"},
 		{"text is a value of a register", "rw-register", `{:type :ok, :process 0, :f :txn, :value [[:w :x :a]]} {:type :ok, :process 1, :f :txn, :value [[:r :x :a]]}`, checker.Question{}, history.Pass, ""},
-		{"a read of null says nothing where null was written", "rw-register", nulls, checker.Question{}, history.Pass, "reads of null from x are ignored"},
+		{"a read of null may see a write of null", "rw-register", nulls, checker.Question{}, history.Pass, "strict-serializable holds"},
 		{"events in an array", "register", array, checker.Question{}, history.Fail, "2"},
 		{"lines of ours", "register", ours, checker.Question{}, history.Fail, "x=1"},
 		{"lists of a lab's transactions", "list-append", lists, checker.Question{}, history.Fail, "x"},

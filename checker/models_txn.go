@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
@@ -23,8 +24,8 @@ type txns struct {
 	keys        map[int64]*txnKey // those that are numbers
 	named       map[string]*txnKey
 	values      words
-	nulls       map[string]bool // keys to which null was written
-	other       []Example       // replies that do not match the requested steps
+	nulls       map[string]time.Duration // by key, when the first write of null was called
+	other       []Example                // replies that do not match the requested steps
 	notes       eventNotes
 
 	sawValue, sawNull bool // whether some read returned a value, and whether some register read returned null
@@ -115,7 +116,7 @@ func (t *txns) add(c call) error {
 		if c.answered.Kind == history.List {
 			t.notes.note(c.at, "an info completion that differs from its invocation is ignored")
 		}
-	case c.answered.Kind == history.Nil && (t.q.NullRead == "unobserved" || !slices.ContainsFunc(asked, reads)):
+	case c.answered.Kind == history.Nil && (t.q.skipsNulls() || !slices.ContainsFunc(asked, reads)):
 		t.notes.note(c.at, "an ok completion without a value made the writes of its invocation and observed nothing")
 	default:
 		t.other = append(t.other, mismatchExample(c))
@@ -152,7 +153,7 @@ func echoes(c call, i int) bool {
 // nullRead interprets a micro-operation of an ok completion that read null, and notes the assumption.
 func (t *txns) nullRead(op *txn.Op, c call, m history.Value) {
 	switch {
-	case t.q.NullRead == "unobserved":
+	case t.q.skipsNulls():
 		op.Unread = true
 		t.notes.note(c.at, assumeUnobserved)
 	case len(m.List()) < 3:
@@ -231,9 +232,11 @@ func (t *txns) step(op *txn.Op, c call, m history.Value) bool {
 		op.Kind, op.Value = txn.Write, t.values.of(v)
 		if v.Kind == history.Nil && c.Outcome != history.Failed {
 			if t.nulls == nil {
-				t.nulls = map[string]bool{}
+				t.nulls = map[string]time.Duration{}
 			}
-			t.nulls[op.Key] = true
+			if first, known := t.nulls[op.Key]; !known || c.Call < first {
+				t.nulls[op.Key] = c.Call
+			}
 		}
 	case f != "r" && f != "read":
 		return false
@@ -317,24 +320,42 @@ func (t *txns) key(v history.Value) *txnKey {
 	return k
 }
 
-// ignoreAmbiguousNulls ignores reads of null from keys to which null was written. Such a read may have seen the write
-// or the initial state.
-func (t *txns) ignoreAmbiguousNulls() {
-	if len(t.nulls) == 0 {
-		return
-	}
-	found := map[string]bool{}
+// check judges the transactions. A read of null from a key to which null was written may have seen that write or the
+// initial state. A failure is certain if it needs none of these reads. A pass needs a reading of them that passes.
+func (t *txns) check(opts txn.Options) txn.Report {
+	var ambiguous []*txn.Op
+	var mayFollow []bool // the read may have seen the write
 	for _, x := range t.txns {
 		for i := range x.Ops {
-			if op := &x.Ops[i]; op.Kind == txn.Read && op.Nil && !op.Unread && t.nulls[op.Key] {
-				op.Unread, found[op.Key] = true, true
+			op := &x.Ops[i]
+			if written, ok := t.nulls[op.Key]; ok && op.Kind == txn.Read && op.Nil && !op.Unread {
+				ambiguous, mayFollow = append(ambiguous, op), append(mayFollow, x.Return >= written)
+				op.Unread = true
 			}
 		}
 	}
-	if keys := slices.Sorted(maps.Keys(found)); len(keys) > 0 {
-		t.notes.assume(fmt.Sprintf("reads of null from %s are ignored, since null was written to that key%s",
-			keys[0], others(len(keys)-1, "key")))
+	r := txn.Check(t.txns, opts)
+	if len(ambiguous) == 0 || r.Verdict == history.Fail {
+		return r
 	}
+	for _, seesWrite := range []bool{true, false} {
+		for i, op := range ambiguous {
+			*op = txn.Op{Kind: txn.Read, Key: op.Key, Nil: true}
+			if seesWrite && mayFollow[i] {
+				op.Nil, op.Value = false, t.values.of(history.Value{})
+			}
+		}
+		if reading := txn.Check(t.txns, opts); reading.Verdict == history.Pass {
+			reading.Broken = r.Broken // another reading may satisfy a stronger model
+			return reading
+		}
+	}
+	if r.Verdict == history.Pass {
+		r.Verdict, r.Holds = history.Undetermined, nil
+		r.Reason = fmt.Sprintf("the history may pass only without its reads of null from %s, which can show a write of null "+
+			"or the initial state: write other values, or use --null-read unobserved", ambiguous[0].Key)
+	}
+	return r
 }
 
 // DOT returns the example's cycle as a Graphviz graph for the named anomaly, or "" if the example is not a cycle.
@@ -357,11 +378,10 @@ func (t *txns) answer() Judgement {
 	if len(t.values.text) > 0 {
 		opts.Word = t.values.say
 	}
-	t.ignoreAmbiguousNulls()
 	if t.sawNull && !t.sawValue {
 		t.notes.assume("every read returned null, which is taken as the initial state; see --null-read")
 	}
-	r := txn.Check(t.txns, opts)
+	r := t.check(opts)
 	a := Judgement{Result: r.Result(), Holds: r.Holds, Broken: r.Broken, Anomalies: map[string][]Example{}}
 	for name, found := range r.Anomalies {
 		for _, x := range found {

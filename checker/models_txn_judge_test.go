@@ -67,7 +67,7 @@ func TestTransactionModelsSkipNothingSilently(t *testing.T) {
 		{"a value that differs from the write", "long-fork", plain,
 			[]string{writeX, "2 done read [[:r :x 7]]"}, history.Undetermined, "x=7"},
 		{"a key that is written twice", "long-fork", plain, []string{writeX, "0 done txn [[:w :x 2] [:w :y 1]]",
-			"2 done read [[:r :x 2] [:r :y nil]]"}, history.Pass, "more than once"},
+			"2 done read [[:r :x 2] [:r :y nil]]"}, history.Undetermined, "write each key once"},
 		{"an unwritten element", "list-append", anomaly("G2"),
 			[]string{appendX, "1 done txn [[:r :x [1 9]]]"}, history.Undetermined, "G2 is unknown"},
 		{"an unwritten value under a session model", "rw-register", model("monotonic-reads"),

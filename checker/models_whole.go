@@ -25,6 +25,7 @@ var errUnknownOperation = errors.New("unknown operation")
 type premises struct {
 	Question
 	assumptions []string
+	readsNull   bool // a read of null counts as the initial value of a number
 }
 
 // assume records an assumption. The sentence should have no counts, so that it is printed once for all keys.
@@ -82,6 +83,9 @@ func (w *calls) answer() Judgement {
 				break
 			}
 		}
+	}
+	if w.premises.readsNull {
+		w.premises.adviseOnNulls(&a.Result)
 	}
 	a.Assumptions = w.premises.assumptions
 	if found, ok := a.Evidence["examples"].(map[string]history.Result); ok {
@@ -153,7 +157,7 @@ func (p *premises) observed(c call) bool {
 	if c.Outcome == history.Unknown && c.answered.Kind != history.Nil {
 		p.assume("the value of a read that ended in info is not an observation")
 	}
-	if c.Outcome == history.OK && c.answered.Kind == history.Nil && p.NullRead == "unobserved" {
+	if c.Outcome == history.OK && c.answered.Kind == history.Nil && p.skipsNulls() {
 		p.assume("a read of null observed nothing (--null-read unobserved)")
 		return false
 	}

@@ -50,6 +50,9 @@ func ReadFiles(files []File, order Order) iter.Seq2[Op, error] {
 		case len(inputs) == 0:
 		case inputs[0].hasEvents():
 			readEvents(inputs, order, yield)
+		case order == ByLines:
+			yield(Op{}, inputs[0].origin.refuse(SyntaxError{Line: 1, Column: 1},
+				"Jepsen's events, since --order lines does not apply to the operations of lab or Porcupine"))
 		default:
 			readOperations(inputs, yield)
 		}

@@ -105,6 +105,7 @@ func TestFilesMergeByTheirTimes(t *testing.T) {
 		"an empty file":      {files: []string{"", timed("0 invoke 1")}, want: []string{"a is empty", "line 1 of b"}},
 		"no times":           {files: []string{timed("0 ok 1"), "\n" + untimed}, want: []string{"b: line 2, column 1: want a time"}},
 		"one after another":  {order: history.ByLines, files: []string{timed("0 ok 1"), untimed}, want: []string{"1 read nil -> ok nil [0,2]", "an EDN keyword"}},
+		"operations by line": {order: history.ByLines, files: []string{ours(1, 2)}, want: []string{"--order lines does not apply"}},
 		"two kinds":          {files: []string{timed("0 ok 1"), ours(1, 2)}, want: []string{"b: line 1, column 1: want a format like that of a"}},
 		"two forms of time":  {files: []string{timed("0 ok 1"), timed(`1 ok "2026-03-01T09:00:00Z"`)}, want: []string{"b: line 1, column 1: want a time in the same form"}},
 		"a clock steps back": {order: history.ByTimes, files: []string{timed("0 invoke 5", "0 ok 1")}, want: []string{"line 2, column 1: want a time no earlier"}},
@@ -117,12 +118,15 @@ func TestFilesMergeByTheirTimes(t *testing.T) {
 }
 
 func TestTheReaderReportsWhatItSkippedOrAssumed(t *testing.T) {
-	got, _ := readFiles(t, history.Checked, `{:process 0 :type :invoke :f :read :index 5}
+	const events = `{:process 0 :type :invoke :f :read :index 5}
 		{:process :nemesis :type :info :f :start}
 		{:process :nemesis :type :info :f :stop}
 		{:type :info :value "up"}
 		{:process [:a 1] :type :invoke :f :read :index 2}
-		{:process 0 :type :invoke :f :read}`)
+		{:process 0 :type :invoke :f :read}`
+	got, _ := readFiles(t, history.Checked, events)
+	contains(t, "indices out of order", got, "line 5, column 3: want an index no lower")
+	got, _ = readFiles(t, history.ByLines, events)
 	contains(t, "skipped", got, "[a 1] read", "skipped (2 times, first in line 2)", "are skipped (line 4)", "or never (3 times, first in line 1)",
 		"events have no times", "reorder events (line 5)", "fits (line 6)")
 	if got, _ := readFiles(t, history.Checked, timed("0 invoke 1", "1 invoke 2", "0 ok 3", "1 ok 4")); !strings.HasSuffix(got, "]\n") {

@@ -10,6 +10,8 @@ import (
 type Origin struct {
 	name string // empty if the history has only one file
 	all  *notes // shared by the files of one history
+
+	unsetClients bool // every ClientId in this file of Porcupine's operations is 0
 }
 
 // Assumptions lists, one sentence each, what the reader assumed or skipped in all files of the history. Call it only
@@ -31,6 +33,15 @@ func (o *Origin) Assumptions() []string {
 		}
 	}
 	return list
+}
+
+// Unread returns a *SyntaxError if the reader found no result in some reply, unless [Jepsen.Body] was called. Call it only
+// after the last operation was read.
+func (o *Origin) Unread() error {
+	if o == nil || o.all.bodiesRead {
+		return nil
+	}
+	return o.all.unread
 }
 
 // TimesHaveUnit reports whether the files state the unit of all their times, as dates and durations do. Call it only
@@ -66,6 +77,7 @@ func (e *FileError) Unwrap() error { return e.Err }
 type notes struct {
 	sentences  []string
 	ignored    []string // the sentences about fields that only Jepsen.Body has
+	unread     error    // about the first reply whose result is in such a field
 	bodiesRead bool
 	unitTimes  bool // some time has a known unit
 	bareTimes  bool // some event has no time, or a number without a unit
@@ -88,6 +100,7 @@ const (
 	indexDecreases
 	errorUnknown
 	notOKMissing
+	clientTie
 )
 
 var noteTexts = [...]string{
@@ -100,6 +113,7 @@ var noteTexts = [...]string{
 	indexDecreases: "an index that is lower than the one before it does not reorder events",
 	errorUnknown:   "an operation that returned an error may take effect at any later time, or never",
 	notOKMissing:   "a get whose Ok is false found no key",
+	clientTie:      "operations with one ClientId are in order, even if one starts when the other returns",
 }
 
 // note counts one occurrence of an assumption.

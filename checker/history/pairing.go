@@ -142,6 +142,9 @@ func (p *pairing) tick(e *jepsenEvent) error {
 	switch {
 	case !t.known() && (t.form == noStamp || p.order == ByLines):
 		if e.indexed && e.index < p.index {
+			if p.order != ByLines {
+				return e.origin.refuse(e.at, "an index no lower than the one before it: sort the events, or use --order lines")
+			}
 			e.origin.note(indexDecreases, e.at.Line)
 		}
 		if e.indexed {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -115,6 +116,7 @@ func readPorcupine(from source, o *Origin, merged bool) ([]Op, error) {
 		}
 		calls = append(calls, c)
 	}
+	o.unsetClients = !slices.ContainsFunc(calls, func(c porcupineCall) bool { return !c.client.zero() })
 	ops := make([]Op, len(calls))
 	for i := range calls {
 		var err error
@@ -215,13 +217,17 @@ func (c *porcupineCall) result(answered *Jepsen, etcd bool, o *Origin) Outcome {
 	// A model usually has one output struct for all functions, so the fields that a function does not use have zero
 	// values.
 	out := fieldsOf(c.output)
-	value, _ := out.take("value", "val")
+	value, hasValue := out.take("value", "val")
 	failure, _ := out.take("err", "error")
 	unknown, _ := out.take("unknown")
 	found, hasFound := out.take("found", "exists", "present")
 	done, hasDone := out.take("ok", "success", "swapped")
 	version, hasVersion := out.take("version")
 	out.ignore("Output", o)
+	if !writes && !hasValue && !hasDone && !hasFound && len(out) > 0 && o.all.unread == nil {
+		o.all.unread = o.refuse(c.at, fmt.Sprintf("the result of %s in the field Value or Ok of its Output, not in %q",
+			f, slices.Min(slices.Collect(maps.Keys(out)))))
+	}
 	// A versioned put is checked against the versions that reads return.
 	if reads && hasVersion {
 		answered.More = &Value{Kind: Map, list: []Value{Word("version"), version}}
@@ -290,7 +296,8 @@ func (f fields) ignore(of string, o *Origin) {
 }
 
 // arrangePorcupine sorts operations by Call and makes their times relative to the first call. ClientId is optional in
-// Porcupine, so an id whose operations overlap is not treated as a client.
+// Porcupine, so an id whose operations overlap is not treated as a client. If a file sets no ClientId, its operations
+// overlap even if they only touch, as they do for Porcupine.
 func arrangePorcupine(ops []Op) {
 	if len(ops) == 0 {
 		return
@@ -304,17 +311,28 @@ func arrangePorcupine(ops []Op) {
 		epoch = 0
 	}
 	busy, shared := map[string]time.Duration{}, map[string]bool{}
+	var ties []*Op // they start when their client's previous operation returns
 	for i := range ops {
 		op := &ops[i]
-		if until, seen := busy[op.Client]; seen && op.Call < until && op.Client != "" {
+		in := op.In.(Jepsen)
+		switch until, seen := busy[op.Client]; {
+		case !seen || op.Call > until || op.Client == "":
+		case op.Call < until || in.Origin.unsetClients:
 			shared[op.Client] = true
-			op.In.(Jepsen).Origin.assume("operations with one ClientId overlap, so that id does not name a client")
+			in.Origin.assume("operations with one ClientId overlap, so that id does not name a client")
+		default:
+			ties = append(ties, op)
 		}
 		if op.Outcome == OK {
 			busy[op.Client] = op.Return
 		}
 		if op.Return == Endless {
 			op.Return = last
+		}
+	}
+	for _, op := range ties {
+		if in := op.In.(Jepsen); !shared[op.Client] {
+			in.Origin.note(clientTie, int(in.Line))
 		}
 	}
 	for i := range ops {

@@ -10,6 +10,17 @@ import (
 	"faultlab/checker/history"
 )
 
+func TestTouchingOperationsAreInOrderOnlyIfClientIdsAreSet(t *testing.T) {
+	for id, want := range []string{"does not name a client", "operations with one ClientId are in order"} {
+		get := map[string]any{"Op": "get"}
+		text, _ := json.Marshal([]porcupine.Operation{
+			{ClientId: id, Input: get, Call: 10, Return: 20}, {ClientId: id, Input: get, Call: 20, Return: 30},
+		})
+		got, _ := readFiles(t, history.Checked, string(text))
+		contains(t, string(text), got, want)
+	}
+}
+
 func TestPorcupinesTypesAreReadAsEncodingJSONWritesThem(t *testing.T) {
 	type kvInput struct {
 		Op         uint8

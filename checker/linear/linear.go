@@ -115,7 +115,8 @@ type Finding struct {
 	anomaly string // see history.Result
 }
 
-// An Op is one operation. In and Out have the model's own types. A nil Out is an unknown output.
+// An Op is one operation. In and Out have the model's own types. A nil Out is an unknown output, so a
+// history in which a successful read has a nil Out does not pass.
 type Op struct {
 	Index   int    // identifies it in a report
 	Client  string // the caller; each operation with an empty name has a client of its own
@@ -258,9 +259,22 @@ func CheckEach[S comparable](model func(key string) Model[S], ops []Op, b Budget
 			r = checkEntangled(model, all, b, r)
 		}
 	}
+	if i := slices.IndexFunc(ops, lacksOutput); i >= 0 && r.Verdict == history.Pass {
+		return Report{Verdict: history.Undetermined, Reason: fmt.Sprintf("operation %d succeeded, but its output is nil: "+
+			"record the value that it returned, or an unknown outcome if its result was not observed", ops[i].Index)}
+	}
 	r.Reason += rejectedSource(r.example, ops)
 	Confirm(model, ops, r, b)
 	return r
+}
+
+// lacksOutput reports whether op is a successful read of a built-in model without a result, which no state contradicts.
+func lacksOutput(op Op) bool {
+	switch op.In.(type) {
+	case Read, Value, Members, Contains, Entries, Dequeue, Pop:
+		return op.Outcome == history.OK && op.Out == nil
+	}
+	return false
 }
 
 // check checks operations for which each client's order is already expressed, by timestamps or by the marks that

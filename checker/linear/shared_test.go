@@ -119,6 +119,9 @@ func readShared(t testing.TB, k known) []Op {
 		case e.Type == "ok":
 			o.Outcome, o.Return = history.OK, now
 			o.In, o.Out = translate(k, e.F, e.Value)
+			if e.F == "read" && o.Out == nil {
+				o.Outcome = history.Unknown
+			}
 		case e.Type == "fail" && e.F == "cas" && k.FailedCAS == "observed a mismatch":
 			o.Outcome, o.Return, o.Out = history.OK, now, false
 		case e.Type == "fail":

@@ -24,6 +24,8 @@ type findings struct {
 	spent     int      // steps used by searches for version orders
 	readsOnly bool     // the history omits its writes, and what was requested can be judged without them
 
+	hiddenForks bool // long forks were requested, and the reads do not show the order of some key's writes
+
 	latest []time.Duration // see Report.Latest
 }
 
@@ -132,6 +134,10 @@ func (f *findings) sum(c *compiled) Report {
 			"the history has %s, but no written key was read, so the writes cannot be checked",
 			count(judged, "committed transaction"))
 		r.Holds, r.Broken, r.Open = nil, nil, nil
+	case f.hiddenForks:
+		r.Verdict = history.Undetermined
+		r.Reason = "long-fork is unknown, because the reads do not show the order of some key's writes: " +
+			"write each key once, or check the consistency model prefix"
 	default:
 		r.Verdict = history.Pass
 		r.Reason = fmt.Sprintf("checked %s; %s", count(judged, "committed transaction"), f.opts.asked())

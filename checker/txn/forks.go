@@ -112,7 +112,7 @@ func (r *registers) forks() {
 		}
 	}, r.valueAt)
 	if slices.Contains(f.opts.Anomalies, longFork) && f.mayFork() && r.rivals() {
-		f.assume("some keys are written more than once; no long fork involves two writes whose order the reads do not show")
+		f.hiddenForks = true
 	}
 }
 

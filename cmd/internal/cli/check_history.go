@@ -54,8 +54,7 @@ func (q *historyFlags) flags(c *cobra.Command) {
 		"the initial `value` of a register, counter, bank, linearizable collection or mutex; "+
 			"{\"x\":0,\"y\":0} for several registers or accounts")
 	f.StringVar(&q.nullRead, "null-read", "", "the meaning of a read of null, `initial|unobserved`: "+
-		"it saw the initial state, or its result was not recorded "+
-		"(default: unobserved for registers and counters; initial for kv, collections and transactions)")
+		"it saw the initial state, or its result was not recorded, as in Knossos's files (default: initial)")
 	f.BoolVar(&q.negativeBalances, "negative-balances", false, "allow negative balances in the model bank")
 	f.BoolVar(&q.merge, "merge", false, "read all files as one history, such as the logs of several clients")
 	f.StringVar(&q.order, "order", "", "the source of the real-time order of Jepsen's events, `lines|times` "+
@@ -96,10 +95,6 @@ func modelNames() []string {
 
 // starlarkModel loads the user's model from the file that --model names.
 func (q *historyFlags) starlarkModel() (checker.Model, error) {
-	if q.initial != "" || q.nullRead != "" || q.failedCAS != "nothing" {
-		return checker.Model{}, usage.Errorf("--initial, --null-read and --failed-cas do not apply to a Starlark model; " +
-			"its init and step decide")
-	}
 	source, err := labs.ReadFile(q.model)
 	if err != nil {
 		return checker.Model{}, usage.Errorf("cannot read %s: %w", q.model, usage.Cause(err))
@@ -141,14 +136,7 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 			return m, question, usage.Errorf("--initial %s: expected a number, a word, null, "+
 				"or an object such as {\"x\":0,\"y\":0}", q.initial)
 		}
-		// A counter or a bank cannot start with every value. Report that before any file is read.
-		if err := m.Begins(v); err != nil {
-			return m, question, usage.Errorf("--initial %s: %w", q.initial, err)
-		}
 		question.Initial = &v
-	}
-	if q.nullRead != "" && q.nullRead != "initial" && q.nullRead != "unobserved" {
-		return m, question, usage.Errorf("%s", usage.Unknown("--null-read", q.nullRead, []string{"initial", "unobserved"}))
 	}
 	if q.order != "" && q.order != "lines" && q.order != "times" {
 		return m, question, usage.Errorf("%s", usage.Unknown("--order", q.order, []string{"lines", "times"}))
@@ -156,29 +144,16 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 	if q.failedCAS != "nothing" && q.failedCAS != "mismatch" {
 		return m, question, usage.Errorf("%s", usage.Unknown("--failed-cas", q.failedCAS, []string{"nothing", "mismatch"}))
 	}
-	// Refuse the flags that the model would ignore. Otherwise a pass would seem to cover a property that was not checked.
-	transactional := len(q.consistency) > 0 || q.linearizable || q.sequential || q.wfr
-	if transactional && !m.Transactions {
-		return m, question, usage.Errorf("--consistency, --linearizable-keys, "+
-			"--sequential-keys and --wfr-keys are for transactions: list-append or rw-register, not %s", m.Name)
-	}
-	if len(q.anomalies) > 0 && m.Anomalies == nil {
-		return m, question, usage.Errorf("--anomalies: the model %s has no named anomalies; only list-append, "+
-			"rw-register and log do", m.Name)
-	}
 	for _, name := range q.consistency {
 		if !txn.KnownModel(name) {
 			return m, question, usage.Errorf("%s", usage.Unknown("consistency model", name, txn.Models()))
 		}
 	}
-	// The user may write an anomaly in any case, or as an EDN keyword. The checker needs the model's own spelling.
-	anomalies := make([]string, len(q.anomalies))
-	for i, name := range q.anomalies {
-		at := slices.IndexFunc(m.Anomalies, func(known string) bool { return txn.Plain(known) == txn.Plain(name) })
-		if at < 0 {
+	for _, name := range q.anomalies {
+		known := func(anomaly string) bool { return txn.Plain(anomaly) == txn.Plain(name) }
+		if m.Anomalies != nil && !slices.ContainsFunc(m.Anomalies, known) {
 			return m, question, usage.Errorf("%s", usage.Unknown("anomaly of "+m.Name, name, m.Anomalies))
 		}
-		anomalies[i] = m.Anomalies[at]
 	}
 	if q.budget < 0 {
 		return m, question, usage.Errorf("--budget %d: it must be at least 0", q.budget)
@@ -189,8 +164,11 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 	question.Race = true
 	question.NullRead, question.Mismatch, question.Steps = q.nullRead, q.failedCAS == "mismatch", q.budget
 	question.Txn = txn.Options{
-		Models: q.consistency, Anomalies: anomalies, LinearizableKeys: q.linearizable, SequentialKeys: q.sequential,
+		Models: q.consistency, Anomalies: q.anomalies, LinearizableKeys: q.linearizable, SequentialKeys: q.sequential,
 		WFRKeys: q.wfr,
+	}
+	if err := m.Accepts(question); err != nil { // before any file is read
+		return m, question, usage.Errorf("%w", err)
 	}
 	return m, question, nil
 }

@@ -2,7 +2,6 @@ package composetest
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -32,7 +31,7 @@ func (c *Cluster) Check(model string) {
 }
 
 // CheckWith is like [Cluster.Check], with the options of lab check, such as the initial value or the consistency model of
-// transactions. Unless q.NullRead says otherwise, a read that returns nil has observed the initial state.
+// transactions.
 func (c *Cluster) CheckWith(model string, q checker.Question) {
 	c.t.Helper()
 	if c.ended {
@@ -42,7 +41,6 @@ func (c *Cluster) CheckWith(model string, q checker.Question) {
 	if err != nil {
 		c.t.Fatalf("composetest: %v", err)
 	}
-	q.NullRead = cmp.Or(q.NullRead, "initial")
 	var misread error
 	c.judge = func(h *history.History) history.Result {
 		var result history.Result
