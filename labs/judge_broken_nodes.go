@@ -40,11 +40,6 @@ func (run *Run) breakage() (history.Verdict, string) {
 // checked returns the history that the checkers read. It has no stalls; see [soften.Judge].
 func (run *Run) checked() *history.History {
 	h, _ := run.History.Apart() // in runs saved by earlier versions, one client's operations may touch
-	if h.Edition != run.Edition {
-		labelled := *h
-		labelled.Edition = run.Edition
-		h = &labelled
-	}
 	return soften.With(withFlapping(withoutClientFaults(h)), nil)
 }
 

@@ -45,10 +45,3 @@ func TestUnsupportedCallLeavesUnknownByChanceExcusable(t *testing.T) {
 		t.Errorf("R1 is %+v, and the run as a whole is %v: %s", run.Judged[0].Result, run.Whole, run.Reason)
 	}
 }
-
-func TestCheckersSeeTheEditionOfTheWorkload(t *testing.T) {
-	run := Run{Edition: 3, History: &history.History{}}
-	if got := run.checked().Edition; got != 3 {
-		t.Errorf("checkers see edition %d, want 3", got)
-	}
-}

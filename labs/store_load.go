@@ -113,8 +113,8 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		return fail("%s: %w", path, err)
 	}
 	a := j.Arguments
-	if len(a.Check) == 0 {
-		a.Check = []string{CheckAll}
+	if len(a.Check) == 0 && (Options{Image: a.Image, Program: a.Program}).thirdParty() {
+		a.Check = []string{CheckAll} // the default would leave out implementation checks that counted in this run
 	} else if slices.Equal(a.Check, []string{CheckDefault}) {
 		a.Check = nil
 	}

@@ -230,10 +230,6 @@ type History struct {
 	// is absent. The map is nil if the run has no such measurement.
 	Leaders map[string]time.Duration
 
-	// Edition is the version of the workload that produced the history. A checker may require more samples from a later
-	// version.
-	Edition int
-
 	// Brief means that the caller needs only the verdict if a guarantee holds. A checker may then omit Evidence that is
 	// expensive to compute, and sets Result.Brief if it does.
 	Brief bool

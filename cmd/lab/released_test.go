@@ -152,6 +152,10 @@ func decodeFile[T any](t *testing.T, path string) T {
 	return decode[T](t, text)
 }
 
+// staleFailback is a released run of the queue that passed wrongly. A region that had missed a failover answered the
+// request for the failback with done, while the other region still served the keyspace.
+const staleFailback = "20270102T073250Z-5"
+
 // openRun judges a saved run again, node disks included, and compares the verdicts with the saved ones.
 func openRun(t *testing.T, dir string) {
 	saved := decodeFile[labs.Results](t, filepath.Join(dir, labs.ResultsFile))
@@ -172,11 +176,10 @@ func openRun(t *testing.T, dir string) {
 		want = history.Pass // a corrected verdict: the run only lacked samples by chance
 	}
 	for _, g := range now.Guarantees {
-		before, existed := was[g.ID]
+		before := was[g.ID]
 		switch {
-		case existed && before == history.NotJudged && g.Verdict == history.Undetermined && g.Chance:
-			// A corrected verdict: 58bed04 called too few samples not-judged, and so let the run pass.
-			want = max(want, history.Undetermined)
+		case filepath.Base(dir) == staleFailback && g.ID == "Q26":
+			want = history.Fail
 		case before == history.Fail && g.Verdict != history.Fail,
 			g.Verdict > history.Pass && g.Verdict > saved.Verdict:
 			t.Errorf("%s was %s and is %s: %s", g.ID, before, g.Verdict, g.Reason)

@@ -50,8 +50,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	noBudget.Timed = true
 
 	return []labs.Guarantee{inOrder(standard.OneNodeDown(t, requests)).Guarantee(), around, noBudget, standard.Recovery{
-		KindsSince: 2,
-		Requests:   requests, Unfinished: func(h *history.History) []string { return known.In(h).unanswered() },
+		Requests: requests, Unfinished: func(h *history.History) []string { return known.In(h).unanswered() },
 	}.Guarantee()}
 }
 

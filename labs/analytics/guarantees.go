@@ -154,12 +154,8 @@ func oneAnswer(f *facts) history.Result {
 			return r
 		}
 	}
-	required := 30
-	if f.h.Edition == 0 {
-		required = 20
-	}
 	r := history.Passed("%s got the same answer as before", judging.Count(repeated, "repeated query"))
-	return judging.Enough(r, repeated, required, "queries were repeated")
+	return judging.Enough(r, repeated, 30, "queries were repeated")
 }
 
 // shown checks operation i if it is a dashboard read. It fails if the dashboard lists an answer twice, or lists an

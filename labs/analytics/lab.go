@@ -34,7 +34,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   func(t nodes.Topology) nemesis.Ground { return budgetNodes.Ground(t, a.Groups(t), 12) },
 		Workload: newWorkload,
-		Edition:  2, // edition 1 repeats more queries; edition 2 judges R1 for each kind of request
+		Edition:  2,
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 

@@ -49,7 +49,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 				"unchanged content that it recently served.", judging.Limit(cdn.Stale)),
 			Checker: known.Judge(func(f *facts) history.Result { return servesCopies(f, false) }),
 		},
-		standard.Recovery{KindsSince: 3, Requests: withWrites}.Guarantee(),
+		standard.Recovery{Requests: withWrites}.Guarantee(),
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/cdn"
-	"faultlab/nodes/raftlog"
 )
 
 // This file checks how caches fetch and store parts. All checks except getsAreAnswered need the nodes' events.
@@ -95,14 +94,10 @@ func (f *facts) bursts() (n int) {
 func noHerd(f *facts) history.Result {
 	clusters, fetches := len(f.t.Regions()), 0
 	recent := map[cdn.Served][]time.Duration{}
-	elected := -backlogFor
 	for i := range f.h.Events {
 		b, ok := f.h.Events[i].Event.(cdn.Served)
 		at := f.h.Events[i].At
-		if _, leads := f.h.Events[i].Event.(raftlog.Leads); leads {
-			elected = at
-		}
-		if !ok || !cacheable(b) || at < f.h.Healed || f.formerBacklog(&f.h.Events[i], elected) {
+		if !ok || !cacheable(b) || at < f.h.Healed {
 			continue
 		}
 		fetches++

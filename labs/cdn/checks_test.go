@@ -101,7 +101,7 @@ func TestMoreConcurrentFetchesThanClustersAreThunderingHerd(t *testing.T) {
 	}
 }
 
-func TestBacklogAfterFaultIsThunderingHerdExceptInOlderRuns(t *testing.T) {
+func TestBacklogAfterFaultIsThunderingHerd(t *testing.T) {
 	top, err := topology(0)
 	if err != nil {
 		t.Fatal(err)
@@ -114,11 +114,8 @@ func TestBacklogAfterFaultIsThunderingHerdExceptInOlderRuns(t *testing.T) {
 		"election":    {Events: []history.Event{{At: time.Second, Event: raftlog.Leads{Group: cdn.Core}}}},
 	} {
 		h.Healed, h.Events = time.Second, append(h.Events, served...)
-		for edition, fails := range map[int]bool{1: name == "no backlog", Lab().Edition: true} {
-			h.Edition = edition
-			if r := noHerd(factsOf(top, &h)); (r.Verdict == history.Fail) != fails {
-				t.Errorf("%s, edition %d: got the unexpected verdict %v: %s", name, edition, r.Verdict, r.Reason)
-			}
+		if r := noHerd(factsOf(top, &h)); r.Verdict != history.Fail {
+			t.Errorf("%s: got the unexpected verdict %v: %s", name, r.Verdict, r.Reason)
 		}
 	}
 }

@@ -95,11 +95,7 @@ func purgesAreFinal(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("no read returned a purged copy (%s)", judging.Count(purges, "purge"))
-	least := 5
-	if f.h.Edition == 0 { // edition 0 had no clients dedicated to purges
-		least = 1
-	}
-	r = judging.Enough(r, purges, least, "purges were acknowledged")
+	r = judging.Enough(r, purges, 5, "purges were acknowledged")
 	return judging.Enough(r, later, 50, "reads followed a purge of their object")
 }
 

@@ -34,11 +34,9 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		// Edition 1 added the lease testers. Before edition 2, the origin served every duplicate of a fetch. Edition 3
-		// judges R1 for each kind of request.
-		Edition: 3,
-		Outcome: labs.ToldBut(gets),
-		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
+		Edition:  3,
+		Outcome:  labs.ToldBut(gets),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // a publish or a purge takes effect at most once for its ID; a get changes nothing

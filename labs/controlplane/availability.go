@@ -226,8 +226,7 @@ func recovery(t nodes.Topology) labs.Guarantee {
 	requests := calls
 	requests.Writes = writeKinds
 	return standard.Recovery{
-		KindsSince: 2,
-		Requests:   requests,
+		Requests: requests,
 		Pairs: func(op *history.Op) []string {
 			region, _, _ := call(op)
 			return []string{fmt.Sprintf("services of %s for clients in %s", region, op.Region)}

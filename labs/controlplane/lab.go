@@ -34,7 +34,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  2, // edition 2 judges R1 for each kind of request
+		Edition:  2,
 		Outcome:  labs.ToldBut(looks),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 

@@ -48,7 +48,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	})
 	return []labs.Guarantee{
 		standard.OneNodeDown(t, patient).Guarantee(), cut.Guarantee(), coreless.Guarantee(),
-		standard.Recovery{KindsSince: 2, Requests: users}.Guarantee(),
+		standard.Recovery{Requests: users}.Guarantee(),
 	}
 }
 

@@ -135,12 +135,8 @@ func bounded(f *facts) history.Result {
 			stopped++
 		}
 	}
-	least := 50
-	if f.h.Edition == 0 { // clients in edition 0 ran fewer programs that exceed their limits
-		least = 20
-	}
 	r := history.Passed("%d programs exceeded their step or memory limit, and all were stopped", stopped)
-	return judging.Enough(r, stopped, least, "runaway programs were stopped")
+	return judging.Enough(r, stopped, 50, "runaway programs were stopped")
 }
 
 // isStopped reports whether op is a definitely failed invocation of the tenant runaway, whose programs always exceed

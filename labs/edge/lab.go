@@ -35,11 +35,9 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		// Edition 1 added more programs that exceed their limits, and puts throughout the recovery phase. Edition 2
-		// judges R1 for each kind of request.
-		Edition: 2,
-		Outcome: labs.ToldBut(looks),
-		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
+		Edition:  2,
+		Outcome:  labs.ToldBut(looks),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms: []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		// Calls and deployments have IDs, a refused guest's writes are discarded, and a read changes nothing.

@@ -78,16 +78,13 @@ func latency(t nodes.Topology, f *facts) history.Result {
 		}
 		return atObject + way(t, op.Region, region)
 	})
-	var puts checker.Checker = of("writes to the store", 900, func(op *history.Op) time.Duration {
+	puts := of("writes to the store", 900, func(op *history.Op) time.Duration {
 		in, _ := op.In.(p.Invoke)
 		if _, puts := op.In.(p.KVPut); puts || begins(in, keeps) {
 			return atCore
 		}
 		return 0
 	})
-	if f.h.Edition == 0 { // clients in edition 0 stopped writing before this check starts
-		puts = judging.Supplementary(puts)
-	}
 	return checker.All{checker.Func(func(*history.History) history.Result { return f.inTime() }), local, calls, puts}.Check(f.h)
 }
 

@@ -28,7 +28,7 @@ func TestARollbackMayTimeOutOnlyWhileMessagesAreLostOrDelayed(t *testing.T) {
 
 // repeated returns a history in which a client in region A sends a request to a1 20 times, from 10 s on.
 func repeated(in, out any, took time.Duration) *history.History {
-	h := &history.History{Members: []history.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}, Edition: 1, End: time.Minute}
+	h := &history.History{Members: []history.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}, End: time.Minute}
 	for i := range 20 {
 		call := 10*time.Second + time.Duration(i)*time.Second
 		h.Ops = append(h.Ops, history.Op{

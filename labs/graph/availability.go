@@ -47,7 +47,6 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	noJobs.Settle, noJobs.Covers = judging.Failover(t), inTime
 
 	all := []labs.Guarantee{oneDown.Guarantee(), cut.Guarantee(), noJobs.Guarantee(), standard.Recovery{
-		KindsSince: 2,
 		Requests:   standard.Requests{Name: "requests", Of: standard.Matching(immediate), Writes: writeKinds},
 		Unfinished: func(h *history.History) []string { return known.In(h).stillRunning() },
 	}.Guarantee()}

@@ -130,13 +130,9 @@ func bothEnds(f *facts) history.Result {
 			crossing++
 		}
 	}
-	drops := 5
-	if f.h.Edition == 0 {
-		drops = 1
-	}
 	r := history.Passed("source and target vertices agreed on %s after %s",
 		judging.Count(crossing, "cross-shard edge"), judging.Count(len(gone), "vertex deletion"))
-	return judging.Enough(judging.Enough(r, crossing, 100, "cross-shard edges were read"), len(gone), drops, "vertices were dropped")
+	return judging.Enough(judging.Enough(r, crossing, 100, "cross-shard edges were read"), len(gone), 5, "vertices were dropped")
 }
 
 // far checks B8: the multi-hop queries of the final phase return the right vertices. It computes the expected results

@@ -33,10 +33,9 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   func(t nodes.Topology) nemesis.Ground { return coordinators.Ground(t, graph.Groups(t), 7) },
 		Workload: newWorkload,
-		// Edition 1 resolves unknown writes, drops more vertices and samples more of each result.
-		Edition: 2, // edition 2 judges R1 for each kind of request
-		Outcome: labs.ToldBut(isReadOnly),
-		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
+		Edition:  2,
+		Outcome:  labs.ToldBut(isReadOnly),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // writes and jobs are deduplicated by id, and queries change nothing

@@ -39,7 +39,7 @@ func available(t nodes.Topology) []labs.Guarantee {
 
 	return []labs.Guarantee{
 		standard.OneNodeDown(t, all).Guarantee(), unreachable(cut), unreachable(down),
-		standard.Recovery{KindsSince: 4, Requests: all}.Guarantee(),
+		standard.Recovery{Requests: all}.Guarantee(),
 	}
 }
 

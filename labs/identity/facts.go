@@ -359,15 +359,6 @@ func describe(op *history.Op) string {
 	return fmt.Sprintf("client %s's %s at %s", op.Client, what, judging.Seconds(op.Call))
 }
 
-// minimum returns the number of samples that a check requires, which is normally n. It returns n/2 for a history from
-// before edition 3 of the workload, because those editions sent fewer stolen and forged credentials.
-func (f *facts) minimum(n int) int {
-	if f.h.Edition < 3 {
-		return n / 2
-	}
-	return n
-}
-
 // whyRefused returns the text of a rejection.
 func whyRefused(op *history.Op) string { return op.Out.(replicated.Refused).Why }
 

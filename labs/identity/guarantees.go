@@ -231,7 +231,7 @@ func noForgery(f *facts) history.Result {
 		judging.Count(granted, "granted access"), judging.Count(misused, "misused code"))
 	r = judging.Enough(r, misused, 10, "authorization codes were expired or used by another client")
 	for _, kind := range forgeries {
-		r = judging.Enough(r, tried[kind], f.minimum(20), fmt.Sprintf("forgeries were of the kind %q", kind))
+		r = judging.Enough(r, tried[kind], 20, fmt.Sprintf("forgeries were of the kind %q", kind))
 	}
 	return r
 }

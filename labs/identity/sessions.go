@@ -150,5 +150,5 @@ func oneLiveRefresh(f *facts) history.Result {
 	}
 	r := checker.Linearizable[family]{Model: model, View: view, AtLeast: 50}.Check(f.h)
 	r = judging.Enough(r, repeated, 20, "refreshes were retried")
-	return judging.Enough(r, stolen, f.minimum(10), "refreshes reused a spent token")
+	return judging.Enough(r, stolen, 10, "refreshes reused a spent token")
 }

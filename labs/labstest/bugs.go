@@ -128,9 +128,7 @@ func exposes(j labs.Judged, bug nodes.Bug) bool {
 
 // keepsFailures judges a run again with a short stall at its start, which must excuse none of its violations.
 func (x Trial) keepsFailures(t *testing.T, run *labs.Run) {
-	h := *run.History
-	h.Edition = run.Edition
-	apart, _ := h.Apart()
+	apart, _ := run.History.Apart()
 	stalled := soften.With(apart, []history.Stall{{Start: 100 * time.Millisecond, End: 300 * time.Millisecond}})
 	for _, j := range run.Violations() {
 		if j.Doubt || slices.Contains(run.Unfit, j.ID) {

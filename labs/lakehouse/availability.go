@@ -47,7 +47,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 				"if they read an unexpired snapshot that the engine served in the last %s.", judging.Limit(queryWait), judging.Limit(cachedFor)),
 			Under: labs.SafetyFaults, Timed: true, Exercised: losesCatalog, Checker: known.Judge(servesCached),
 		},
-		standard.Recovery{KindsSince: 2, Requests: requests, Pairs: func(op *history.Op) []string {
+		standard.Recovery{Requests: requests, Pairs: func(op *history.Op) []string {
 			if isReadOnly(op.In) {
 				return []string{"queries in " + op.Region}
 			}

@@ -64,15 +64,6 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 		g.Timed, g.Inside = true, false
 		return g
 	}
-	same := labs.SameStates("T10", "same-states")
-	digests := same.Checker.(checker.Digests)
-	same.Checker = checker.Func(func(h *history.History) history.Result {
-		d := digests
-		if h.Edition == 0 { // in edition 0, replicas reported half as many digests
-			d.AtLeast = 10
-		}
-		return d.Check(h)
-	})
 	prompt := budget(check("T12", "prompt", fmt.Sprintf("Starting %s after a fault ends, 99%% of queries take at most %s, "+
 		"and 99%% of commits take at most %s. The median commit takes at most %s.",
 		judging.Limit(settling(t)), judging.Limit(queryMost), judging.Limit(commitMost), judging.Limit(commitMedian)), latency))
@@ -88,7 +79,7 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 			judging.Limit(judging.Failover(t)+cleanUp)), leaks),
 		check("T9", "told-is-done", "Every acknowledged commit or admin operation has taken effect. If a commit was sent to only one engine, "+
 			"and that engine reported it as not applied, it is never applied later.", acknowledged),
-		same,
+		labs.SameStates("T10", "same-states"),
 		prompt,
 	}, standard.Raft(t, groups, standard.RaftIDs{Elections: "T11", Votes: "T13", Operations: "T14", KeepUp: "T15"}), []labs.Guarantee{
 		check("T16", "expires-on-time", fmt.Sprintf("A snapshot expires %s to %s after a newer one is committed. "+

@@ -36,10 +36,9 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		// Edition 1 queries both sides of each compaction, and retries unknown commits repeatedly.
-		Edition: 2, // edition 2 judges R1 for each kind of request
-		Outcome: labs.ToldBut(isReadOnly),
-		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
+		Edition:  2,
+		Outcome:  labs.ToldBut(isReadOnly),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // appends and deletes are applied at most once per id, and other requests change nothing

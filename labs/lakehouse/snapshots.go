@@ -49,12 +49,8 @@ func stays(f *facts) history.Result {
 				describe(&f.h.Ops[a.op]), a.at, judging.Seconds(f.h.Ops[before.op].Call), before.at)
 		}
 	}
-	required := 5
-	if f.h.Edition == 0 {
-		required = 1
-	}
 	r := history.Passed("%s returned the same rows, %d of them across a compaction", judging.Count(repeated, "repeated query"), acrossCompaction)
-	r = judging.Enough(judging.Enough(r, repeated, 30, "queries were repeated"), acrossCompaction, required, "queries were repeated across a compaction")
+	r = judging.Enough(judging.Enough(r, repeated, 30, "queries were repeated"), acrossCompaction, 5, "queries were repeated across a compaction")
 	if len(f.log) > 0 {
 		r = judging.Enough(r, f.removed, 1, "objects were garbage-collected")
 	}

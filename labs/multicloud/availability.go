@@ -91,7 +91,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 				return f.leave(moved, func(w history.Window) (string, bool) { return lostCloud(f.h.Members, []history.Window{w}) })
 			}),
 		},
-		standard.Recovery{KindsSince: 1, Requests: requests, Unfinished: stuck}.Guarantee(),
+		standard.Recovery{Requests: requests, Unfinished: stuck}.Guarantee(),
 	}
 }
 

@@ -33,7 +33,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1, // since edition 1, R1 also judges each kind of request separately
+		Edition:  1,
 		Outcome:  labs.ToldBut(looks),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 

@@ -96,7 +96,7 @@ func (j *judge) availability() []labs.Guarantee {
 // recovery returns R1.
 func (j *judge) recovery() labs.Guarantee {
 	r := standard.Recovery{
-		Kind: j.requestKind, KindsSince: 7, KindExempt: exempt.Rules{{Assumption: noBurst, Broken: j.lostInBurst}},
+		Kind: j.requestKind, KindExempt: exempt.Rules{{Assumption: noBurst, Broken: j.lostInBurst}},
 		Requests: standard.Requests{
 			Name: "requests", Writes: writeKinds,
 			Of:     func(_ *history.History, op *history.Op) bool { return ordinary(op) },

@@ -90,12 +90,12 @@ func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 		messages               uint64 // per second
 		why                    string // part of the failure's reason; "" if the guarantee holds
 	}{
-		{"as it is", 3, 8, 129, 255, 2800, ""},
-		{"each redirection waits for a tick", 50, 8, 129, 255, 2800, "local single-range"},
-		{"each vote is asked for again", 3, 308, 129, 255, 2800, "local multi-range"},
-		{"each vote from afar is asked for again", 3, 8, 129, 555, 2800, "cross-region"},
-		{"each answer from afar is asked for again", 3, 8, 529, 255, 2800, "remote single-range"},
-		{"all is sent twice", 3, 8, 129, 255, 5600, "messages"},
+		{"as it is", 3, 8, 129, 255, 7000, ""},
+		{"each redirection waits for a tick", 50, 8, 129, 255, 7000, "local single-range"},
+		{"each vote is asked for again", 3, 308, 129, 255, 7000, "local multi-range"},
+		{"each vote from afar is asked for again", 3, 8, 129, 555, 7000, "cross-region"},
+		{"each answer from afar is asked for again", 3, 8, 529, 255, 7000, "remote single-range"},
+		{"all is sent twice", 3, 8, 129, 255, 14000, "messages"},
 	} {
 		h := &history.History{}
 		for i := range 200 {
@@ -112,9 +112,9 @@ func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 		if (r.Verdict == history.Pass) != (c.why == "") || !strings.Contains(r.Reason, c.why) {
 			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
 		}
-		if c.messages > 2800 { // the message budget grows if the knobs make nodes send more
+		if c.messages > 7000 { // the message budget grows if the knobs make nodes send more
 			for i := range h.Carried {
-				h.Carried[i].Messages = uint64(i) * 4100
+				h.Carried[i].Messages = uint64(i) * 12100
 			}
 			for knob, value := range map[string]string{"raft-heartbeat": "25ms", "analytics-pull-interval": "100ms"} {
 				before, after := judged(t, "O15", h), judgedWith(t, "O15", map[string]string{knob: value}, h)
@@ -135,10 +135,11 @@ func TestARefusalNeedsACause(t *testing.T) {
 	look := did(0, 1, program("c2", 1, mm.Op{F: mm.Read, Key: "A1/a1"}), seen(mm.Result{Int: 100}))
 	poor := mm.TxnAborted{Reason: "transfer: A1/a1 holds too little"}
 	met := mm.TxnAborted{Reason: "met the lock of an older transaction"}
-	warmingUp := func(edition int, call time.Duration) history.History {
+	warmingUp := func(call time.Duration) history.History {
 		op := did(0, second, both, late)
 		op.Call, op.Return, op.Phase = call, call+second, history.WarmUp
-		return history.History{Ops: []history.Op{op}, Edition: edition}
+		elected := history.Event{At: second / 5, Node: "a1", Event: raftlog.Leads{Group: "A1"}}
+		return history.History{Ops: []history.Op{op}, Events: []history.Event{elected}}
 	}
 	for _, c := range []struct {
 		name string
@@ -146,9 +147,8 @@ func TestARefusalNeedsACause(t *testing.T) {
 		fail bool
 	}{
 		{"a time-out in calm", history.History{Ops: []history.Op{did(12*second, second, both, late)}}, true},
-		{"a time-out at the start", warmingUp(Lab().Edition, second/10), true},
-		{"a time-out at the start of an older run", warmingUp(4, second/10), false},
-		{"a time-out later in the warm-up of an older run", warmingUp(4, contention), true},
+		{"a time-out before the first election", warmingUp(second / 10), false},
+		{"a time-out after the first election", warmingUp(second / 2), true},
 		{"a time-out after a fault", history.History{
 			Ops: []history.Op{did(second, second, both, late)}, Windows: []history.Window{{Kind: "kill", Start: 50 * second, End: healed, Took: true}},
 		}, false},

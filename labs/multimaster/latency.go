@@ -43,8 +43,6 @@ func (j *judge) rangeMessages() int { return int(pullMessages * time.Second / j.
 func (j *judge) operationMessages(h *history.History, op *history.Op) int {
 	ranges := j.route(h, op).ranges
 	switch {
-	case h.Edition < 5: // stored runs keep their budget, which was flat except for the participants that a split added
-		return workMessages + partMessages*max(0, ranges-len(j.layout.Participants(steps(op))))
 	case isQuery(op):
 		return 0
 	case ranges > 1 && j.congested(h)[op.Index]:

@@ -13,18 +13,16 @@ func TestMessageBudgetFollowsTheKindOfRequest(t *testing.T) {
 	single := program("c1", 1, mm.Op{F: mm.Read, Key: "A1/l1"})
 	double := program("c1", 1, mm.Op{F: mm.Read, Key: "A1/l1"}, mm.Op{F: mm.Read, Key: "A2/l1"})
 	for _, c := range []struct {
-		name          string
-		in, out       any
-		edition, each int
+		name    string
+		in, out any
+		each    int
 	}{
-		{"query", mm.Scan{}, mm.Scanned{}, Lab().Edition, 0},
-		{"single-range transaction", single, seen(mm.Result{}), Lab().Edition, 12},
-		{"two-phase commit", double, seen(mm.Result{}, mm.Result{}), Lab().Edition, 92},
-		{"query of an older run", mm.Scan{}, mm.Scanned{}, 4, 12},
-		{"two-phase commit of an older run", double, seen(mm.Result{}, mm.Result{}), 4, 12},
+		{"query", mm.Scan{}, mm.Scanned{}, 0},
+		{"single-range transaction", single, seen(mm.Result{}), 12},
+		{"two-phase commit", double, seen(mm.Result{}, mm.Result{}), 92},
 	} {
 		for excess := range 2 {
-			h := &history.History{Edition: c.edition, Carried: []history.Carried{
+			h := &history.History{Carried: []history.Carried{
 				{At: healed + 10*second},
 				{At: healed + 11*second, Messages: uint64(idle + requests*c.each + excess)},
 			}}

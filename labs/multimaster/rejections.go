@@ -9,6 +9,7 @@ import (
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	mm "faultlab/nodes/multimaster"
+	"faultlab/nodes/raftlog"
 )
 
 // contention is how long before an aborted transaction another one may have ended and still have caused the conflict.
@@ -186,10 +187,21 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 	return ""
 }
 
-// beforeLeaders reports whether op is among the first transactions of a run that an earlier version stored. Before edition 5,
-// clients started two-phase commits without waiting for the first elections.
+// beforeLeaders reports whether op was called during the warm-up, before some Raft group had elected its first leader.
 func (c causes) beforeLeaders(op *history.Op) bool {
-	return c.h.Edition < 5 && op.Phase == history.WarmUp && op.Call < contention
+	if op.Phase != history.WarmUp {
+		return false
+	}
+	led := map[string]bool{}
+	for _, e := range c.h.Events {
+		if leads, is := e.Event.(raftlog.Leads); is && !led[leads.Group] {
+			if e.At > op.Call {
+				return true
+			}
+			led[leads.Group] = true
+		}
+	}
+	return false
 }
 
 func hasStep(ops []mm.Op, f mm.F, key string) bool {

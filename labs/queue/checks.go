@@ -111,12 +111,17 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 			Statement: "A planned failover to another region loses no acknowledged record if one node of the old region " +
 				"stays reachable, however far the new region is behind. If the new region has all records up to the " +
 				"previous failover, it continues the shards which that failover created. If a failover request " +
-				"gets done, the region serves the keyspace, and no acknowledged record was left out unless lossy " +
-				"is set. The failovers, serving regions, mirrors and left-out offsets that replies name are real.",
+				"gets done, the region serves the keyspace. The failovers, serving regions, mirrors and left-out " +
+				"offsets that replies name are real.",
 			Checker: checker.All{
 				judging.Naming(anomaly.LossyFailover, j.planned), judging.Naming(anomaly.LossyFailover, j.promotionsDone),
 				judging.Naming(anomaly.WrongReply, j.generationsAreTrue), judging.Naming(anomaly.WrongReply, j.tailsAreTrue),
 			},
+		}, {
+			ID: "Q44", Name: "losses-are-reported", Since: 7, Inside: true,
+			Statement: "If a failover request gets done, no acknowledged record was left out unless lossy is set. " +
+				"A report counts every failover that preceded its request.",
+			Checker: checker.Func(j.lossesAreReported),
 		}, {
 			ID: "Q35", Name: "sends-stay-whole", Since: 4,
 			Statement: "The records of one send stay together: neither a shard's mirror nor a shard truncated by a " +

@@ -353,22 +353,22 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 		{"Q26", "a promotion stops waiting while one old node answers", history.Fail, func(s *story) { promotedWithout(s, 8, "a1", "a2") }},
 		{"Q26", "a promotion stops waiting while no old node answers", history.NotJudged, func(s *story) { promotedWithout(s, 8, "a1", "a2", "a3") }},
 		{"Q26", "a failback is done while another region serves", history.Fail, func(s *story) {
-			s.h.Edition = doneSince
 			takeover(s, time.Second, 9)
 			at(s.op("A", q.Promote{Home: "A", To: "A"}, q.Done{}), 7*time.Second, history.Safety)
 		}},
-		{"Q26", "a promotion that left records out is done without lossy", history.Fail, func(s *story) {
-			s.h.Edition = doneSince
+		{"Q44", "a promotion that left records out is done without lossy", history.Fail, func(s *story) {
 			promotedWithout(s, 8, "a1", "a2", "a3")
 			at(s.op("B", q.Promote{Home: "A", To: "B"}, q.Done{}), 19*time.Second, history.Safety)
 		}},
-		{"Q26", "a promotion left records out before replies had lossy", history.NotJudged, func(s *story) {
-			s.h.Edition = doneSince - 1
+		{"Q44", "a promotion that left records out is done with lossy", history.Pass, func(s *story) {
 			promotedWithout(s, 8, "a1", "a2", "a3")
-			at(s.op("B", q.Promote{Home: "A", To: "B"}, q.Done{}), 19*time.Second, history.Safety)
+			at(s.op("B", q.Promote{Home: "A", To: "B"}, q.Done{Lossy: true}), 19*time.Second, history.Safety)
+		}},
+		{"Q44", "a report omits a promotion", history.Fail, func(s *story) {
+			takeover(s, time.Second, 9)
+			at(s.op("A", q.Report{Home: "A"}, q.Reported{}), 7*time.Second, history.Safety)
 		}},
 		{"Q26", "a promotion that kept all records is done", history.Pass, func(s *story) {
-			s.h.Edition = doneSince
 			takeover(s, time.Second, 9)
 			at(s.op("B", q.Promote{Home: "A", To: "B"}, q.Done{}), 7*time.Second, history.Safety)
 		}},

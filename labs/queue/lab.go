@@ -31,7 +31,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  7, // 7 judges R1 by kind
+		Edition:  7,
 		Outcome:  outcome,
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 

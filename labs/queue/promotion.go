@@ -12,7 +12,7 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// This file judges that a planned promotion leaves no tail, and that the reply to a promotion is true (Q26).
+// This file judges that a planned promotion leaves no tail, and that the reply to a promotion is true (Q26, Q44).
 
 // planned judges Q26. If the serving region was reachable, all records that it acknowledged must be on the lineage, however
 // far the mirrors were behind. At any time, a promoted region that has the whole previous lineage must continue it.
@@ -73,13 +73,9 @@ func (j *judge) planned(h *history.History) history.Result {
 		judging.Count(followed, "failover"), judging.Count(sent, "send")))
 }
 
-// doneSince is the first edition in which the replies to admin requests are compared with the promotions. Runs of earlier
-// editions keep their verdicts, and their nodes may not set Done.Lossy.
-const doneSince = 7
-
 // promotionsDone judges, for Q26, the reply Done to a promotion. The region must have served the keyspace at some time during
-// the request. Without Lossy, the promotion that made it serve must have kept every acknowledged record. The same holds
-// for each promotion that the directory records as lossless, even if no client is still waiting for it.
+// the request. Each promotion that the directory records as lossless must have kept every acknowledged record, even if no
+// client is still waiting for it.
 func (j *judge) promotionsDone(h *history.History) history.Result {
 	f := j.facts(h)
 	leftOut := f.leftOut()
@@ -93,38 +89,66 @@ func (j *judge) promotionsDone(h *history.History) history.Result {
 	}
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		in, is := op.In.(q.Promote)
-		if forced, now := op.In.(q.PromoteNow); now {
-			in, is = q.Promote(forced), true
-		}
-		out, done := op.Out.(q.Done)
-		if !is || !done || h.Edition < doneSince {
-			continue
-		}
-		serving := f.servingDuring(in, op)
-		if serving == nil {
+		if in, _, done := donePromotion(op); done && f.servingDuring(in, op) == nil {
 			region, _ := f.served(in.Home, op.Call)
 			return refute(h, []int{i}, "to move keyspace %s to region %s got done, but region %s served it",
 				in.Home, in.To, region).As(anomaly.NoEffect)
-		}
-		kept := func(g keyspaceGeneration) bool { _, lost := leftOut[g]; return !lost }
-		if !out.Lossy && !slices.ContainsFunc(serving, kept) {
-			send := leftOut[serving[0]]
-			return refute(h, []int{send, i}, "to move keyspace %s to region %s got done without lossy, but left out %s",
-				in.Home, in.To, cite(&h.Ops[send]))
 		}
 	}
 	return history.Skipped("no reply to a failover request was wrong")
 }
 
+// donePromotion returns the request and the reply of a planned or forced promotion that got Done.
+func donePromotion(op *history.Op) (in q.Promote, out q.Done, ok bool) {
+	in, ok = op.In.(q.Promote)
+	if forced, now := op.In.(q.PromoteNow); now {
+		in, ok = q.Promote(forced), true
+	}
+	out, done := op.Out.(q.Done)
+	return in, out, ok && done
+}
+
+// lossesAreReported judges Q44. If Done lacks Lossy, the promotion that made the region serve must have kept every
+// acknowledged record. The directory confirms a report, so a report knows every promotion before its request.
+func (j *judge) lossesAreReported(h *history.History) history.Result {
+	f := j.facts(h)
+	leftOut, replies := f.leftOut(), 0
+	kept := func(g keyspaceGeneration) bool { _, lost := leftOut[g]; return !lost }
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if out, is := op.Out.(q.Reported); is {
+			replies++
+			home := op.In.(q.Report).Home
+			if least := f.generation(home, op.Call); out.Generation < least {
+				return refute(h, []int{i}, "shows %s of keyspace %s, but there had been %d",
+					judging.Count(out.Generation, "failover"), home, least).As(anomaly.WrongReply)
+			}
+		}
+		in, out, done := donePromotion(op)
+		if !done {
+			continue
+		}
+		replies++
+		if serving := f.servingDuring(in, op); serving != nil && !out.Lossy && !slices.ContainsFunc(serving, kept) {
+			send := leftOut[serving[0]]
+			return refute(h, []int{send, i}, "to move keyspace %s to region %s got done without lossy, but left out %s",
+				in.Home, in.To, cite(&h.Ops[send])).As(anomaly.LossyFailover)
+		}
+	}
+	if replies == 0 {
+		return judging.Missing(h, "no failover request got done, and no report was requested")
+	}
+	return history.Passed("%s to failover and report requests hid no failover or loss", judging.Count(replies, "reply"))
+}
+
 // generationsAreTrue judges, for Q26, the number of promotions and the serving region in replies. A description may
-// predate a promotion, because a region answers it alone. The directory confirms a report.
+// predate a promotion, because a region answers it alone.
 func (j *judge) generationsAreTrue(h *history.History) history.Result {
 	f := j.facts(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		var home string
-		var shown, least uint64
+		var shown uint64
 		switch out := op.Out.(type) {
 		case q.Described:
 			home, shown = op.In.(q.Describe).Home, out.Generation
@@ -140,15 +164,12 @@ func (j *judge) generationsAreTrue(h *history.History) history.Result {
 			continue
 		case q.Reported:
 			home, shown = op.In.(q.Report).Home, out.Generation
-			if h.Edition >= doneSince {
-				least = f.generation(home, op.Call)
-			}
 		default:
 			continue
 		}
-		if most := f.generation(home, op.Return+gatewayWait); shown < least || shown > most { // an event may be late
+		if most := f.generation(home, op.Return+gatewayWait); shown > most { // an event may be late
 			return refute(h, []int{i}, "shows %s of keyspace %s, but there had been %d",
-				judging.Count(shown, "failover"), home, min(max(shown, least), most))
+				judging.Count(shown, "failover"), home, most)
 		}
 	}
 	return history.Skipped("no reply had a wrong number of failovers")

@@ -28,7 +28,7 @@ func (j *judge) recovery() []labs.Guarantee {
 	cleansUp.ID = "R3"
 	return []labs.Guarantee{
 		standard.Recovery{
-			Kind: kindOf, KindsSince: 7,
+			Kind: kindOf,
 			Requests: standard.Requests{
 				Name: "requests", Of: standard.Matching(daily), Served: worked, Writes: writeKinds, Exempt: exempt.Rules{j.withoutWork()},
 			},

@@ -44,7 +44,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 		return recommends(op) || reports(op)
 	}
 	recovery := standard.Recovery{
-		KindsSince: 2, Requests: all,
+		Requests:   all,
 		Unfinished: func(h *history.History) []string { return known.In(h).unreported() },
 	}
 	return []labs.Guarantee{standard.OneNodeDown(t, recommendations).Guarantee(), cut.Guarantee(), noRegistry.Guarantee(), recovery.Guarantee()}

@@ -27,8 +27,7 @@ func requestedExperiments(h *history.History) map[string][]started {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		in, ok := op.In.(r.Experiment)
-		refused := op.Outcome == history.Failed && h.Edition > 0
-		if !ok || refused || isInvalid(in) {
+		if !ok || op.Outcome == history.Failed || isInvalid(in) {
 			continue
 		}
 		possible := all[in.Name]

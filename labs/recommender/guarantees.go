@@ -20,6 +20,9 @@ import (
 // in a run of the default length.
 const jobsLeast = max(1, min(3, int(45*time.Second/r.JobEvery)))
 
+// trueRejections is the first edition in which the rejection of an experiment shows that the experiment has not started.
+const trueRejections = 1
+
 func guarantees(t nodes.Topology) []labs.Guarantee {
 	known := &labs.Facts[*facts]{Of: func(h *history.History) *facts { return factsOf(t, h) }}
 	// Clients never see training rows, trained weights, popularity tables, validation results or automatic promotions.
@@ -42,7 +45,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Statement: "A training job's model and validation result depend only on the job's recorded parameters " +
 				"and event logs. They do not depend on which nodes ran the job, or on crashes.",
 		}, {
-			ID: "S5", Name: "one-variant", Checker: known.Judge(oneVariant),
+			ID: "S5", Name: "one-variant", Since: trueRejections, Checker: known.Judge(oneVariant),
 			Statement: "While an A/B experiment runs, every node gives a user the same variant: " +
 				"the one that the user's hash bucket is assigned to.",
 		}, {
@@ -55,7 +58,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Statement: "Invalid requests are rejected. A valid request to record shown items or to run an experiment " +
 				"is never rejected as invalid.",
 		}, {
-			ID: "S15", Name: "fallback-has-no-variant", Checker: known.Judge(variantsUseTheirModels),
+			ID: "S15", Name: "fallback-has-no-variant", Since: trueRejections, Checker: known.Judge(variantsUseTheirModels),
 			Statement: "A recommendation counts towards an A/B variant only if that variant's model produced it. " +
 				"Popular items that are shown as a fallback never count in an experiment.",
 		},

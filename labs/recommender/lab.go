@@ -32,11 +32,9 @@ func Lab() labs.Lab {
 		Topology: func(n int) (nodes.Topology, error) { return labs.ThreeRegions("recommender", n) },
 		Ground:   ground,
 		Workload: newWorkload,
-		// In edition 0, a retried experiment could be rejected although it had started. Since edition 2, R1 also judges
-		// each kind of request separately.
-		Edition: 2,
-		Outcome: labs.ToldBut(isReadOnly),
-		Writes:  func(op *history.Op) bool { return writeKinds(op) != nil },
+		Edition:  2,
+		Outcome:  labs.ToldBut(isReadOnly),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // every write is deduplicated by its session and number

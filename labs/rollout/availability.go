@@ -47,7 +47,7 @@ func availability(t nodes.Topology) (all []labs.Guarantee) {
 		}
 		return false
 	})
-	return append(all, standard.Recovery{KindsSince: 1, Requests: asks}.Guarantee())
+	return append(all, standard.Recovery{Requests: asks}.Guarantee())
 }
 
 // stopsControllers reports whether the fault f crashes or pauses all controllers. The fault may target the controller

@@ -34,7 +34,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1, // edition 1 judges R1 for each kind of request
+		Edition:  1,
 		Outcome:  outcome,
 		Writes:   isControl,
 

@@ -29,17 +29,16 @@ func (j *judge) available() []labs.Guarantee {
 	groups := j.layout.groups()
 	vacant := func(h *history.History) []string { return labs.Vacant(h, standard.Voters(groups)) }
 	cleansUp := standard.CleansUp("every replica votes again, and has all entries that other replicas have.", vacant, lacking)
-	cleansUp.Since = clientsOnlyEdition
 	recovery := standard.Recovery{
-		Requests: oneDown.Requests, Pairs: j.pairs, Each: account, Kind: progressKind, KindsSince: kindsEdition,
+		Requests: oneDown.Requests, Pairs: j.pairs, Each: account, Kind: progressKind,
 	}
 	recovers := recovery.Guarantee()
 	recovers.Statement += j.mustPost()
-	recovers.Checker = formerly(j.facts.Judge(func(f *facts) history.Result {
+	recovers.Checker = j.facts.Judge(func(f *facts) history.Result {
 		r := recovery
 		r.Requests = j.countingWork(f, r.Requests)
 		return r.Check(f.h)
-	}), cleansUp.Checker)
+	})
 	progress := j.progress().Guarantee()
 	progress.Since = progressEdition
 

@@ -40,24 +40,21 @@ func TestEventsMatchTheLog(t *testing.T) {
 	}
 }
 
-func TestAClauseThatMovedStillFailsItsGuaranteeInAnOlderRun(t *testing.T) {
+func TestEventsAreJudgedInRunsOfEveryEdition(t *testing.T) {
 	notified := history.Event{Node: "l1", Event: s.Notified{Payment: "EU1-0"}}
 	vacant := history.Event{Event: raftlog.Seats{Group: "EU1", Voters: []nodes.ID{"l1"}}}
 	top, _ := topology(0)
 	all := guarantees(top)
 	for _, c := range []struct {
-		before, now string
-		events      []history.Event
+		id     string
+		events []history.Event
 	}{
-		{"L13", "L27", slices.Repeat([]history.Event{notified}, 4)},
-		{"R1", "R2", []history.Event{vacant}},
+		{"L27", slices.Repeat([]history.Event{notified}, 4)},
+		{"R2", []history.Event{vacant}},
 	} {
-		fails := func(id string, edition int) bool {
-			g := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == id })]
-			return g.Checker.Check(&history.History{Edition: edition, Events: c.events, End: s.TScrub}).Verdict == history.Fail
-		}
-		if !fails(c.before, clientsOnlyEdition-1) || fails(c.before, clientsOnlyEdition) || !fails(c.now, clientsOnlyEdition) {
-			t.Errorf("the clause should fail %s in an older run, and only %s in a new one", c.before, c.now)
+		g := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == c.id })]
+		if r := g.Checker.Check(&history.History{Events: c.events, End: s.TScrub}); r.Verdict != history.Fail || g.Since != 0 {
+			t.Errorf("%s is judged since edition %d, and is %v: %s", c.id, g.Since, r.Verdict, r.Reason)
 		}
 	}
 }

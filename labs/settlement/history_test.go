@@ -13,7 +13,7 @@ import (
 // withoutEvents returns a history as third-party nodes would leave it.
 func withoutEvents(h *history.History) *history.History {
 	stripped := *h
-	stripped.Events, stripped.Edition = nil, trial.Lab.Edition
+	stripped.Events = nil
 	return &stripped
 }
 

@@ -34,7 +34,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  kindsEdition,
+		Edition:  8,
 		Readable: readable,
 		Outcome:  outcome,
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },

@@ -48,7 +48,6 @@ func availability(known *labs.Facts[*facts]) []labs.Guarantee {
 			Statement: "While all storage nodes" + claim, Checker: known.Judge(stepsWithoutStores),
 		},
 		standard.Recovery{
-			KindsSince: 1,
 			Requests: standard.Requests{Name: "status, submit and prediction requests",
 				Of: standard.Matching(isQuestion), Writes: writeKinds},
 			Unfinished: func(h *history.History) []string {

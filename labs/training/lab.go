@@ -35,7 +35,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1, // since edition 1, R1 also judges each kind of request separately
+		Edition:  1,
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 

@@ -20,8 +20,6 @@ import (
 const (
 	observed       = 2 * time.Second                   // for how long A1 must see requests served
 	shortestOutage = failover + observed + time.Second // how long a fault must last for that, with one client timeout
-
-	typesSince = 2 // the first edition in which A1 also judges each type of request
 )
 
 // faults returns the fault specs that --nemesis all picks from. Most random faults end before the availability
@@ -72,7 +70,7 @@ func (s Stage) available() labs.Guarantee {
 				return r
 			}
 			result := a.Check(h)
-			if result.Verdict == history.Fail || h.Edition < typesSince {
+			if result.Verdict == history.Fail {
 				return result
 			}
 			if r, found := s.unavailableType(a, h); found {

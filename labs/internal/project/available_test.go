@@ -74,22 +74,20 @@ type (
 func TestA1JudgesEachTypeOfRequest(t *testing.T) {
 	for name, c := range map[string]struct {
 		rare    [2]string // by fault: the rare requests, of which + is served and - is not
-		edition int
 		pending bool
 		want    history.Verdict
 	}{
-		"too few to judge":   {[2]string{"---"}, typesSince, false, history.Pass},
-		"sporadic failures":  {[2]string{"--++++", "+++++-"}, typesSince, false, history.Pass},
-		"during one fault":   {[2]string{"----", "+++++++++"}, typesSince, false, history.Fail},
-		"during all faults":  {[2]string{"--", "--"}, typesSince, false, history.Fail},
-		"an earlier edition": {[2]string{"--", "--"}, typesSince - 1, false, history.Pass},
-		"pending work":       {[2]string{"--", "--"}, typesSince, true, history.Pass},
+		"too few to judge":  {[2]string{"---"}, false, history.Pass},
+		"sporadic failures": {[2]string{"--++++", "+++++-"}, false, history.Pass},
+		"during one fault":  {[2]string{"----", "+++++++++"}, false, history.Fail},
+		"during all faults": {[2]string{"--", "--"}, false, history.Fail},
+		"pending work":      {[2]string{"--", "--"}, true, history.Pass},
 	} {
 		s := Stage{Cluster: Groups("east"), Available: func(*history.Op) []string { return []string{"A"} }}
 		s.Pending = func(*history.History) func(*history.Op) bool {
 			return func(*history.Op) bool { return c.pending }
 		}
-		h := &history.History{Edition: c.edition, Healed: time.Minute, End: time.Minute, Windows: []history.Window{
+		h := &history.History{Healed: time.Minute, End: time.Minute, Windows: []history.Window{
 			{Kind: "kill", Down: []string{"n1"}, End: 29 * time.Second, Took: true},
 			{Kind: "kill", Down: []string{"n2"}, Start: 30 * time.Second, End: time.Minute, Took: true},
 		}}

@@ -126,7 +126,7 @@ func (s Stage) lab(name string) labs.Lab {
 	}
 	return labs.Lab{
 		Name: name, About: s.About, System: system, Protocol: protocol,
-		Edition: typesSince,
+		Edition: 2,
 		Topology: func(n int) (nodes.Topology, error) {
 			switch t, least, most := s.Cluster.topology(), s.Cluster.size(), large.Cluster.size(); {
 			case n == 0 || n == least:

@@ -23,8 +23,6 @@ type Recovery struct {
 	Kind func(h *history.History, op *history.Op) string
 	// KindExempt exempts requests from the share of their kind. They still count among all requests.
 	KindExempt exempt.Rules
-	// KindsSince is the first edition whose runs are also judged kind by kind. Older saved runs keep their verdicts.
-	KindsSince int
 
 	// These fields are those of [checker.Recovery]. Unfinished must not read the events of nodes.
 	Pairs      func(op *history.Op) []string

@@ -50,9 +50,6 @@ func (k kindShares) keepsFailing() bool {
 // checkKinds returns a violation for each kind of request that keeps failing after the recovery time, or the zero result.
 // It counts the exemptions of KindExempt in tally.
 func (r Recovery) checkKinds(h *history.History, tally *exempt.Tally) (found history.Result) {
-	if h.Edition < r.KindsSince {
-		return found
-	}
 	var reported exempt.Tally // by checkFrom
 	bound := soften.Deadline(h, h.Healed, judging.Recovery)
 	isServed, kinds := r.Requests.served(), map[string]kindShares{}

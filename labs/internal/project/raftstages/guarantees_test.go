@@ -13,7 +13,7 @@ import (
 // historyOf returns a history of three nodes with one report, operation, fault or measurement per second. nil is an
 // idle second.
 func historyOf(items ...any) *history.History {
-	h := &history.History{Members: []history.Member{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}, Edition: 1}
+	h := &history.History{Members: []history.Member{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
 	for _, item := range items {
 		h.End += time.Second
 		switch v := item.(type) {
@@ -233,14 +233,6 @@ func TestARestoreCountsOnlyIfTheNodeNeededIt(t *testing.T) {
 		if got := installedSnapshots(h); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
-	}
-}
-
-func TestARunWithoutMeasurementsIsJudgedByItsReports(t *testing.T) {
-	h := historyOf(Restored{"n2", 1, 2}, Stored{"n1", 1}, Stored{"n2", 1}, Stored{"n3", storedBytes + 1})
-	h.Edition = 0
-	if got := boundedLog().Checker.Check(h); got.Verdict != history.Fail || installedSnapshots(h) != 1 {
-		t.Errorf("B1 is %v (%s), and %d snapshots count", got.Verdict, got.Reason, installedSnapshots(h))
 	}
 }
 

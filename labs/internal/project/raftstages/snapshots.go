@@ -19,12 +19,12 @@ const (
 // boundedLog ignores the sizes during faults, because a node cannot discard entries that are not committed.
 func boundedLog() labs.Guarantee {
 	return labs.Guarantee{
-		ID: "B1", Name: "bounded-log",
+		ID: "B1", Name: "bounded-log", Since: 1,
 		Statement: fmt.Sprintf("At some time in the last %d s of a run, the files of each node total at most %d bytes.",
 			lastSeconds, storedBytes),
 		Checker: checker.Func(func(h *history.History) history.Result {
 			sizes := map[string][]int64{}
-			for _, d := range diskSizes(h) {
+			for _, d := range h.Disks {
 				if d.At >= max(h.Healed, h.End-lastSeconds*time.Second) {
 					sizes[d.Node] = append(sizes[d.Node], d.Bytes)
 				}
@@ -45,18 +45,6 @@ func boundedLog() labs.Guarantee {
 			return history.Passed("the files of all nodes were within the limit after %d appends", appends)
 		}),
 	}
-}
-
-// diskSizes returns the measured sizes of the nodes' files. A saved run of edition 0 has only the nodes' reports.
-func diskSizes(h *history.History) []history.DiskSize {
-	if h.Edition > 0 {
-		return h.Disks
-	}
-	var all []history.DiskSize
-	for _, r := range reports[Stored](h) {
-		all = append(all, history.DiskSize{At: r.at, Node: r.body.Node, Bytes: int64(r.body.Bytes)})
-	}
-	return all
 }
 
 // changedPadding returns the first value that a node applied with another padding than its client sent. Without this
@@ -105,7 +93,7 @@ func installedSnapshots(h *history.History) (n int) {
 		if s.From <= 0 || s.To <= s.From {
 			continue
 		}
-		needed := h.Edition == 0 // such a run keeps its verdict
+		needed := false
 		for _, a := range acked {
 			if key := (holding{s.Node, a.body.value}); s.From < a.body.position && a.body.position <= s.To && !has[key] {
 				needed, has[key] = true, true

@@ -34,7 +34,7 @@ type Election struct {
 	Heard int    `json:"heard"` // the other nodes whose messages reached it while it reported itself as a candidate
 }
 
-// trafficOf returns the measurements of a run. ok is false for an unfinished run, and for a run of edition 0.
+// trafficOf returns the measurements of a run. ok is false if the run has none, as when it is unfinished.
 func trafficOf(h *history.History) (t Traffic, ok bool) {
 	for _, e := range slices.Backward(h.Events) {
 		if t, ok := e.Event.(Traffic); ok {
