@@ -160,7 +160,7 @@ func TestABugInAStarlarkModelIsNoVerdict(t *testing.T) {
 		{`op["by"]`, `op["bye"]`, `m.star:7: key "bye" not in dict, in step(1, {"by": 1, "f": "change"}, `},
 		{"after < 0 or", "result < 0 or", "m.star:8: UNKNOWN < int not implemented"},
 		{"not in (UNKNOWN, after)", "!= after", "m.star:6: step applies change(by=1) = 2 to the state 1, but not if"},
-		{"    return after\n", "", "ended without returning the next state"},
+		{"    return after\n", "", "step ended without returning a value"},
 		{"return after", "return step", "returned an invalid state: it contains a value of type function"},
 		{"return after", "x = []\n    x.append(x)\n    return x", "it contains itself"},
 		{"return after", "while True: pass", "the code ran for more than the limit of 10000000 steps"},
@@ -185,7 +185,7 @@ func TestABugInAStarlarkModelIsNoVerdict(t *testing.T) {
 	}
 }
 
-func TestABareReturnInStepBlamesTheModel(t *testing.T) {
+func TestAStepWithoutAStateBlamesTheModel(t *testing.T) {
 	const register = `init = None
 def step(value, op, result):
     def verify():
@@ -202,8 +202,12 @@ def step(value, op, result):
         return value
 `
 	const write, remove, read = "write|1|ok|1", "delete|null|ok|null", "read|null|ok|1"
+	const readNull = "read|null|ok|null"
 	forgetful := strings.TrimSuffix(register, " value\n") + "\n"
-	explicit := strings.Replace(register, "\"delete\":\n        return", "\"delete\":\n        return None", 1)
+	deleting := func(code string) string {
+		return strings.Replace(register, "\"delete\":\n        return", "\"delete\":\n        "+code, 1) + "def forget(): pass\n"
+	}
+	explicit := deleting("return None")
 	for name, c := range map[string]struct {
 		model   string
 		ops     []string
@@ -211,9 +215,14 @@ def step(value, op, result):
 		bug     string
 	}{
 		"rejection follows": {forgetful, []string{write, read, read}, history.NotJudged, "m.star:14: return has no value"},
-		"error follows":     {forgetful, []string{write, read, "add|1|ok|1"}, history.NotJudged, "m.star:14: return has no value"},
-		"None is meant":     {register, []string{write, remove, "read|null|ok|null"}, history.Pass, ""},
-		"no state is lost":  {register, []string{remove, read}, history.Fail, ""},
+		"pass follows":      {register, []string{write, remove, readNull}, history.NotJudged, "m.star:10: return has no value"},
+		"the state is None": {register, []string{remove, read}, history.NotJudged, "m.star:10: return has no value"},
+		"helper":            {deleting("return forget()"), []string{remove}, history.NotJudged, "m.star:15: forget ended without"},
+		"variable":          {deleting("s = forget(); return s"), []string{remove}, history.NotJudged, "forget ended without"},
+		"either":            {deleting("return either(1, forget())"), []string{remove}, history.NotJudged, "forget ended without"},
+		"method":            {deleting("return [].append(1)"), []string{remove}, history.NotJudged, "m.star:10: append changes"},
+		"init":              {strings.Replace(explicit, "init = None", "def init(): pass", 1), []string{read}, history.NotJudged, "init ended"},
+		"None stays None":   {explicit, []string{readNull, write, remove, readNull}, history.Pass, ""},
 		"not executed":      {register, []string{write, read, "read|null|ok|2"}, history.Fail, ""},
 		"explicit None":     {explicit, []string{write, remove, read}, history.Fail, ""},
 	} {

@@ -27,10 +27,7 @@ type Input struct {
 // An output is an operation's result, encoded as a string.
 type output string
 
-var (
-	unknownResult, _ = encode(unknown)
-	noneState, _     = encode(starlark.None)
-)
+var unknownResult, _ = encode(unknown)
 
 // HasKey reports whether the file defines key(op).
 func (p *Program) HasKey() bool { return p.key != nil }
@@ -86,6 +83,9 @@ func (p *Program) initial(key string) (state string, err error) {
 			return "", err
 		}
 	}
+	if none, is := v.(noValue); is {
+		return "", p.bugAt(none.line, "%s, so there is no first state", none.cause)
+	}
 	if state, err = encode(v); err != nil {
 		return "", p.bugAt(line, "init is not a valid state: %v", err)
 	}
@@ -94,9 +94,8 @@ func (p *Program) initial(key string) (state string, err error) {
 
 // A transition is the effect of one call of the model's step().
 type transition struct {
-	next     []string // the possible states, encoded
-	cost     int      // the number of interpreter steps used
-	bareLine int      // of a return statement without a value that replaced the state with None, or 0
+	next []string // the possible states, encoded
+	cost int      // the number of interpreter steps used
 }
 
 // apply calls the model's step() with encoded values. An error means that the model rejected the operation or has a
@@ -116,20 +115,10 @@ func (p *Program) apply(state, op, result string) (t transition, err error) {
 	if err != nil {
 		return t, p.explain(err, thread, int(p.step.Position().Line), ", in step"+arguments(args()))
 	}
-	if v == noReturn {
-		return t, p.bugIn(p.step, "step%s ended without returning the next state", arguments(args()))
+	if err := p.missingState(v, args); err != nil {
+		return t, err
 	}
-	if bare, ok := v.(bareReturn); ok {
-		v = starlark.None
-		if state != noneState {
-			t.bareLine = bare.line
-		}
-	}
-	states := starlark.Tuple{v}
-	if several, ok := v.(alternatives); ok {
-		states = several.Tuple
-	}
-	for _, s := range states {
+	for _, s := range statesOf(v) {
 		text, err := encode(s)
 		if err != nil {
 			t.next = nil
@@ -170,7 +159,6 @@ type object struct {
 	left      int // steps of the interpreter
 	bug       error
 	unhandled error  // step rejects UNKNOWN; that bug can cause a wrong failure, but not a wrong pass
-	bare      error  // a return without a value discarded the state; a model that passes may have meant None
 	inert     string // a function that changes the state with a result, but not with UNKNOWN
 }
 
@@ -205,12 +193,8 @@ func (o *object) apply(state, op, result string) ([]string, error) {
 	}
 	t, err := o.program.apply(state, op, result)
 	o.left -= t.cost
-	if t.bareLine > 0 && o.bare == nil {
-		o.bare = o.program.bugAt(t.bareLine, "return has no value, so step discards the state %s: "+
-			"return the next state, even if it is unchanged or None", show(state))
-	}
 	if errors.Is(err, ErrBug) {
-		o.bug = cmp.Or(o.bare, err)
+		o.bug = err
 	}
 	return t.next, err
 }
@@ -312,8 +296,6 @@ func (c *checking) check(ops []linear.Op, objects ...*object) (history.Result, e
 		case report.Verdict != history.Fail:
 		case o.left < 0:
 			return history.Doubted("the search gave up after %d steps of Starlark", c.limit), nil
-		case o.bare != nil:
-			return history.Result{}, o.bare
 		case o.unhandled != nil:
 			return history.Result{}, o.unhandled
 		case o.inert != "":

@@ -42,27 +42,20 @@ type Program struct {
 
 	init                       starlark.Value
 	step, generate, key, final *starlark.Function // only step is never nil
+	markedStep                 starlark.Value     // step after [marking.everything]; nil if the top level then fails
+	rejects                    bool               // the source refers to fail()
 }
 
 // A marker is a value that equals only itself.
 type marker string
 
-const (
-	unknown  marker = "UNKNOWN"  // the result of an operation that has no reply
-	noReturn marker = "<return>" // what step returns if it ends without a return statement
-)
+const unknown marker = "UNKNOWN" // the result of an operation that has no reply
 
 func (m marker) String() string        { return string(m) }
 func (m marker) Type() string          { return string(m) }
 func (m marker) Freeze()               {}
 func (m marker) Truth() starlark.Bool  { return true }
 func (m marker) Hash() (uint32, error) { return starlark.String(m).Hash() }
-
-// A bareReturn is the result of a return statement without a value in step.
-type bareReturn struct {
-	marker
-	line int
-}
 
 // An alternatives value lists the possible states of an object, which may be in any one of them.
 type alternatives struct{ starlark.Tuple }
@@ -79,7 +72,7 @@ func (r rejection) Error() string { return string(r) }
 
 func predeclared() starlark.StringDict {
 	return starlark.StringDict{
-		string(unknown): unknown, string(noReturn): noReturn, "json": json.Module, "math": math.Module,
+		string(unknown): unknown, "json": json.Module, "math": math.Module,
 		"fail": builtin("fail", func(args starlark.Tuple) (starlark.Value, error) {
 			var words []string
 			for _, arg := range args {
@@ -119,31 +112,18 @@ func Load(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := syntax.FileOptions{Set: true, While: true, TopLevelControl: true, GlobalReassign: true, Recursion: true}
-	file, err := options.Parse(name, text, 0)
+	globals, err := p.execute(text, marking.stateFunctions)
 	if err != nil {
-		return nil, p.syntaxError(text, err)
-	}
-	builtins := predeclared()
-	rejects := p.prepare(file, builtins)
-	compiled, err := starmeter.Compile(file, builtins)
-	if err != nil {
-		return nil, p.syntaxError(text, err)
-	}
-	thread := newThread()
-	globals, err := starmeter.Init(thread, compiled, builtins)
-	if err != nil {
-		return nil, p.explain(err, thread, 1, "")
-	}
-	if err := starmeter.Freeze(globals); err != nil {
-		return nil, p.bugAt(1, "%v", err)
+		return nil, err
 	}
 	if err := p.bind(globals); err != nil {
 		return nil, err
 	}
-	if !rejects {
+	if !p.rejects {
 		return nil, p.bugIn(p.step, "the model never calls fail, so it would accept every history")
 	}
+	marked, _ := p.execute(text, marking.everything)
+	p.markedStep = marked["step"]
 	return p, nil
 }
 
@@ -164,38 +144,41 @@ func (p *Program) decode(source []byte) (string, error) {
 	return text, nil
 }
 
-// prepare rewrites the model's step() to return a marker where it would return None implicitly, because None is also a
-// valid state. It adds those markers to builtins, and reports whether the file refers to fail().
-func (p *Program) prepare(file *syntax.File, builtins starlark.StringDict) (rejects bool) {
+// execute runs the top level of a file after mark has rewritten it, and returns its frozen globals.
+func (p *Program) execute(text string, mark func(marking, *syntax.File)) (starlark.StringDict, error) {
+	options := syntax.FileOptions{Set: true, While: true, TopLevelControl: true, GlobalReassign: true, Recursion: true}
+	file, err := options.Parse(p.Name, text, 0)
+	if err != nil {
+		return nil, p.syntaxError(text, err)
+	}
+	p.survey(file)
+	builtins := predeclared()
+	mark(marking{builtins}, file)
+	compiled, err := starmeter.Compile(file, builtins)
+	if err != nil {
+		return nil, p.syntaxError(text, err)
+	}
+	thread := newThread()
+	globals, err := starmeter.Init(thread, compiled, builtins)
+	if err != nil {
+		return nil, p.explain(err, thread, 1, "")
+	}
+	if err := starmeter.Freeze(globals); err != nil {
+		return nil, p.bugAt(1, "%v", err)
+	}
+	return globals, nil
+}
+
+// survey records whether the file mentions fail() and the string "key".
+func (p *Program) survey(file *syntax.File) {
 	syntax.Walk(file, func(n syntax.Node) bool {
 		switch n := n.(type) {
 		case *syntax.Ident:
-			rejects = rejects || n.Name == "fail"
+			p.rejects = p.rejects || n.Name == "fail"
 		case *syntax.Literal:
 			p.MentionsKey = p.MentionsKey || n.Value == "key"
 		}
 		return true
-	})
-	for _, statement := range file.Stmts {
-		if def, ok := statement.(*syntax.DefStmt); ok && def.Name.Name == "step" {
-			markBareReturns(def, builtins)
-			result := &syntax.Ident{NamePos: def.Def, Name: string(noReturn)}
-			def.Body = append(def.Body, &syntax.ReturnStmt{Return: def.Def, Result: result})
-		}
-	}
-	return rejects
-}
-
-// markBareReturns makes each return statement without a value return a bareReturn. It skips nested functions.
-func markBareReturns(def *syntax.DefStmt, builtins starlark.StringDict) {
-	syntax.Walk(def, func(n syntax.Node) bool {
-		if r, ok := n.(*syntax.ReturnStmt); ok && r.Result == nil {
-			name := fmt.Sprintf("<return %d>", r.Return.Line)
-			builtins[name] = bareReturn{marker(name), int(r.Return.Line)}
-			r.Result = &syntax.Ident{NamePos: r.Return, Name: name}
-		}
-		inner, isDef := n.(*syntax.DefStmt)
-		return !isDef || inner == def
 	})
 }
 
