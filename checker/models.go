@@ -56,6 +56,8 @@ type Question struct {
 	Race bool
 	// Confirm, if not nil, has Porcupine repeat the checks of linearizability, and collects its results.
 	Confirm *history.Confirmation
+
+	adds *addResults // shared by the keys of one history
 }
 
 // skipsNulls reports whether a read of null observed nothing.

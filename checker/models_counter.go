@@ -8,8 +8,13 @@ import (
 )
 
 // counterReader reads a counter with exact arithmetic.
-type counterReader struct {
-	returnsValue bool // some add returned a number other than its delta, as Redis's INCRBY does
+type counterReader struct{}
+
+// addResults says what the adds of a history return. All keys must follow one convention, or a key that lost an add could
+// pass by another convention.
+type addResults struct {
+	returnValue bool // some add returned a number other than its delta, as Redis's INCRBY does
+	previous    bool // that number is taken as the value before the add
 }
 
 const assumeAddReturnsValue = "an add returned a number other than its delta, " +
@@ -70,7 +75,9 @@ func (r *counterReader) readChange(c call, p *premises) (any, error) {
 	if step.value, step.reads = amountOf(c.answered); !step.reads {
 		return step, acknowledged(c)
 	}
-	r.returnsValue = r.returnsValue || c.Outcome == history.OK && step.value.compare(delta) != 0
+	if c.Outcome == history.OK && step.value.compare(delta) != 0 {
+		p.adds.returnValue = true
+	}
 	return step, nil
 }
 
@@ -95,27 +102,22 @@ func (r *counterReader) check(h *history.History, p *premises) history.Result {
 	if !p.hasInitial() {
 		p.assume("the counter starts at 0 (see --initial)")
 	}
-	if r.returnsValue {
+	if p.adds.returnValue {
 		p.assume(assumeAddReturnsValue)
 	}
-	check := func(returnsPrevious bool) history.Result {
+	check := func() history.Result {
 		return Counter{}.check(h, start, func(op *history.Op) (counterStep, bool) {
 			step := op.In.(counterStep)
-			step.reads = step.reads && (!step.adds || r.returnsValue)
-			if returnsPrevious {
+			step.reads = step.reads && (!step.adds || p.adds.returnValue)
+			if p.adds.previous {
 				step.value = step.value.plus(step.delta)
 			}
 			return step, true
 		})
 	}
-	result := check(false)
-	if result.Verdict == history.Fail && r.returnsValue {
-		if other := check(true); other.Verdict != history.Fail {
-			return other
-		}
-	}
+	result := check()
 	if result.Verdict == history.Fail && !p.hasInitial() {
-		if start = impliedStart(h); check(false).Verdict == history.Pass {
+		if start = impliedStart(h); check().Verdict == history.Pass {
 			p.assume(suggestionOfInitial(start.String()))
 		}
 	}

@@ -69,6 +69,10 @@ func TestAHistoryThatMayHideAViolationDoesNotPass(t *testing.T) {
 			lines: append(ordered, "0 invoke write 3", "0 fail write 3", "1 read nil -> [1 2 3]")},
 		{name: "a result equals its delta", models: "counter linearizable-counter", want: history.Fail,
 			lines: several("0 add 1 -> 1", "0 add 1 -> 2", "0 add 1 -> 1")},
+		{name: "keys differ in their convention", models: "counter linearizable-counter", want: history.Fail,
+			lines: several("0 add [:a 1]", "0 add [:a 1] -> [:a 2]", "0 add [:b 1] -> [:b 0]")},
+		{name: "one key repeats its delta", models: "counter linearizable-counter monotonic", want: history.Fail,
+			lines: several("0 add [:a 1]", "0 add [:a 1] -> [:a 2]", "0 add [:b 1]", "0 add [:b 1]")},
 	})
 }
 

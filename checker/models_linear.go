@@ -198,8 +198,9 @@ func (o *objects) answer() (a Judgement) {
 		a.doubt("the history does not pass if the values of acquire and release name separate locks: " +
 			"put the name of a lock into the field key, or remove the values")
 	case a.Verdict == history.Fail:
-		if o.readsNull {
+		if o.readsNull { // any value that was written would then pass as the initial value
 			o.q.adviseOnNulls(&a.Result)
+			starts = nil
 		}
 		o.q.Confirm = nil // the checks for a hint decide no verdict
 		o.suggestInitial(starts, original)

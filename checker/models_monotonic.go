@@ -9,9 +9,8 @@ import (
 // monotonicReader reads the history of numbers that never decrease. It ignores failed and unknown operations, which is
 // sound because a number may grow by any amount at any time.
 type monotonicReader struct {
-	sawNumber    bool // some read returned a value other than null
-	unkeyed      bool // some read returned a plain number
-	returnsValue bool // some increment returned a result other than its argument
+	sawNumber bool // some read returned a value other than null
+	unkeyed   bool // some read returned a plain number
 }
 
 // A monotonicStep is a read or an increment, with the numbers that it returned.
@@ -73,7 +72,9 @@ func (r *monotonicReader) readUpdate(c call, p *premises) any {
 	if c.f == "inc" && (in.Value.Kind == history.Nil || in.Uninvoked && in.Value.Kind == history.Map) {
 		step.argument = history.Value{}
 	}
-	r.returnsValue = r.returnsValue || !alike(step.argument, c.answered)
+	if !alike(step.argument, c.answered) {
+		p.adds.returnValue = true
+	}
 	return step
 }
 
@@ -100,38 +101,28 @@ func readNumbers(c call, p *premises) (all []keyedNumber, err error) {
 }
 
 func (r *monotonicReader) check(h *history.History, p *premises) history.Result {
-	check := func(returnsPrevious bool) history.Result {
-		return checkGrowth(rewritten(h, func(op *history.Op) {
-			op.In = r.numbers(op.In.(monotonicStep), returnsPrevious, p)
-		}), p.Steps)
-	}
-	result := check(false)
-	if result.Verdict == history.Fail && slices.Contains(p.assumptions, assumeAddReturnsValue) {
-		if other := check(true); other.Verdict != history.Fail {
-			return other
-		}
-	}
-	if result.Verdict == history.Pass && !r.sawNumber && !r.returnsValue {
+	result := checkGrowth(rewritten(h, func(op *history.Op) { op.In = r.numbers(op.In.(monotonicStep), p) }), p.Steps)
+	if result.Verdict == history.Pass && !r.sawNumber && !p.adds.returnValue {
 		return history.Doubted("every read returned null, so no numbers can be compared")
 	}
 	return result
 }
 
 // numbers returns the values that the keys had directly after a step.
-func (r *monotonicReader) numbers(step monotonicStep, returnsPrevious bool, p *premises) []keyedNumber {
+func (r *monotonicReader) numbers(step monotonicStep, p *premises) []keyedNumber {
 	all := slices.Clone(step.numbers)
 	if step.f == "read" {
 		return all
 	}
 	plain := all[0].key == theNumber
-	if !r.returnsValue || r.unkeyed && !plain {
+	if !p.adds.returnValue || r.unkeyed && !plain {
 		p.assume(assumeUnchecked(step.f))
 		return nil
 	}
 	delta, hasDelta := amountOf(step.argument)
 	if plain && hasDelta && (r.unkeyed || step.f != "inc") {
 		p.assume(assumeAddReturnsValue)
-		if returnsPrevious {
+		if p.adds.previous {
 			all[0].value = new(all[0].value.plus(delta))
 		}
 		all[0].raised = delta.sign() > 0

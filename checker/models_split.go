@@ -30,6 +30,7 @@ type splitter struct {
 }
 
 func newSplitter(m Model, q Question) *splitter {
+	q.adds = new(addResults)
 	return &splitter{m: m, q: q, pieces: map[string]piece{}}
 }
 
@@ -281,9 +282,21 @@ func (s *splitter) dependsOnStart() (why string, depends bool) {
 	return "; the history fails if operations happen in the order of their completions: " + late.Reason, !unwritten
 }
 
-// answer returns the worst judgement among the separately checked parts of the history, with the anomalies and
-// assumptions of all parts.
+// answer judges all parts of the history. If adds return numbers, it tries both conventions for them.
 func (s *splitter) answer() Judgement {
+	a := s.worst()
+	if a.Verdict == history.Fail && s.q.adds.returnValue {
+		s.q.adds.previous = true
+		if other := s.worst(); other.Verdict != history.Fail {
+			return other
+		}
+	}
+	return a
+}
+
+// worst returns the worst judgement among the separately checked parts of the history, with the anomalies and
+// assumptions of all parts.
+func (s *splitter) worst() Judgement {
 	a := Judgement{Anomalies: map[string][]Example{}}
 	if len(s.keys) == 0 {
 		a.Result = history.Doubted("there is nothing to judge: the history has no operations")

@@ -169,8 +169,8 @@ func openRun(t *testing.T, dir string) {
 	}
 	want := saved.Verdict
 	stillUnknown := func(g labs.GuaranteeResult) bool {
-		isGap := func(n labs.GuaranteeResult) bool { return n.ID == g.ID && n.Verdict == history.NotJudged }
-		return g.Verdict == history.Undetermined && !(g.Chance && slices.ContainsFunc(now.Guarantees, isGap))
+		isGap := func(n labs.GuaranteeResult) bool { return n.ID == g.ID && n.Verdict == history.NotJudged && n.Chance }
+		return g.Verdict == history.Undetermined && !slices.ContainsFunc(now.Guarantees, isGap)
 	}
 	if want == history.Undetermined && saved.Reason == "" && !slices.ContainsFunc(saved.Guarantees, stillUnknown) {
 		want = history.Pass // a corrected verdict: the run only lacked samples by chance

@@ -207,7 +207,7 @@ func (a *app) judgeFiles(ctx context.Context, q *historyFlags, out *output.Write
 	if err != nil {
 		return err
 	}
-	if err := out.Open(a.out, a.screen); err != nil {
+	if err := a.openOutput(out); err != nil {
 		return err
 	}
 	defer out.Discard()

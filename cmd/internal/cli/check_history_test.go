@@ -339,7 +339,7 @@ func TestCheckExitsWithWorstStatusOfItsFiles(t *testing.T) {
 		{"register --failed-cas x x", Usage, "", `unknown --failed-cas "x"`},
 		{"register --initial [1 x", Usage, "", "--initial [1: expected a number"},
 		{"bank --initial abc register-pass.jsonl", Usage, "", "--initial abc: a bank starts with a total such as 100, or with non-negative balances"},
-		{"list-append --initial 5 list-append-fail.jsonl", Failed, "assumed: --initial 5 is ignored", ""},
+		{"list-append --initial 5 list-append-fail.jsonl", Usage, "", "--initial 5: the model list-append cannot start in that state"},
 		{"register --order index x", Usage, "", `unknown --order "index"`},
 		{"register - -", Usage, "", "- is given twice"},
 		{"register --budget -1 x", Usage, "", "--budget -1"},
