@@ -72,8 +72,8 @@ type Lab struct {
 	ManualRequests []string
 	// Job, if not nil, starts the external program that loads the cluster. The program reports its result to the observer.
 	Job func(Cluster, nodes.Observer) (Job, error)
-	// Edition is the version of the workload. It is incremented when clients start to send requests that a new guarantee needs.
-	// Each run records its edition; see [Guarantee.Since].
+	// Edition is the version of the workload. It is incremented when runs start to record evidence that a guarantee needs.
+	// Each run records its edition, which only [Guarantee.Since] uses.
 	Edition int
 	// Outcome classifies a reply. It is not called after a timeout, whose outcome is always Unknown.
 	Outcome func(in, out any) history.Outcome
@@ -292,8 +292,8 @@ type Guarantee struct {
 	// Inside means that the checker reads the nodes' internal events. The guarantee is not judged for third-party nodes, which
 	// emit none.
 	Inside bool
-	// Since is the first edition of the workload that sends the requests that the checker needs. The guarantee is not judged in
-	// a saved run of an earlier edition, so that run keeps its original verdict.
+	// Since is the first edition whose runs have the evidence that the checker needs, such as a request or a field of a reply.
+	// The guarantee is not judged in a saved run of an earlier edition.
 	Since int
 	// Timed means that the guarantee has time limits of its own. It is not judged in real-time runs, where a busy
 	// machine cannot be told apart from a bug.
