@@ -119,6 +119,11 @@ func (j *judgment) check(g Guarantee) history.Result {
 	if result.Verdict == history.Fail && run.unfinished && (panicked != "" || judging.CitesUnsettled(j.history, result)) {
 		result, panicked = history.Doubted("%s, but the rest of the history is missing", result.Reason), ""
 	}
+	if result.Verdict == history.Pass && g.Untested != nil {
+		if why := g.Untested(run); why != "" {
+			result = history.Doubted("%s", why)
+		}
+	}
 	result = run.withDoubt(g, result)
 	if j.failedFault != "" && g.Safety() && result.Verdict != history.Fail && !result.Doubt {
 		result = history.Skipped(afterFailedFault)

@@ -95,6 +95,7 @@ func (j *judgment) judgeCompletion() {
 		j.judgeFaults()
 		j.inconclusive(run.missedConflicts())
 		j.inconclusive(run.incomplete())
+		j.inconclusive(run.skippedPowerLoss(j.lab))
 		if j.lab.Untested != nil {
 			j.inconclusive(j.lab.Untested(run))
 		}
