@@ -66,6 +66,14 @@ func (c *simulated) watchDrain(id nodes.ID, grace time.Duration) {
 	})
 }
 
+// checkDrainsVisible returns an error if the file declares x-lab.drains, and the runtime cannot judge that claim.
+func (s *System) checkDrainsVisible() error {
+	if s.file.Simulated || s.isDriven() || len(s.file.Settings.Drains) == 0 {
+		return nil
+	}
+	return s.file.CannotApply("x-lab.drains", "drains", "lab cannot see the requests to containers;\nuse --on sim")
+}
+
 // addDrains adds the warning of stops that ended in SIGKILL, and the guarantee G1 if the file has x-lab.drains.
 func (d description) addDrains(lab *labs.Lab) {
 	lab.System.Bodies = append(lab.System.Bodies, stops.StopCutShort{}, stops.GraceExpired{})
@@ -83,11 +91,16 @@ func (d description) addDrains(lab *labs.Lab) {
 		Statement: "A service in x-lab.drains answers every HTTP request that it accepts, also while it stops gracefully.",
 		Checker:   checker.Func(d.checkDrains),
 		Exercised: func(s nemesis.Schedule) string {
-			if !slices.ContainsFunc(s, mayStop) {
+			if !d.Simulated {
+				return "lab cannot see the requests to containers: use --on sim"
+			} else if !slices.ContainsFunc(s, mayStop) {
 				return "no fault stops such a service gracefully: use --nemesis " + rollingRestart
 			}
 			return ""
 		},
+	}
+	if !d.Simulated { // no run can judge it, so x-lab.ignore has waived it
+		g.Tier = labs.TierAdvisory
 	}
 	lab.System.Bodies = append(lab.System.Bodies, stopSignaled{}, requestDropped{})
 	lab.Warnings = append(lab.Warnings, d.excusedWarnings)
@@ -101,9 +114,6 @@ func (d description) addDrains(lab *labs.Lab) {
 }
 
 func (d description) checkDrains(h *history.History) history.Result {
-	if !d.Simulated {
-		return history.Doubted("lab cannot see the requests to containers; use --on sim, or leave G1 out with --check")
-	}
 	signals, accepted, excused, opaque := 0, 0, 0, ""
 	for _, e := range h.Events {
 		switch event := e.Event.(type) {

@@ -2,6 +2,8 @@ package compose
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -12,7 +14,7 @@ import (
 
 func TestDroppedRequestIsExcusedOnlyByAFaultThatCouldHaveCausedIt(t *testing.T) {
 	const signal = 20 * time.Second
-	d := description{Services: []string{"api", "db", "worker", "bystander"}, Simulated: true}
+	d := description{Services: []string{"api", "db", "worker", "bystander"}}
 	d.Config.RecoverWithin = 30 * time.Second
 	during := func(kind string, nodes ...string) history.Window {
 		return history.Window{Kind: kind, Nodes: nodes, Start: signal - time.Second, End: time.Minute, Took: true}
@@ -70,8 +72,16 @@ func TestDroppedRequestIsExcusedOnlyByAFaultThatCouldHaveCausedIt(t *testing.T) 
 	}
 }
 
-func TestDrainsAreUnknownOnContainers(t *testing.T) {
-	if r := (description{}).checkDrains(&history.History{}); r.Verdict != history.Undetermined {
-		t.Errorf("%s: %s", r.Verdict, r.Reason)
+func TestDrainsAreRefusedOnContainersUnlessIgnored(t *testing.T) {
+	for settings, refused := range map[string]bool{"drains: [a]": true, "drains: [a], ignore: [drains]": false} {
+		path := filepath.Join(t.TempDir(), "compose.yaml")
+		text := "services: {a: {image: x}}\nx-lab: {" + settings + "}"
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		_, err := Load(t.Context(), []string{path}, Options{Command: []string{"true"}})
+		if refused != (err != nil) || refused && !strings.Contains(err.Error(), "add drains to x-lab.ignore") {
+			t.Errorf("%s: %v", settings, err)
+		}
 	}
 }

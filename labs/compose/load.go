@@ -170,6 +170,9 @@ func (s *System) describe(h *harnessSetup, hint string) error {
 	for _, name := range receivers {
 		d.Config.Nodes = append(d.Config.Nodes, nodes.ID(name))
 	}
+	if err := s.checkDrainsVisible(); err != nil {
+		return err
+	}
 	if d.FaultsOnly {
 		d.Settings.Workload = ""
 		return s.checkClaimsHaveWorkload()

@@ -16,8 +16,8 @@ func TestUnjudgedDeclarationsAppearInTheTextAndTheSummary(t *testing.T) {
 		status          int
 		want            string
 	}{
-		{"drains: [db1]", "--nemesis none", Held, drains},
-		{"drains: [db1]", "--nemesis kill:all --set durable=no", Failed, drains},
+		{"drains: [db1]\n  ignore: [drains]", "--nemesis none", Held, drains},
+		{"drains: [db1]\n  ignore: [drains]", "--nemesis kill:all --set durable=no", Failed, drains},
 		{"quorums: [db1, db2, db3]", "--nemesis none", Held, majority},
 		{"quorums: [db1, db2, db3]\n  failover_within: 5s", "--nemesis none", Held, majority},
 		{"nemesis: [pause]\n  dependencies: [db2]", "--nemesis all", Held, "http"},
