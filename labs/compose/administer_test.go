@@ -98,7 +98,7 @@ func TestInvalidCallsAreRefusedWithTheirLine(t *testing.T) {
 		compose := "services: {a: {command: server}}" + adminClient + "  faults:\n    f: [" + step + "]\n" +
 			"  ignore: [client.ping, client.refuse, client.hang]\n"
 		_, err := Load(t.Context(), []string{withBinaries(t, map[string]string{"compose.yaml": compose})}, Options{Simulated: true})
-		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "compose.yaml:7") {
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "compose.yaml:8") {
 			t.Errorf("%s: got %v; want %q", step, err, want)
 		}
 	}

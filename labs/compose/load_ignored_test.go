@@ -58,7 +58,7 @@ func TestSettingThatTheSimulatorCannotApplyIsRefusedUnlessIgnored(t *testing.T) 
 		expectRefusal(t, files, "compose.yaml:2: services.a.", name)
 	}
 	files := map[string]string{"compose.yaml": "services: {a: {command: server}}" + setClient + "  upgrade: db:2\n"}
-	expectRefusal(t, files, "compose.yaml:6: x-lab.upgrade: ", "upgrade")
+	expectRefusal(t, files, "compose.yaml:7: x-lab.upgrade: ", "upgrade")
 }
 
 func TestOrdinarySettingsRunInTheSimulator(t *testing.T) {

@@ -140,7 +140,7 @@ func TestSimulatorRefusesUnsupportedSettingsWithLineNumber(t *testing.T) {
 		{service(server, `volumes: ["v:/data"]`) + "volumes: {v: {external: true}}", "cannot read an external volume"},
 		{service(server, "scale: 2", `volumes: ["v:/data"]`) + "volumes: {v: {}}",
 			"5: services.a.volumes: a-1 and a-2 share the volume v"},
-		{service(server) + "  upgrade: ./missing", "8: x-lab.upgrade: there is no file or folder ./missing"},
+		{service(server) + "  upgrade: ./missing", "9: x-lab.upgrade: there is no file or folder ./missing"},
 		{client("go run ./client"), "4: x-lab.client: the simulator builds a Go client itself"},
 		{client("{service: b, command: client}"), "4: x-lab.client.service: b is a Go service, which has no image"},
 		{client(""), "4: x-lab.client: no client is named"},

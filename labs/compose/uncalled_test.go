@@ -40,7 +40,7 @@ def early(node, ops):
 	}
 	for range 2 {
 		expectText(t, rowsOf(run)+fmt.Sprint(run.Warnings), "short unknown", "the system had recovered", "early pass",
-			`the check short had the error "ValueError: backlog"`, "checks had errors during a fault, a recovery or a start")
+			`the commonest error was "ValueError: backlog"`, "checks had errors during a fault, a recovery or a start")
 		run.Judge(saved)
 	}
 }

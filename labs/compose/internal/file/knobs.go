@@ -49,7 +49,8 @@ func (f *File) With(ctx context.Context, set map[string]string) (*File, error) {
 	options.Set = set
 	l := newLoading(options)
 	l.texts, l.repeated = maps.Clone(f.texts), true
-	return l.load(ctx, f.Paths)
+	changed, err := l.load(ctx, f.Paths)
+	return changed, l.withoutSecrets(err)
 }
 
 // readKnobs returns the knobs that Options.Set does not name, sorted by name, and the names of all knobs. An entry

@@ -64,7 +64,8 @@ func Load(ctx context.Context, paths []string, options Options) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return l.load(ctx, paths)
+	f, err := l.load(ctx, paths)
+	return f, l.withoutSecrets(err)
 }
 
 // load reads the compose files at these absolute paths.
