@@ -275,9 +275,9 @@ func main() { println(cmd.Origin); for _, a := range os.Args { print("<", a, ">"
 
 	// An executable is not built. Two uses in one job upload two artifacts.
 	ready := withInputs(own, "program", "ready")[1]
-	ready.If = "always()"
-	create := step{Run: `printf '#!/bin/sh\nexit 7\n' >ready; chmod +x ready`}
-	if j := f.run(create, ready, ready).expect(red, "exit status 7"); len(j.artifacts) != 2 {
+	const passes = `for a; do case $a in markdown=*) echo pass >"${a#*=}";; esac; done`
+	create := step{Run: `printf '%s\n' '#!/bin/sh' '` + passes + `' >ready; chmod +x ready`}
+	if j := f.run(create, ready, ready).expect(green); len(j.artifacts) != 2 {
 		t.Errorf("the artifacts are %v", j.artifacts)
 	}
 }

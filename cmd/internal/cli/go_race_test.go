@@ -30,6 +30,7 @@ func TestBuildGoTestsWithRacesAndLeaks(t *testing.T) {
 		}[filepath.Base(p.ImportPath)]
 		switch count++; {
 		case want == "" && test.Verdict == history.Pass:
+		case want == "" && test.Verdict == history.Undetermined && strings.HasPrefix(test.Name, "TestAlive"): // its goroutines never end
 		case want == "" || test.Verdict != history.Fail:
 			t.Errorf("%s %s", test.Name, test.Rate())
 		case !regexp.MustCompile(want).MatchString(test.Groups[0].Reason):
