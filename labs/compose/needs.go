@@ -26,7 +26,7 @@ type Needs struct {
 // SimulationNeeds returns the needs of [Load] and of a run with these arguments, or nil if the services do not run in the
 // simulator. It builds nothing, and works on any system.
 func SimulationNeeds(ctx context.Context, paths []string, o Options) (*Needs, error) {
-	f, err := file.Load(ctx, paths, o.fileOptions())
+	f, _, err := loadFile(ctx, paths, &o)
 	if err != nil {
 		return nil, &labs.Invalid{Err: err}
 	}

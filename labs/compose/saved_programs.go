@@ -5,13 +5,12 @@ import (
 	"strings"
 
 	"faultlab/labs"
-	"faultlab/labs/compose/internal/file"
 )
 
 // Programs describes the programs that [Load] and a run would build or execute for these arguments, one line each.
 // A service's line stands for all commands in its container. Programs only reads the compose files.
 func Programs(ctx context.Context, paths []string, o Options) (lines []string, err error) {
-	f, err := file.Load(ctx, paths, o.fileOptions())
+	f, _, err := loadFile(ctx, paths, &o)
 	if err != nil {
 		return nil, &labs.Invalid{Err: err}
 	}

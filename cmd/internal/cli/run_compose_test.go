@@ -217,8 +217,8 @@ func TestAFailedComposeRunFitsOnAScreenAndItsCommandsWork(t *testing.T) {
 func TestASavedComposeRunNeedsOnlyItsFolder(t *testing.T) {
 	shop(t)
 	folder := lineAfter(t, typeShop(t, Failed, losingRun), "run folder:")
-	typeShop(t, Held, "lab run app --nemesis kill --time 10s --rate 30 --set a=b --seeds 4 --part 1/2 --store parts/1")
-	typeShop(t, Held, "lab run app --nemesis kill --time 10s --rate 30 --set a=b --seeds 4 --part 2/2 --store parts/2")
+	typeShop(t, Held, "lab run app --nemesis kill --time 10s --rate 30 --set password=b --seeds 4 --part 1/2 --store parts/1")
+	typeShop(t, Held, "lab run app --nemesis kill --time 10s --rate 30 --set password=b --seeds 4 --part 2/2 --store parts/2")
 	if err := os.RemoveAll("app"); err != nil {
 		t.Fatal(err)
 	}
@@ -297,6 +297,7 @@ func TestOnlyTheCommandLineGrantsHostAccess(t *testing.T) {
 
 func TestManyUnknownOutcomesAreExplained(t *testing.T) {
 	shop(t)
+	put(t, "app/compose.override.yaml", "x-lab: {set: {db1: up, db2: up, db3: up}}")
 	out := typeShop(t, Unknown, "lab run app --nemesis none --time 5s --set db1=down,db2=down,db3=down")
 	wantAll(t, out, "most common causes of unknown outcomes")
 	if len(regexp.MustCompile(`(?m)^ +\d+  OSError`).FindAllString(out, -1)) != 1 {
