@@ -7,6 +7,8 @@ format: 1
 lab: compose-dragonboat
 compose: [../compose.yaml]
 open: in dragonboat 076c7f6497dc, tan.IsInvalidRecord does not include ErrCRCMismatch
+signature: ["crash/v4.panicNow: tan crc mismatch", R1/*]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {on: sim, seed: 1, seeds: 16, time: 14s, set: "logdb=tan,padding=8000"}
 faults:
   - {kind: power-loss, nodes: [n1], at: 1s, for: 100ms, step: "fsync=*.log"}

@@ -7,6 +7,7 @@ format: 1
 lab: compose-etcd
 promise: A1 replicas-agree
 compose: [../compose.yaml, ../admin.yaml, ../every-node.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 1, seeds: 4, time: 4s, on: sim, set: etcd=3.5.3}
 faults:
   - {kind: kill, nodes: [etcd1], at: 500ms, for: 1s, step: {name: "rename=snap/db", within: 2s}}

@@ -7,6 +7,7 @@
 format: 1
 lab: compose-etcd
 compose: [../compose.yaml, ../admin.yaml, ../snapshots.yaml, ../every-node.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 1, seeds: 4, time: 9s, on: sim, set: etcd=3.6.4}
 faults:
   - {kind: partition, nodes: [etcd1], at: 0s, for: 4500ms}

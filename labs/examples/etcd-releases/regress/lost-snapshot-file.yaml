@@ -7,6 +7,7 @@
 format: 1
 lab: compose-etcd
 compose: [../compose.yaml, ../snapshots.yaml, ../strict-disk.yaml, ../every-node.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 8, seeds: 4, time: 8s, on: sim, disk-model: strict, set: etcd=3.5.3}
 faults:
   - {kind: partition, nodes: [etcd1], at: 0s, for: 4500ms}

@@ -7,6 +7,7 @@ format: 1
 lab: compose-etcd
 promise: C1 valid-reads
 compose: [../compose.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 1, seeds: 6, time: 9s, on: sim, set: etcd=3.5.2}
 faults:
   - {kind: starve, nodes: [etcd1, etcd2, etcd3], at: 0s, for: 1500ms, starvation: {steps: 80, delay: 30ms, kill: true}}

@@ -6,6 +6,7 @@ format: 1
 lab: compose-etcd
 promise: C1 valid-reads
 open: etcd 3.7.5 has the bug
+signature: [C1/*, W1/*, A1/*]
 compose: [../compose.yaml, ../snapshots.yaml]
 run: {seed: 1, seeds: 10, time: 7s, on: sim}
 faults:

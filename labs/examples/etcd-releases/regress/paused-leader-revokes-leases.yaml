@@ -7,6 +7,7 @@ lab: compose-etcd
 promise: C1 leases-last
 broke: 2026-12-26, lab 1.0.0
 open: etcd 3.7.5 has the bug
+signature: [C1/*]
 compose: [../compose.yaml, ../ttl.yaml]
 run: {seed: 1, seeds: 6, time: 5s, on: sim}
 faults:

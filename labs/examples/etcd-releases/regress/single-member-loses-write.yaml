@@ -6,6 +6,7 @@ format: 1
 lab: compose-etcd
 promise: C1 valid-reads
 compose: [../compose.yaml, ../one-member.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 1, seeds: 6, time: 3s, on: sim, set: etcd=3.5.3}
 faults:
   - {kind: disk, form: slow, nodes: [etcd1], at: 700ms, for: 1s, damage: {form: slow, delay: 1s}}

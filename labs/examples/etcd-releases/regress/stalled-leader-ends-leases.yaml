@@ -7,6 +7,7 @@ lab: compose-etcd
 promise: C1 leases-last
 broke: 2026-12-26, lab 1.0.0
 compose: [../compose.yaml, ../ttl.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 1, seeds: 4, time: 6s, rate: 50, clients: 9, on: sim, set: etcd=3.5.3}
 faults:
   - {kind: disk, form: slow, at: 3.144s, for: 2.856s, role: leader, wait: 1.86s, damage: {form: slow, delay: 8s}}

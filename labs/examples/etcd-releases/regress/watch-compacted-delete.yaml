@@ -7,5 +7,6 @@ lab: compose-etcd
 promise: C2 no-gaps
 broke: 2026-12-26, lab 1.0.0
 compose: [../compose.yaml, ../watch.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 2, seeds: 7, time: 2s, rate: 33, clients: 6, on: sim, set: etcd=3.5.3}
 faults: []

@@ -6,6 +6,7 @@
 format: 1
 lab: compose-etcd
 compose: [../compose.yaml, ../watch.yaml, ../no-compaction.yaml, ../snapshots.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 1, seeds: 4, time: 8s, on: sim, set: etcd=3.5.3}
 faults:
   - {kind: partition, nodes: [etcd1], at: 0s, for: 4500ms}

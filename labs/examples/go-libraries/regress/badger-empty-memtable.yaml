@@ -6,6 +6,7 @@ lab: compose-go-libraries
 compose: [../compose.yaml]
 promise: R1 recovers
 open: Badger v4.7.0 and v4.9.6 treat an empty .mem file as an error
+signature: ["R1/not-restarted exit: while opening memtables err while opening fid err"]
 run: {on: sim, seed: 1, seeds: 2, time: 20s}
 faults:
   - {kind: kill, nodes: [db], at: 500ms, for: 1s, graceful: true}

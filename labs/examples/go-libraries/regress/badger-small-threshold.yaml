@@ -7,6 +7,8 @@ lab: compose-go-libraries
 compose: [../compose.yaml]
 promise: W1 no-lost-writes
 open: Badger v4.9.6 moves the end marker of a transaction to the value log
+signature: [W1/lost]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {on: sim, seed: 1, seeds: 2, time: 3s, check: W1, set: value_threshold=1}
 faults:
   - {kind: kill, nodes: [db], at: 1s, for: 100ms}

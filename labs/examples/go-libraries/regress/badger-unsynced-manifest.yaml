@@ -8,6 +8,7 @@ lab: compose-go-libraries
 compose: [../compose.yaml]
 promise: R1 recovers
 open: Badger v4.9.6 removes tables in Open before it syncs MANIFEST
+signature: [R1/*]
 run: {on: sim, seed: 1, seeds: 8, time: 12s, check: R1, disk-model: strict, set: level_zero_tables=1}
 faults:
   - {kind: kill, nodes: [db], at: 500ms, for: 500ms, graceful: true}

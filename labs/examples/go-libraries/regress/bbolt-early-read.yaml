@@ -6,6 +6,7 @@ lab: compose-go-libraries
 compose: [../compose.yaml]
 promise: C1 linearizable
 open: bbolt v1.5.1 shows a commit to readers before the commit is durable
+signature: [C1/*]
 run: {on: sim, seed: 1, seeds: 12, time: 6s, clients: 30, check: C1, set: store=bbolt}
 faults:
   - {kind: stall, nodes: [db], at: 500ms, for: 400ms, when: "before sync:data/db in bbolt.Tx.writeMeta"}

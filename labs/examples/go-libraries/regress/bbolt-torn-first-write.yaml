@@ -7,7 +7,7 @@ compose: [../compose.yaml]
 promise: R1 recovers
 open: bbolt v1.3.7 and v1.5.1 do not create a database atomically
 signature:
-  - R1
+  - R1/*
   - "crash/start-crash freelist.(*shared).Read: invalid freelist page page type is"
   - "crash/start-crash common.(*Page).FastCheck: assertion failed Page expected to be but self"
   - "crash/start-crash common.(*Page).FastCheck: fatal error fault"

@@ -7,6 +7,7 @@ format: 1
 lab: compose-go-libraries
 compose: [../go-redis.yaml]
 promise: C1 linearizable
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {on: sim, seed: 1, seeds: 3, time: 8s, set: release=old}
 faults:
   - {kind: kill, nodes: [app], at: 500ms, for: 10ms}

@@ -7,6 +7,7 @@ lab: compose-hashicorp-raft
 compose: [../compose.yaml, ../admin.yaml, ../retire.yaml]
 promise: R1 recovers
 open: v1.8.0 refuses a vote to a candidate that is not a voter in the receiver's own configuration
+signature: [R1/unavailable]
 run: {on: sim, seed: 1, seeds: 3, time: 6s, rate: 20}
 faults:
   - {kind: transfer, nodes: [n1], at: 0s}

@@ -7,6 +7,7 @@ lab: compose-hashicorp-raft
 compose: [../compose.yaml, ../admin.yaml]
 promise: A1 replicas-agree
 open: v1.8.0 changes the term on the transport's goroutine while the leader loop runs
+signature: [A1]
 run: {on: sim, seed: 1, seeds: 24, time: 11s, rate: 30, clients: 30, timeout: 500ms, set: "snapshot_threshold=8192"}
 faults:
   - {kind: transfer, nodes: [n1], at: 0s}

@@ -6,6 +6,7 @@ format: 1
 lab: compose-hashicorp-raft
 compose: [../compose.yaml]
 open: v1.8.0 does not sync the directory that holds a snapshot's files
+signature: ["crash/raft.NewRaft: log not found", R1/unavailable]
 run: {on: sim, seed: 1, seeds: 4, time: 7s, disk-model: strict}
 faults:
   - {kind: power-loss, nodes: [n1, n2, n3], at: 5s, for: 500ms}

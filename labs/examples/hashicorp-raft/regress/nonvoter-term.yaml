@@ -7,6 +7,7 @@ format: 1
 lab: compose-hashicorp-raft
 compose: [../compose.yaml, ../nonvoter.yaml]
 promise: R1 recovers
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {on: sim, seed: 1, seeds: 3, time: 20s, rate: 20, set: "raft=1.3.10"}
 faults:
   - {kind: partition, nodes: [n3], at: 0s, for: 19s}

@@ -7,6 +7,7 @@ lab: compose-hashicorp-raft
 compose: [../compose.yaml, ../admin.yaml]
 promise: R2 all-recover
 open: v1.8.0 keeps conflicting entries when it installs a snapshot
+signature: [R2]
 run: {on: sim, seed: 1, seeds: 6, time: 6s, rate: 100, clients: 30, set: "trailing_logs=5,snapshot_threshold=8192,recover_within=2s"}
 faults:
   - {kind: transfer, nodes: [n1], at: 0s}

@@ -6,6 +6,7 @@ lab: compose-hashicorp-raft
 compose: [../compose.yaml, ../admin.yaml]
 promise: C1 linearizable
 open: v1.8.0 lets VerifyLeader count replies to requests that were sent before the call
+signature: [C1]
 run: {on: sim, seed: 1, seeds: 3, time: 4s, rate: 200, clients: 30, set: "reads=verify"}
 faults:
   - {kind: transfer, nodes: [n1], at: 0s}

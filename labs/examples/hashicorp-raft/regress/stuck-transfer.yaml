@@ -6,6 +6,7 @@ lab: compose-hashicorp-raft
 compose: [../compose.yaml, ../admin.yaml]
 promise: R1 recovers
 open: v1.8.0 never ends a transfer that waits for a stopped replication goroutine
+signature: [R1/unavailable]
 run: {on: sim, seed: 1, seeds: 6, time: 16s, rate: 20}
 faults:
   - {kind: transfer, nodes: [n1], at: 0s}

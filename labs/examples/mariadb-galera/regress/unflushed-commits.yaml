@@ -7,6 +7,7 @@ format: 1
 lab: compose-mariadb-galera
 promise: W1 no-lost-writes
 compose: [../compose.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 1, seeds: 2, time: 8s}
 faults:
   - {kind: disk, form: slow, nodes: [db1, db2, db3], at: 2s, for: 3s, damage: {form: slow, delay: 3s}}

@@ -8,6 +8,7 @@ format: 1
 lab: compose-nats-jetstream
 promise: C1 one-order
 compose: [../compose.yaml, ../log.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {on: sim, seed: 1, seeds: 4, time: 11s, rate: 20, set: "nats=2.10.22,sync_interval=always,message_ids=false"}
 faults:
   - {kind: clog, role: leader, at: 500ms, for: 8500ms, quality: {hold: true}}

@@ -8,6 +8,7 @@ format: 1
 lab: compose-nats-jetstream
 promise: C1 one-order
 compose: [../compose.yaml, ../five.yaml, ../log.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {on: sim, seed: 1, seeds: 6, time: 60s, rate: 5, set: message_ids=false}
 faults:
   - {kind: partition, nodes: [n1, n2], at: 32s, for: 12s}

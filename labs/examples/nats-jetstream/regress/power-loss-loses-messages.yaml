@@ -6,6 +6,7 @@ format: 1
 lab: compose-nats-jetstream
 promise: W1 no-lost-writes
 compose: [../compose.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {on: sim, seed: 1, seeds: 4, time: 3s, rate: 20}
 faults:
   - {kind: power-loss, form: all, nodes: [n1, n2, n3], at: 1s, for: 1s}

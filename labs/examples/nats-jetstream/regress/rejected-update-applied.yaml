@@ -8,7 +8,9 @@ format: 1
 lab: compose-nats-jetstream
 promise: C1 linearizable
 open: NATS 2.15.3 has the bug
+signature: [C1/*]
 compose: [../compose.yaml, ../lin-kv.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {on: sim, seed: 1, seeds: 10, time: 11s, rate: 50, set: sync_interval=always}
 faults:
   - {kind: partition, role: leader, at: 0s, for: 8s}

@@ -7,6 +7,7 @@ format: 1
 lab: compose-nats-jetstream
 promise: C1 one-order
 compose: [../compose.yaml, ../log.yaml, ../no-preemption.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {on: sim, seed: 1, seeds: 6, time: 14s, clients: 30,
       set: "nats=2.12.0,sync_interval=always,message_ids=true,debug=true"}
 faults:

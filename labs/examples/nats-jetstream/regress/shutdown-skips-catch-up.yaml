@@ -8,6 +8,7 @@ format: 1
 lab: compose-nats-jetstream
 promise: C1 one-order
 compose: [../compose.yaml, ../log.yaml, ../no-preemption.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {on: sim, seed: 1, seeds: 6, time: 20s, rate: 10,
       set: "nats=2.10.25,sync_interval=always,message_ids=false,debug=true"}
 faults:

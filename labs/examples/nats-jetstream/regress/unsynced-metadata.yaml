@@ -8,6 +8,7 @@ format: 1
 lab: compose-nats-jetstream
 promise: R1 recovers
 compose: [../compose.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {on: sim, seed: 1, seeds: 4, time: 10s, rate: 10, set: "nats=2.10.22,sync_interval=always"}
 faults:
   - {kind: power-loss, form: all, nodes: [n1, n2, n3], at: 8s, for: 1s}

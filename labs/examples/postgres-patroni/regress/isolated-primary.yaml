@@ -6,6 +6,7 @@ format: 1
 lab: compose-postgres-patroni
 promise: W1 no-lost-writes
 compose: [../compose.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 1, seeds: 2, time: 24s}
 faults:
   - {kind: partition, role: leader, at: 2s, for: 20s}

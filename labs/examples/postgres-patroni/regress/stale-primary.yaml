@@ -8,6 +8,7 @@ lab: compose-postgres-patroni
 promise: W1 no-lost-writes
 compose: [../compose.yaml]
 open: Patroni 3.0.2 lets any running primary take a free leader key; 3.1.0 compares timelines first
+signature: [W1/*, C1/*, A1/*]
 run: {on: sim, seed: 1, seeds: 4, time: 34s, rate: 10, set: synchronous_mode=true}
 faults:
   - {kind: pause, nodes: [pg1], assume: leader=pg1, at: 500ms, for: 23s}

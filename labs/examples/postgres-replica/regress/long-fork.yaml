@@ -7,6 +7,7 @@ format: 1
 lab: compose-postgres-replica
 promise: C1 isolation
 compose: [../compose.yaml, ../lists.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 1, seeds: 3, time: 15s}
 faults:
   - {kind: slow, nodes: [replica], at: 0s, for: 15s, quality: {delay: 5ms}}

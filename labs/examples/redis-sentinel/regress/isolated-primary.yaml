@@ -6,6 +6,7 @@ format: 1
 lab: compose-redis-sentinel
 promise: W1 no-lost-writes
 compose: [../compose.yaml]
+seeds_suffice: lab's own tests check that this plan shows the bug
 run: {seed: 1, seeds: 2, time: 16s}
 faults:
   - {kind: partition, nodes: [redis1], at: 2s, for: 12s}
