@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -160,7 +161,9 @@ func (t *transcript) addFailure(test string, calls []string) {
 	if !m.printed {
 		t.failedAt[test] = outermost
 	}
-	if m.guessed || m.isEmpty() || !m.printed && t.isLog(m.place) {
+	// The place of an error is one of the calls. Any other message is a log, perhaps from a logger in another package.
+	isError := slices.ContainsFunc(calls, func(call string) bool { return path.Base(call) == path.Base(m.place) })
+	if m.guessed || m.isEmpty() || !m.printed && !isError {
 		m.calls = calls
 	}
 	t.errors = append(t.errors, m)

@@ -98,16 +98,18 @@ func TestFailureWithoutItsOwnMessageIsNamedByItsCalls(t *testing.T) {
 		return gosim.FailureMark + "TestA\t" + strings.Join(places, "\t") + "\n"
 	}
 	failNow := from("/a/a_test.go:6")
-	for output, want := range map[string]string{
-		failNow: silent,
-		from("/b/harness.go:9", "/a/a_test.go:3"): "TestA/error, at harness.go:9, from check(x)",
-		"noise\n" + failNow:                       "TestA/error: noise, at if lost { t.FailNow()",
-		logs + failNow:                            "TestA/error: started, at if lost { t.FailNow()",
-		"    a_test.go:2: 17\n" + from("/a/a_test.go:2", "/a/a_test.go:3"): "TestA/error, at t.Error(x), from check(x)",
-		"Fatal: lost\n" + failNow:                              "TestA/error: lost",
-		errs + from("/a/a_test.go:2") + failNow:                wrong + "|" + silent,
-		errs + from("/a/a_test.go:2") + from("/a/a_test.go:2"): wrong,
+	for _, c := range [][2]string{
+		{failNow, silent},
+		{from("/b/harness.go:9", "/a/a_test.go:3"), "TestA/error, at harness.go:9, from check(x)"},
+		{"noise\n" + failNow, "TestA/error: noise, at if lost { t.FailNow()"},
+		{logs + failNow, "TestA/error: started, at if lost { t.FailNow()"},
+		{"    logger.go:8: started\n" + failNow, "TestA/error: started, at if lost { t.FailNow()"},
+		{"    a_test.go:2: 17\n" + from("/a/a_test.go:2", "/a/a_test.go:3"), "TestA/error, at t.Error(x), from check(x)"},
+		{"Fatal: lost\n" + failNow, "TestA/error: lost"},
+		{errs + from("/a/a_test.go:2") + failNow, wrong + "|" + silent},
+		{errs + from("/a/a_test.go:2") + from("/a/a_test.go:2"), wrong},
 	} {
+		output, want := c[0], c[1]
 		o, dir := judgeOutput(t, output+failed, gosim.Exit{Status: 1})
 		if got := strings.Join(signatures(o.symptoms, dir), "|"); got != want {
 			t.Errorf("%q has the signatures %q, want %q", output, got, want)
