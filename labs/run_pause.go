@@ -123,7 +123,8 @@ func (h *Helm) Freeze() {
 
 // Trace returns the trace so far of a run with Options.Trace. The caller of Options.Pause must then discard the run.
 func (h *Helm) Trace() *trace.Trace {
-	return h.e.recorder.Finish(h.e.traceSource, h.e.lab.System, h.e.snapshot().prefix().tracedHistory())
+	t := h.e.recorder.Finish(h.e.traceSource, h.e.lab.System, h.e.snapshot().prefix().tracedHistory())
+	return hideInTrace(t, h.e.secrets())
 }
 
 // Violations judges the run so far by its safety guarantees. It returns the violations, the most basic first.

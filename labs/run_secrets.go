@@ -55,16 +55,19 @@ func (run *Run) hideSecrets(values secret.Values) {
 	if run.Output != nil {
 		run.Output = []byte(values.Hide(string(run.Output)))
 	}
-	if run.Trace != nil {
-		for i := range run.Trace.Events {
-			hideInEvent(&run.Trace.Events[i], values)
-		}
-	}
 }
 
-func hideInEvent(e *trace.Event, values secret.Values) {
-	for _, text := range []*string{&e.Name, &e.Detail, &e.Text, &e.Body} {
-		*text = values.Hide(*text)
+// hideInTrace removes the values from the events of a trace, and returns it.
+func hideInTrace(t *trace.Trace, values secret.Values) *trace.Trace {
+	if len(values) == 0 {
+		return t
 	}
-	e.Keys = values.Lines(e.Keys)
+	for i := range t.Events {
+		e := &t.Events[i]
+		for _, text := range []*string{&e.Name, &e.Detail, &e.Text, &e.Body} {
+			*text = values.Hide(*text)
+		}
+		e.Keys = values.Lines(e.Keys)
+	}
+	return t
 }

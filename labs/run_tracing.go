@@ -53,7 +53,7 @@ func (e *engine) finishTrace() {
 	system, own, h := e.lab.System, !e.o.thirdParty(), e.run.tracedHistory()
 	switch tracer := e.tracer.(type) {
 	case *trace.Recorder:
-		e.run.Trace = tracer.Finish(e.traceSource, system, h)
+		e.run.Trace = hideInTrace(tracer.Finish(e.traceSource, system, h), e.secrets())
 	case *trace.Buffer:
 		e.run.recorded = &recording{sync.OnceValue(func() *trace.Trace { return tracer.Finish(system, own, h) })}
 		if e.o.Trace != nil {

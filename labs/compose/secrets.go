@@ -31,6 +31,12 @@ func (*System) WithoutSecrets(event any, values secret.Values) any {
 		e.Panic = values.Hide(e.Panic)
 		e.Gist = values.Hide(e.Gist)
 		return e
+	case docker.Unwritten:
+		e.Outside = values.Lines(e.Outside)
+		return e
+	case docker.Unreached:
+		e.Files = values.Lines(e.Files)
+		return e
 	case commandExit:
 		e.Tail = values.Lines(e.Tail)
 		return e

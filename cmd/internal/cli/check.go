@@ -89,7 +89,7 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 			if err != nil {
 				return err
 			}
-			if err := out.Open(a.out, a.screen); err != nil {
+			if err := a.openOutput(&out); err != nil {
 				return err
 			}
 			defer out.Discard()

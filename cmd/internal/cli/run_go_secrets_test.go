@@ -26,6 +26,7 @@ x-lab: {workload: set, client: [bin/goset, "${DB_PASSWORD}"], rate: 20, concurre
 	wantAll(t, contentOf(t, lineAfter(t, passed, "run folder:"), "nodes/db/log"), "hello ${TOKEN}")
 	texts := map[string]string{
 		"the terminal": failed + passed + typeGo(t, Held, "lab replay --trace") + typeGo(t, Held, "lab explain"),
+		"the events":   typeWith(t, t.Context(), nil, Held, "lab inspect events --all --limit 0 --to 4s"),
 	}
 	err := filepath.WalkDir("store", func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() {

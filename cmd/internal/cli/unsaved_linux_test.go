@@ -40,6 +40,7 @@ func TestFullStoreHidesNoFailure(t *testing.T) {
 		{failingRun + " --format json=result.json", Failed, "repeat it:"},
 		{failingRun + " --seeds 2", Failed, "repeat it:"},
 		{"replay saved/latest", Failed, "repeat it:"},
+		{"shrink saved/latest --attempts 1", Failed, "repeat it:"},
 		{"run register --nemesis none --time 10s", Usage, "verdict:    pass"},
 	} {
 		status, output := limited(t, "ulimit -f 1", c.args)

@@ -14,6 +14,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/ownrun"
 	"faultlab/labs"
 	"faultlab/labs/report"
 	"faultlab/nemesis"
@@ -162,5 +163,6 @@ func save(t testing.TB, run *labs.Run, lab labs.Lab, folder string) string {
 	if err != nil {
 		return "the report could not be saved: " + err.Error()
 	}
+	ownrun.Run(dir).Mark()
 	return "report: " + filepath.Join(dir, "report.html")
 }
