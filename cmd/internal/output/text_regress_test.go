@@ -22,11 +22,11 @@ func TestRegressPrintsACertainFailureBeforeADoubtedOne(t *testing.T) {
 }
 
 func TestEveryFormatCountsRegressionsAlikeAndExplainsAnOpenFile(t *testing.T) {
-	open := regression.File{Open: "ticket 12", Signature: regression.Signatures{"G1"}}
+	open := regression.File{Open: "ticket 12", Signature: regression.Signatures{"G1"}, SeedsSuffice: "yes"}
 	all := make([]regression.Result, 3)
 	open.Judge(&all[0], regression.Runs{Done: 1, Failure: &regression.Failure{Kind: regression.Expected}})
 	open.Judge(&all[1], regression.Runs{Done: 1, Decided: 1})
-	new(regression.File).Judge(&all[2], regression.Runs{Done: 1, Decided: 1})
+	(&regression.File{SeedsSuffice: "yes"}).Judge(&all[2], regression.Runs{Done: 1, Decided: 1})
 	for _, f := range []format{textFormat, githubFormat, markdownFormat} {
 		var out strings.Builder
 		err := f.regress(&out, terminal.Screen{Width: 200}, regressionResults{Verdict: history.Pass, Regressions: all})
