@@ -198,6 +198,7 @@ var explained = []string{
 
 	// The pages about Go programs in the simulator.
 	"`x-lab-go` | the program",
+	"name | what is refused",
 	"system | bug | versions | reproduced by | hits/runs | other failures | CPU-seconds per hit",
 	"bug | seeds | rare | frequent | priority",
 	"flag or package | in `lab build`",

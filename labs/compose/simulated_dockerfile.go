@@ -14,6 +14,7 @@ import (
 	"faultlab/labs/compose/internal/dockerfile"
 	"faultlab/labs/compose/internal/file"
 	"faultlab/labs/compose/internal/goprogram"
+	"faultlab/labs/compose/internal/harness"
 	"faultlab/nodes/cluster/gosim"
 )
 
@@ -72,6 +73,9 @@ func applyDockerfile(built *dockerfile.Image, words []string, source goprogram.S
 	files, err := built.Mounts(first, to.Program.Dir)
 	if err != nil {
 		return source, err
+	}
+	if built.HasFilesBelow(harness.Root) {
+		return source, errors.New("the image has test commands, which a Go service cannot run")
 	}
 	files = slices.DeleteFunc(files, func(f gosim.Mount) bool {
 		return slices.ContainsFunc(to.Mounts, func(m gosim.Mount) bool { return hides(m, f.Target) })

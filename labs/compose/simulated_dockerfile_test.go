@@ -33,6 +33,7 @@ func TestDockerfileSelectsTheProgramAndItsFlags(t *testing.T) {
 		{tagged, "x-lab-go: cmd/store", "cmd/store [] [/app -v]"},
 		{`FROM scratch\nCOPY store /\nENTRYPOINT [\"/store\"]`, "command: -v", "./cmd/store [] [/store -v]"},
 		{`FROM scratch\nCOPY other /\nCMD [\"/other\"]`, "", "its image"},
+		{tagged + `\nCOPY script /opt/antithesis/test/v1/t/finally_check`, "", "its image"},
 		{start + `RUN make\nCMD /app`, "", "its image"},
 	} {
 		text := `services: {a: {build: {dockerfile_inline: "` + c[0] + `"}, ` + c[1] + "}}" + setClient

@@ -10,3 +10,4 @@ services:
 x-lab:
   workload: antithesis
   spare: [workload]
+  ignore: [build] # the Dockerfile adds only the test commands

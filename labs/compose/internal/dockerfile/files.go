@@ -92,6 +92,16 @@ func (m *Image) Mounts(word, dir string) (mounts []gosim.Mount, err error) {
 	return mounts, nil
 }
 
+// HasFilesBelow reports whether the Dockerfile puts anything below a folder.
+func (m *Image) HasFilesBelow(folder string) bool {
+	for name := range m.files {
+		if strings.HasPrefix(name, folder+"/") {
+			return true
+		}
+	}
+	return false
+}
+
 func (m *Image) makeFolders(dir string, names ...string) {
 	for _, name := range names {
 		m.files[resolve(dir, name)] = entry{}
