@@ -78,7 +78,7 @@ func (d description) unreachedData(run *labs.Run) string {
 	default:
 		cause, remedy = "it wrote to no volume, and Docker did not list its other files", "repeat the run"
 	}
-	return fmt.Sprintf("no power loss could test the durability of %s, because %s: %s, or list %s in x-lab.exempt.power-loss",
+	return fmt.Sprintf("no power loss could test the durability of %s, because %s: %s, or set x-lab.spare to {power-loss: [%s]}",
 		services[0], cause, remedy, strings.Join(services, ", "))
 }
 

@@ -241,9 +241,7 @@ func (a *app) judgeFiles(ctx context.Context, q *historyFlags, out *output.Write
 			return err
 		}
 		results = append(results, result)
-		if err := drawn.draw(found, a.err); err != nil {
-			return err
-		}
+		a.unsaved.note(drawn.draw(found, a.err))
 	}
 	summary := ""
 	if len(histories) > 1 && !out.Quiet {

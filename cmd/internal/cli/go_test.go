@@ -227,7 +227,8 @@ func TestBuildGoTestThatNeedsALowLatency(t *testing.T) {
 		put(t, name, regexp.MustCompile(`,? --latency,? seeded`).ReplaceAllString(contents(t, name), ""))
 	}
 	goLab(t, "regress regress", Failed, "too slow", "--latency seeded")
-	goLab(t, "replay "+stored[0], Failed, "too slow")
+	goLab(t, "replay "+stored[0], Usage, "Go tests: ", "give --trust") // the edited folder is not the one that lab saved
+	goLab(t, "replay --trust "+stored[0], Failed, "too slow")
 	goLab(t, search+"--machine fixed --env BREAK=1 --save fixed", Failed)
 	goLab(t, "regress fixed", Failed, "--latency fixed")
 }
