@@ -38,7 +38,7 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 		if f.Kind == client.Operation || d.FaultsOnly {
 			continue
 		}
-		c := sdk.Check{Name: f.Name, Kind: sdk.Always, Nodes: len(d.Config.Nodes), Recovered: d.Config.Recovered}
+		c := sdk.Check{Name: f.Name, Kind: sdk.Always, Nodes: len(d.Config.Nodes), Recovered: d.Config.Recovered, Exempt: d.Config.Exempt}
 		if f.Kind == client.Eventually {
 			c.Kind = sdk.Eventually
 			c.Wait, c.Why = w.Deadline(d.Config, time.Duration(f.Within*float64(time.Second)))

@@ -64,6 +64,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		config.Rejoins = d.rejoins()
 		config.ClockFaults = d.clockFaults()
 		config.PermanentFaults = d.faultsWith(func(a nemesis.Action) bool { return a.Permanent })
+		d.Config = config
 		w.Complete(&lab, config)
 		lab.System.Bodies = append(lab.System.Bodies, workload.Repaired{})
 		w.AddProgress(&lab, workload.Progress{

@@ -60,22 +60,26 @@ func (cs Checks) ExplainedErrors(run *labs.Run) []labs.Warning {
 	}}
 }
 
-// errorsIn classifies the errors of the check. The first of consecutive rounds with errors is explained if it may have used
+// errorsIn classifies the errors of the check. The first of consecutive errors on a node is explained if it may have used
 // a dead connection.
 func (c Check) errorsIn(h *history.History) (all callErrors) {
 	var round []history.Event              // its calls so far, which all ended with an error
 	var lastAnswer, lastCall time.Duration // the ends of the last call without an error, and of the last round
-	failedBefore := false                  // no node answered in the last round
+	failedBefore := map[string]bool{}      // by node: its last call ended with an error
 	endRound := func() {
 		if len(round) == 0 {
 			return
 		}
 		start, end := round[0].At-round[0].Event.(Evaluation).Took, round[len(round)-1].At
-		stale := !failedBefore && (start-lastCall >= idleAfter || lostConnections(h, start))
-		if stale || !c.Recovered(h, start, end, lastAnswer) {
-			all.explained = append(all.explained, round...)
-		} else {
-			all.unexplained = append(all.unexplained, round...)
+		stale := start-lastCall >= idleAfter || lostConnections(h, start)
+		recovered := c.Recovered(h, start, end, lastAnswer)
+		for _, call := range round {
+			if !recovered || stale && !failedBefore[call.Node] || c.Exempt != nil && c.Exempt(h, call.Node) {
+				all.explained = append(all.explained, call)
+			} else {
+				all.unexplained = append(all.unexplained, call)
+			}
+			failedBefore[call.Node] = true
 		}
 		round = nil
 	}
@@ -90,10 +94,11 @@ func (c Check) errorsIn(h *history.History) (all callErrors) {
 		}
 		if e.Hit || len(round) >= c.Nodes {
 			endRound()
-			lastCall, failedBefore = event.At, !e.Hit
+			lastCall = event.At
 		}
 		if e.Hit {
 			lastAnswer = event.At
+			failedBefore[event.Node] = false
 		}
 	}
 	endRound()

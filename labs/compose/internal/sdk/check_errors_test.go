@@ -61,3 +61,22 @@ func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedErrorsOnOneNodeAreExplainedOnlyIfThatNodeIsExempt(t *testing.T) {
+	h := &history.History{Windows: []history.Window{{Kind: "half-open", Took: true}}}
+	for i := range 6 {
+		at := time.Duration(i+1) * 3 * time.Second
+		failed := Evaluation{Kind: Always, Message: "stock", Details: "too few"}
+		answered := Evaluation{Kind: Always, Message: "stock", Hit: true, Condition: true, Last: true}
+		h.Events = append(h.Events, history.Event{At: at, Node: "a", Event: failed}, history.Event{At: at, Node: "b", Event: answered})
+	}
+	for exempt, want := range map[bool]history.Verdict{false: history.Undetermined, true: history.Pass} {
+		check := Check{
+			Name: "stock", Kind: Always, Nodes: 2, Exempt: func(*history.History, string) bool { return exempt },
+			Recovered: func(_ *history.History, _, _, _ time.Duration) bool { return true },
+		}
+		if r := check.Guarantee().Checker.Check(h); r.Verdict != want {
+			t.Errorf("exempt is %t: %s: %s", exempt, r.Verdict, r.Reason)
+		}
+	}
+}

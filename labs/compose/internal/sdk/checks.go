@@ -19,6 +19,8 @@ type Check struct {
 	Nodes int // the number of nodes that lab tries in one round
 	// Recovered reports whether no fault explains the error of a call. lastAnswer is when the check last answered.
 	Recovered func(h *history.History, start, end, lastAnswer time.Duration) bool
+	// Exempt reports whether a node need not serve again. It may be nil.
+	Exempt func(h *history.History, node string) bool
 
 	// These fields are for Eventually.
 	Wait time.Duration // from this time after the load, the check must not be false
