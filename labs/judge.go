@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes"
 )
 
-// Judge judges a run by its schedule and history alone, so that a run loaded from disk gets its original verdicts. It
+// Judge judges a run by its schedule and history alone, so that a run loaded from disk can be judged again. It
 // sets the fields Judged, Verdict, Whole, Reason, Chance, Ineffective and Warnings. Advisory results affect no verdict.
 func (run *Run) Judge(lab Lab) {
 	run.Judged, run.Verdict, run.Whole, run.Chance = nil, history.NotJudged, history.NotJudged, false

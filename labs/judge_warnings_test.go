@@ -15,9 +15,9 @@ import (
 )
 
 func TestRunCollectsTheWarningsOfCheckersAndOfTheLab(t *testing.T) {
-	evidence := judging.WithWarning(map[string]any{"reads": 1}, "a write was late")
-	evidence = judging.WithWarning(evidence, "drops were\nexcused")
-	evidence = judging.WithWarning(evidence, "a write was late")
+	evidence := judging.WithInformation(map[string]any{"reads": 1}, "a write was late")
+	evidence = judging.WithInformation(evidence, "drops were\nexcused")
+	evidence = judging.WithInformation(evidence, "a write was late")
 	run := &Run{History: &history.History{}, Judged: []Judged{{Evidence: evidence}}}
 	run.collectWarnings(Lab{Warnings: []func(*Run) []Warning{func(*Run) []Warning {
 		return []Warning{{Clause: "no fault hit db", Detail: strings.Repeat("é", 1000), IfAllRuns: true}}

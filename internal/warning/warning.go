@@ -12,7 +12,7 @@ const (
 	// zero value, so a warning that states no kind cannot accompany a pass.
 	Inconclusive Kind = iota
 	// Gap means that the run's faults happened to miss something. The run can pass, but a large set is unknown if all of
-	// its runs have the gap.
+	// its runs have the gap. For an [Event], the rule for faults without effect applies instead.
 	Gap
 	// Information means that no violation can be hidden, and that the user can act on the text.
 	Information

@@ -9,9 +9,9 @@ import (
 // warningKey is the key of a result's Evidence that holds its warnings, one per line.
 const warningKey = "warning"
 
-// WithWarning returns a copy of the evidence with one more warning, which is information: a checker that may have missed a
+// WithInformation returns a copy of the evidence with one more warning of the kind Information. A checker that may have missed a
 // violation returns unknown instead. The clause must be the same for all seeds, because a set counts the runs that have it.
-func WithWarning(evidence map[string]any, clause string) map[string]any {
+func WithInformation(evidence map[string]any, clause string) map[string]any {
 	clause = strings.Join(strings.Fields(clause), " ")
 	all := map[string]any{}
 	maps.Copy(all, evidence)

@@ -33,7 +33,14 @@ func (d definition) convergence(s settings) []labs.Guarantee {
 	default:
 		return nil
 	}
-	g := liveness("A1", "replicas-agree", "All nodes that serve reads end the run with the same data.", check)
+	g := liveness("A1", "replicas-agree", "All nodes that serve reads end the run with the same data.",
+		checker.Func(func(h *history.History) history.Result {
+			r := check(h)
+			if clause := s.exemptBackend(h); clause != "" && r.Verdict > history.Pass {
+				return inapplicable("a node may read from a service that need not catch up%s", clause)
+			}
+			return r
+		}))
 	g.Since = convergenceSince
 	return []labs.Guarantee{g}
 }
@@ -55,7 +62,7 @@ func (v *verdicts) convergence() history.Result {
 	case v.soleReader():
 		return inapplicable(onlyOneReader)
 	case v.allLack():
-		return history.Skipped(leftToW1)
+		return noneComplete(v.excused)
 	}
 	if r, disputed := v.disagreement(); disputed {
 		return r
@@ -72,6 +79,15 @@ const (
 	onlyOneReader = "only one node serves reads"
 	leftToW1      = "no node has every acknowledged write, which W1 judges"
 )
+
+// noneComplete returns the result if none of the compared nodes has every acknowledged write. W1 judges that, unless an exempt
+// node may satisfy it.
+func noneComplete(excused string) history.Result {
+	if excused != "" {
+		return history.Doubted("no node has every acknowledged write, except perhaps an exempt one%s", excused)
+	}
+	return history.Skipped(leftToW1)
+}
 
 func inapplicable(format string, args ...any) history.Result {
 	r := history.Skipped(format, args...)
@@ -96,8 +112,24 @@ func warmUpReaders(ops []history.Op, classOf func(any) class) int {
 	return len(read)
 }
 
-// soleReader reports whether the system sends all reads to its leader: at most one of several nodes served reads before
-// the faults, and at most one serves them now.
+// sharesReads reports whether several nodes served reads at one time: before the faults, or in turns that are too frequent
+// for changes of the leader.
+func sharesReads(ops []history.Op, classOf func(any) class) bool {
+	total, turns, last := 0, 0, ""
+	for i := range ops {
+		if op := &ops[i]; !isFinal(op) && served(op) && !isState(op) && classOf(op.In) == reads {
+			total++
+			if op.Node != last {
+				turns++
+			}
+			last = op.Node
+		}
+	}
+	return warmUpReaders(ops, classOf) > 1 || turns >= 20 && 4*turns > total
+}
+
+// soleReader reports whether the system sends all reads to its leader: its nodes never shared the reads, and at most one
+// serves them now.
 func (v *survey) soleReader() bool {
 	serving := 0
 	for _, n := range v.nodes {
@@ -105,7 +137,7 @@ func (v *survey) soleReader() bool {
 			serving++
 		}
 	}
-	return len(v.nodes) > 1 && v.readers <= 1 && serving <= 1
+	return len(v.nodes) > 1 && !v.shared && serving <= 1
 }
 
 // allLack reports whether no node has shown all acknowledged writes in its recent answers.
@@ -125,6 +157,21 @@ func (s settings) exemption(h *history.History, name string, included bool) stri
 		}
 	}
 	return ""
+}
+
+// exemptBackend is like exemption, for the first such service that receives no operations.
+func (s settings) exemptBackend(h *history.History) string {
+	for _, m := range h.Members {
+		if clause := s.exemption(h, m.ID, false); clause != "" && !slices.Contains(s.names(), m.ID) {
+			return clause
+		}
+	}
+	return ""
+}
+
+// Exempt reports whether a fault has removed a node permanently or destroyed its data, so that it need not serve again.
+func (c Config) Exempt(h *history.History, node string) bool {
+	return settings{Config: c}.exemption(h, node, false) != ""
 }
 
 func (v *verdicts) sameReplies() history.Result {

@@ -69,6 +69,58 @@ func TestStaleReplicaBehindAProxyFails(t *testing.T) {
 	expect(t, tr.run(t), "A1", history.Fail, "acknowledged writes")
 }
 
+func TestStaleReplicaBehindAProxyOfConnectionsFails(t *testing.T) {
+	for until, want := range map[time.Duration]history.Verdict{time.Hour: history.Fail, time.Minute: history.Pass} {
+		replicas := replicaSet{lags: onN3(until)}.behavior()
+		tr := byDefault("set", func(c testCall) any {
+			c.node = "n1"
+			if strings.HasPrefix(string(c.client), "c6:") {
+				c.node = "n3"
+			}
+			return replicas(c)
+		})
+		tr.config.Backends = 2
+		expect(t, tr.run(t), "A1", want, "")
+	}
+}
+
+func TestNodesThatForwardReadsToAStalePeerFail(t *testing.T) {
+	replicas, turn := replicaSet{lags: onN3(time.Hour)}.behavior(), 0
+	run := byDefault("set", func(c testCall) any {
+		if turn++; c.node == "n3" && turn%7 == 0 && c.now > 2*healed {
+			c.node = "n1"
+		}
+		return replicas(c)
+	}).run(t)
+	if run.Verdict == history.Pass {
+		t.Error("the run passes as soon as the replies agree by chance")
+	}
+}
+
+func TestExemptServicesAndConvergence(t *testing.T) {
+	stale := func(c testCall) bool { return c.node != "n1" && c.now > 5*time.Second }
+	for name, c := range map[string]struct {
+		lags  func(testCall) bool
+		wiped string
+		want  history.Verdict
+	}{
+		"the stale node":         {onN3(time.Hour), "n3", history.Pass},
+		"a service behind it":    {onN3(time.Hour), "db", history.NotJudged},
+		"another node":           {onN3(time.Hour), "n2", history.Fail},
+		"the only complete node": {stale, "n1", history.Undetermined},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tr := byDefault("set", replicaSet{lags: c.lags}.behavior())
+			run := tr.run(t)
+			run.History = new(*run.History)
+			run.History.Members = append(run.History.Members, history.Member{ID: "db"})
+			run.History.Windows = []history.Window{{Kind: "wipe", Took: true, Nodes: []string{c.wiped}}}
+			run.Judge(tr.lab(t))
+			expect(t, run, "A1", c.want, "")
+		})
+	}
+}
+
 func TestReplicasOfASetMayDifferInTheirDuplicates(t *testing.T) {
 	system := correct()
 	expectPass(t, byDefault("set", func(c testCall) any {

@@ -126,12 +126,16 @@ func (d definition) completeEveryNode(lab *labs.Lab, s settings) {
 		for i, g := range all {
 			all[i].Checker = checker.Func(func(h *history.History) history.Result { return g.Checker.Check(masked.In(h)) })
 		}
-		return append(all,
+		all = append(all,
 			liveness("R2", "all-recover", fmt.Sprintf("After the last fault is healed, every node serves requests again. "+
 				"Every node catches up within %s of the end of the workload.", judging.Limit(s.RecoverWithin)), surveys.Judge((*verdicts).liveness)),
 			liveness("A1", "replicas-agree", "Nodes at the same position, such as an applied index, have the same state. "+
 				"All nodes end the run in the same state.",
 				surveys.Judge((*verdicts).agreement)))
+		if s.Backends > 1 && !s.asksState() { // earlier editions did not repeat the reads of a possible proxy
+			all[len(all)-1].Since = convergenceSince
+		}
+		return all
 	}
 }
 

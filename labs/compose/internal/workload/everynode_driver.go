@@ -23,14 +23,20 @@ type surveyor struct {
 	turns    int               // until the next round under load
 	read     map[string]bool   // by node: it has served a read
 
-	survey  *survey // nil until the final phase
-	client  nodes.ID
-	rounds  int
-	clock   phaseClock // of the rounds
-	reading phaseClock // of the final reads of the workload
+	survey    *survey             // nil until the final phase
+	connected map[connection]bool // see nextOnConnection
+	client    nodes.ID
+	rounds    int
+	clock     phaseClock // of the rounds
+	reading   phaseClock // of the final reads of the workload
 
 	duplicateWait time.Duration // 0 unless the run looks for late duplicates
 	duplicates    *finalReads   // nil until the rounds are over
+}
+
+type connection struct {
+	client nodes.ID
+	node   string
 }
 
 type question struct {
@@ -44,6 +50,7 @@ const turnsPerQuestion = 9
 func newSurveyor(d *driver) *surveyor {
 	return &surveyor{
 		driver: d, own: map[nodes.ID]bool{}, finished: map[nodes.ID]bool{}, read: map[string]bool{},
+		connected: map[connection]bool{},
 	}
 }
 
@@ -88,7 +95,12 @@ func (s *surveyor) planUnderLoad(phase history.Phase) {
 
 func (s *surveyor) ask(c *labs.Client) labs.Request {
 	q := s.queue[0]
-	s.queue, s.own[c.ID] = s.queue[1:], true
+	s.queue = s.queue[1:]
+	return s.request(c, q)
+}
+
+func (s *surveyor) request(c *labs.Client, q question) labs.Request {
+	s.own[c.ID] = true
 	return labs.Request{Body: q.body, To: []nodes.ID{nodes.ID(q.node)}, Deadline: s.settings.Timeout, Exempt: true}
 }
 
@@ -102,6 +114,9 @@ func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {
 		r, ok := labs.Request{}, false
 		if s.reading.elapsed < s.driver.FinalTime() {
 			r, ok = s.driver.Next(c, history.Final)
+		}
+		if !ok && s.survey.proxied {
+			r, ok = s.nextOnConnection(c)
 		}
 		if s.finished[c.ID] = !ok; ok || s.client != "" {
 			return r, ok
@@ -124,6 +139,26 @@ func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {
 		r.Rest = min(firstRest*time.Duration(s.rounds-1), maxRest) / time.Duration(len(s.settings.Nodes))
 	}
 	return r, true
+}
+
+// nextOnConnection returns a read that shows the replica to which a proxy has bound the client. Each client reads each node
+// once, and repeats that read while the reply lacks a write.
+func (s *surveyor) nextOnConnection(c *labs.Client) (labs.Request, bool) {
+	waits := s.clock.elapsed < s.settings.convergeWithin()+rejoinWithin
+	for _, n := range s.survey.nodes {
+		key, last := connection{c.ID, n.name}, n.byClient[string(c.ID)]
+		again := last != nil && last.lacks > 0 && waits
+		if !s.survey.writing || s.connected[key] && !again {
+			continue
+		}
+		s.connected[key] = true
+		r := s.request(c, question{n.name, s.survey.requests[0]})
+		if again {
+			r.Rest = maxRest
+		}
+		return r, true
+	}
+	return labs.Request{}, false
 }
 
 // nextAfterSurvey returns the next read that looks for late duplicates. No such read is needed if the workload's own

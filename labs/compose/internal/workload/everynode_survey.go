@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -20,26 +21,30 @@ type survey struct {
 	ledger   *ledger        // nil if the client defines state
 	// allRead is true if every node served reads before the first fault. Otherwise a node may refuse them by design.
 	allRead bool
-	readers int  // see [warmUpReaders]
+	shared  bool // see [sharesReads]
 	writing bool // a write was acknowledged after the last heal
 
 	// A node may be a proxy that alternates between replicas. Each round then repeats a request, and the node's last
-	// replies in the window must all be equal. Both numbers are 1 if the system has no room for such replicas.
+	// replies in the window must all be equal. Both numbers are 1 until there is a sign of such replicas.
 	repeats, window int
+	proxied         bool // several services receive no operations, so they may be such replicas
+	// lastOnly is true if only the last reply of a node counts, because a replica behind that node may be exempt.
+	lastOnly bool
 	// distinct is true if replies that differ only in their duplicates are equal.
 	distinct bool
 }
 
 // The type surveyed holds a [survey]'s observations of one node.
 type surveyed struct {
-	name    string
-	answers []*answer   // by request; nil until the node has answered it
-	recent  [][]*answer // by request, the answers of the last survey.window replies
-	earlier map[answerKey]*answer
-	objects catchUps
-	reads   attempts
-	states  attempts
-	stated  bool // it answered localState before the final phase
+	name     string
+	answers  []*answer          // by request; nil until the node has answered it
+	recent   [][]*answer        // by request, the answers of the last survey.window replies
+	byClient map[string]*answer // the last answer to the first request; a proxy may bind each client to one replica
+	earlier  map[answerKey]*answer
+	objects  catchUps
+	reads    attempts
+	states   attempts
+	stated   bool // it answered localState before the final phase
 	// progress is the last time at which the node answered a request for the first time, reached a new highest
 	// position, or returned a write that all its earlier reads lacked. It is also set when the node falls behind.
 	progress        time.Duration
@@ -80,13 +85,14 @@ func newSurvey(d definition, s settings, names []string, ops []history.Op) *surv
 			v.writing = true
 		}
 	}
-	v.readers = warmUpReaders(ops, d.class)
-	v.allRead = v.readers == len(s.Nodes)
+	v.shared = sharesReads(ops, d.class)
+	v.allRead = warmUpReaders(ops, d.class) == len(s.Nodes)
 	v.repeats, v.window = 1, 1
 	v.distinct = !s.EveryNode && d.unordered
 	if !s.asksState() {
-		if replicas := min(s.Backends, 5); replicas > 1 {
-			v.repeats, v.window = 2*replicas, 8*replicas
+		v.proxied = s.Backends > 1
+		if v.proxied {
+			v.expectReplicas(s.Backends)
 		}
 		v.ledger = new(d.ledger(s, slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return isFinal(&op) })))
 		if v.requests = v.ledger.requests; len(v.requests) == 0 {
@@ -99,10 +105,16 @@ func newSurvey(d definition, s settings, names []string, ops []history.Op) *surv
 	for _, name := range names {
 		v.nodes = append(v.nodes, &surveyed{
 			name: name, answers: make([]*answer, len(v.requests)), recent: make([][]*answer, len(v.requests)),
-			stated: stated[name], earlier: map[answerKey]*answer{}, objects: catchUps{},
+			stated: stated[name], earlier: map[answerKey]*answer{}, objects: catchUps{}, byClient: map[string]*answer{},
 		})
 	}
 	return v
+}
+
+// expectReplicas prepares for nodes that alternate between n replicas.
+func (v *survey) expectReplicas(n int) {
+	v.repeats = max(v.repeats, 2*min(n, 5))
+	v.window = 4 * v.repeats
 }
 
 // observe records a completed operation of the final phase.
@@ -118,6 +130,7 @@ func (v *survey) observe(op *history.Op) {
 	}
 	if op.Outcome != history.OK {
 		kind.failed = append(kind.failed, op)
+		delete(n.byClient, op.Client) // its connection may be gone
 		return
 	}
 	*kind = attempts{served: op}
@@ -158,6 +171,15 @@ func (v *survey) record(n *surveyed, request int, op *history.Op) (isNew bool) {
 		n.earlier[id] = a
 	}
 	a.last = op
+	// A node whose answer changes may be catching up, or may forward each read to another peer. With Config.EveryNode, the
+	// guarantee R2 already blames such a node for a late stale answer.
+	changed := n.answers[request] != nil && n.answers[request] != a
+	if changed && v.ledger != nil && (!v.everyNode || a.first != op) {
+		v.expectReplicas(len(v.nodes))
+	}
+	if request == 0 {
+		n.byClient[op.Client] = a
+	}
 	n.answers[request] = a
 	recent := append(n.recent[request], a)
 	n.recent[request] = recent[max(len(recent)-v.window, 0):]
@@ -216,7 +238,7 @@ type dispute struct {
 func (v *survey) dispute(request int) (longest *dispute) {
 	var all []*answer
 	for _, n := range v.nodes {
-		for _, a := range n.recent[request] {
+		for _, a := range v.current(n, request) {
 			if !slices.Contains(all, a) {
 				all = append(all, a)
 			}
@@ -234,6 +256,22 @@ func (v *survey) dispute(request int) (longest *dispute) {
 		}
 	}
 	return longest
+}
+
+// current returns the answers to a request that a node may still give.
+func (v *survey) current(n *surveyed, request int) []*answer {
+	all := slices.Clip(n.recent[request])
+	if v.lastOnly {
+		return all[max(len(all)-1, 0):]
+	}
+	if request == 0 && v.proxied {
+		for _, client := range slices.Sorted(maps.Keys(n.byClient)) {
+			if a := n.byClient[client]; a.lacks > 0 {
+				all = append(all, a)
+			}
+		}
+	}
+	return all
 }
 
 // byDesign reports whether a node's apparent failure to recover may be normal behavior, because the node is not

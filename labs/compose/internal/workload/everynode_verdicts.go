@@ -53,10 +53,8 @@ func verdictsWith(d definition, s settings, h *history.History, included []strin
 			v.excused += clause
 		}
 	}
-	if slices.ContainsFunc(h.Windows, func(w history.Window) bool { return s.destroysData(w) || len(w.Permanent) > 0 }) {
-		s.Backends = 0 // a replica behind a node may be exempt
-	}
 	v.survey = newSurvey(d, s, names, h.Ops)
+	v.lastOnly = v.excused != "" || s.exemptBackend(h) != ""
 	var final []*history.Op
 	for i := range h.Ops {
 		if isFinal(&h.Ops[i]) && !isAfterSurvey(&h.Ops[i]) {

@@ -118,7 +118,7 @@ func (s settings) timed(r history.Result, h *history.History, lacking *history.O
 		return history.Refuted([]int{lacking.Index}, "%s, and x-lab.options.settle is %s", late, s.bound()).As("late")
 	}
 	r.Reason += "; " + late + " (x-lab.options.settle sets a bound)"
-	r.Evidence = judging.WithWarning(r.Evidence, "a write was late but not lost (x-lab.options.settle sets a bound)")
+	r.Evidence = judging.WithInformation(r.Evidence, "a write was late but not lost (x-lab.options.settle sets a bound)")
 	return r
 }
 

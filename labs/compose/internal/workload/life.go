@@ -228,7 +228,7 @@ func (e exit) withRepairAdvice(h *history.History, evidence map[string]any) map[
 	if tried || !e.Restarts {
 		return evidence
 	}
-	return judging.WithWarning(evidence, fmt.Sprintf("%s keeps exiting; if an operator would fix that, "+
+	return judging.WithInformation(evidence, fmt.Sprintf("%s keeps exiting; if an operator would fix that, "+
 		"add to x-lab: repairs: {NAME: {on: %[1]s, exec: COMMAND}}", e.node))
 }
 

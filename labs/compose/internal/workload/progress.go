@@ -147,7 +147,7 @@ func (p Progress) sentToMajority(period majorityPeriod, ops []*history.Op) (sent
 	if !slices.ContainsFunc(ops, answered) {
 		return nil // R1 reports a system that never worked
 	}
-	from := period.lastHeal + p.RecoverWithin - p.FailoverWithin
+	from := period.lastHeal + p.RecoverWithin - p.shortest
 	recovered := func(op *history.Op) bool { return op.Call >= period.lastHeal && answered(op) }
 	if i := slices.IndexFunc(ops, recovered); i >= 0 {
 		from = min(from, ops[i].Call)

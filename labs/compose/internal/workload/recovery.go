@@ -76,6 +76,10 @@ func (d definition) unavailableKey(s settings, h *history.History) (worst histor
 		since := h.Ops[slices.IndexFunc(h.Ops, func(o history.Op) bool { return o.Call >= h.Healed && same(&o) })].Call
 		servedMeanwhile := func(o history.Op) bool { return o.Return > since && served(&o) && !isState(&o) }
 		r := recovery{request, same, s.RecoverWithin, s.failsAfter()}.afterLastHeal(h)
+		succeeded := func(o history.Op) bool { return o.Call >= since && same(&o) && served(&o) }
+		if since > h.Healed+s.RecoverWithin && slices.ContainsFunc(h.Ops, succeeded) && r.Verdict != history.Fail {
+			continue // no client requested the key in time, so it may have recovered in time
+		}
 		if r.Verdict > max(worst.Verdict, history.Pass) && slices.ContainsFunc(h.Ops, servedMeanwhile) {
 			worst = r
 		}

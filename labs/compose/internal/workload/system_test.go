@@ -154,6 +154,7 @@ func (m *memoryStore) transact(in invocation) any {
 // A testCall is a request with the node that received it.
 type testCall struct {
 	invocation
+	client nodes.ID
 	node   nodes.ID
 	writes bool // the request may change the store
 	bytes  int  // the length of its longest padded value
@@ -190,7 +191,7 @@ var paddedValue = regexp.MustCompile(`"0\d+"`)
 
 func (n *testNode) Receive(env nodes.Env, m nodes.Message) {
 	name, args := n.workload.RequestIn(env.Topology(), m.Body)
-	c := testCall{node: n.id, writes: name != "read" && name != "watch" && name != "alive"}
+	c := testCall{client: m.From, node: n.id, writes: name != "read" && name != "watch" && name != "alive"}
 	args = paddedValue.ReplaceAllFunc(args, func(quoted []byte) []byte {
 		c.bytes = max(c.bytes, len(quoted)-2)
 		return bytes.Trim(bytes.TrimLeft(quoted, `"0`), `"`)

@@ -22,7 +22,7 @@ type finalWatches struct {
 	floor, top int64
 	byClient   [][]*finalWatch // a client works on its first watch
 	caughtUp   time.Duration   // when the first node reached top; 0 if none has
-	readers    int             // see [warmUpReaders]
+	shared     bool            // see [sharesReads]
 }
 
 // A finalWatch is the progress of one node's feed in the final phase.
@@ -37,7 +37,7 @@ type finalWatch struct {
 }
 
 func newFinalWatches(s settings, ops []history.Op, clients int) finisher {
-	f := &finalWatches{settings: s, byClient: make([][]*finalWatch, clients), readers: warmUpReaders(ops, feedClass)}
+	f := &finalWatches{settings: s, byClient: make([][]*finalWatch, clients), shared: sharesReads(ops, feedClass)}
 	for i := range ops {
 		if in, ok := ops[i].In.(watch); ok && in.Follower > 0 && ops[i].Phase == history.Recovery {
 			f.byClient[in.Follower-1] = nil
@@ -64,7 +64,7 @@ func (f *finalWatches) next(client int) (labs.Request, bool) {
 		if w.follower > 0 {
 			return w.after >= f.top || w.asked >= w.moved+rejoinWithin
 		}
-		if f.Converges && f.caughtUp > 0 && !f.isRemoved(string(w.node)) && (w.answers || f.readers > 1) {
+		if f.Converges && f.caughtUp > 0 && !f.isRemoved(string(w.node)) && (w.answers || f.shared) {
 			return w.after >= f.top || w.asked >= w.moved+f.convergeWithin()
 		}
 		return w.after >= f.top || w.asked >= w.moved+f.settle() ||
@@ -200,7 +200,7 @@ func feedsAgree(s settings, h *history.History) history.Result {
 	case len(complete)+len(stale)+len(silent) < 2:
 		return inapplicable("no two nodes are left to compare%s", excused)
 	case len(complete) == 0:
-		return history.Skipped(leftToW1)
+		return noneComplete(excused)
 	case len(stale) > 0:
 		f := feeds[stale[0]]
 		reason := fmt.Sprintf("the feed of %s stayed at revision %d for %s after the last heal, while %s reached revision %d",
@@ -209,7 +209,7 @@ func feedsAgree(s settings, h *history.History) history.Result {
 			return history.Doubted("%s, but it may still be catching up", reason)
 		}
 		return history.Refuted([]int{feeds[complete[0]].last.Index, f.last.Index}, "%s", reason)
-	case len(silent) > 0 && len(complete) == 1 && warmUpReaders(h.Ops, feedClass) <= 1:
+	case len(silent) > 0 && len(complete) == 1 && !sharesReads(h.Ops, feedClass):
 		return inapplicable(onlyOneReader)
 	case len(silent) > 0:
 		return silentNode(silent[0], []*history.Op{feeds[silent[0]].last})
