@@ -80,7 +80,9 @@ func TestStaleReplicaBehindAProxyOfConnectionsFails(t *testing.T) {
 			return replicas(c)
 		})
 		tr.config.Backends = 2
-		expect(t, tr.run(t), "A1", want, "")
+		run := tr.run(t)
+		expect(t, run, "A1", want, "")
+		expect(t, run, "W1", history.Pass, "")
 	}
 }
 

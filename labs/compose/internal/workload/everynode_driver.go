@@ -142,12 +142,12 @@ func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {
 }
 
 // nextOnConnection returns a read that shows the replica to which a proxy has bound the client. Each client reads each node
-// once, and repeats that read while the reply lacks a write.
+// once, and repeats that read while any client's reply lacks a write.
 func (s *surveyor) nextOnConnection(c *labs.Client) (labs.Request, bool) {
 	waits := s.clock.elapsed < s.settings.convergeWithin()+rejoinWithin
 	for _, n := range s.survey.nodes {
-		key, last := connection{c.ID, n.name}, n.byClient[string(c.ID)]
-		again := last != nil && last.lacks > 0 && waits
+		key := connection{c.ID, n.name}
+		again := waits && n.byClient[string(c.ID)] != nil && len(n.staleConnections()) > 0
 		if !s.survey.writing || s.connected[key] && !again {
 			continue
 		}

@@ -265,10 +265,16 @@ func (v *survey) current(n *surveyed, request int) []*answer {
 		return all[max(len(all)-1, 0):]
 	}
 	if request == 0 && v.proxied {
-		for _, client := range slices.Sorted(maps.Keys(n.byClient)) {
-			if a := n.byClient[client]; a.lacks > 0 {
-				all = append(all, a)
-			}
+		all = append(all, n.staleConnections()...)
+	}
+	return all
+}
+
+// staleConnections returns the answers in byClient that lack a write.
+func (n *surveyed) staleConnections() (all []*answer) {
+	for _, client := range slices.Sorted(maps.Keys(n.byClient)) {
+		if a := n.byClient[client]; a.lacks > 0 {
+			all = append(all, a)
 		}
 	}
 	return all
