@@ -164,6 +164,7 @@ func untidy(files []file) []string {
 		imports(tree, folder, say)
 		readsTraits(tree, f.name, say)
 		readsStalls(tree, f.name, say)
+		omitsWarningKind(tree, say)
 		if isSystem(folder) {
 			sansIO(tree, say)
 		}
@@ -226,6 +227,25 @@ func readsStalls(tree *ast.File, name string, say say) {
 	for n := range ast.Preorder(tree) {
 		if s, ok := n.(*ast.SelectorExpr); ok && s.Sel.Name == "Stalls" {
 			say(n.Pos(), "use Result.Late or package soften instead of Stalls")
+		}
+	}
+}
+
+// omitsWarningKind reports each event that has a warning without a kind, because lab would neither print nor judge it.
+func omitsWarningKind(tree *ast.File, say say) {
+	methods := map[string]bool{}
+	var warnings []*ast.FuncDecl
+	for _, d := range tree.Decls {
+		if f, ok := d.(*ast.FuncDecl); ok && f.Recv != nil {
+			methods[receiver(f).Name+"."+f.Name.Name] = true
+			if f.Name.Name == "Warning" && f.Type.Results != nil {
+				warnings = append(warnings, f)
+			}
+		}
+	}
+	for _, f := range warnings {
+		if !methods[receiver(f).Name+".WarningKind"] {
+			say(f.Pos(), "a warning needs the method WarningKind")
 		}
 	}
 }
@@ -437,6 +457,8 @@ func TestRepositoryRuleViolationsAreDetected(t *testing.T) {
 			`import ("time"; "faultlab/nodes"; "faultlab/nodes/raftlog"); const Wait = time.Second // how long it waits`, ""},
 		{"a check that reads stalls", "labs/queue/q.go", `var n = len(h.Stalls)`,
 			"labs/queue/q.go:3: use Result.Late or package soften instead of Stalls"},
+		{"a warning without a kind", "nodes/queue/q.go", `func (lost) Warning() string { return "" }`,
+			"nodes/queue/q.go:3: a warning needs the method WarningKind"},
 		{"a system that opens files", "nodes/queue/q.go", `import "os"`, "nodes/queue/q.go:3: a system may not import os"},
 		{"a system that renames a forbidden import", "nodes/queue/q.go", `import fine "os/exec"`, "nodes/queue/q.go:3: a system may not import os/exec"},
 		{"a system that dials", "nodes/queue/q.go", `import "net/http"`, "nodes/queue/q.go:3: a system may not import net/http"},
