@@ -5,7 +5,8 @@ import "strings"
 // skippedPowerLoss returns a reason if a preset could not cut the power of an image or a database, whose durability the
 // run then has not tested. Containers lack that fault only on a machine without FUSE.
 func (run *Run) skippedPowerLoss(lab Lab) string {
-	if run.Options.Image == "" && lab.System.Server == nil {
+	runsImage := run.Traits().Foreign && !run.Traits().Stdio
+	if !runsImage && lab.System.Server == nil {
 		return ""
 	}
 	for _, entry := range run.Skipped {

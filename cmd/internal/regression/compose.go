@@ -44,7 +44,8 @@ func ResolveWorkload(name, workload string) string {
 }
 
 func resolve(name, path string) string {
-	if path = filepath.FromSlash(path); filepath.IsAbs(path) {
+	path = filepath.FromSlash(path)
+	if filepath.IsAbs(path) {
 		return path
 	}
 	return filepath.Join(physical(filepath.Dir(name)), path)

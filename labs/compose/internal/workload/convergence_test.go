@@ -89,7 +89,8 @@ func TestStaleReplicaBehindAProxyOfConnectionsFails(t *testing.T) {
 func TestNodesThatForwardReadsToAStalePeerFail(t *testing.T) {
 	replicas, turn := replicaSet{lags: onN3(time.Hour)}.behavior(), 0
 	run := byDefault("set", func(c testCall) any {
-		if turn++; c.node == "n3" && turn%7 == 0 && c.now > 2*healed {
+		turn++
+		if c.node == "n3" && turn%7 == 0 && c.now > 2*healed {
 			c.node = "n1"
 		}
 		return replicas(c)
