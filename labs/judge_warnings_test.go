@@ -68,6 +68,16 @@ func TestOnlyAWarningThatMayHideAViolationRulesOutAPass(t *testing.T) {
 	}
 }
 
+func TestWarningOfAThirdPartyNodeIsNoEventOfItsDesign(t *testing.T) {
+	for kind, want := range map[WarningKind]string{WarningInformation: "", WarningInconclusive: "n1 lost its detector"} {
+		e := &engine{run: &Run{}, h: &history.History{}}
+		e.Event(0, "n1", warned{kind})
+		if len(e.h.Events) > 0 || e.run.noPass != want {
+			t.Errorf("kind %d: the events are %v, and the objection is %q", kind, e.h.Events, e.run.noPass)
+		}
+	}
+}
+
 func TestLargeSetIsUnknownIfEveryRunHasTheSameGap(t *testing.T) {
 	covered := Line{Verdict: history.Pass}
 	missed := Line{Verdict: history.Pass, gaps: []string{"no fault hit db"}}

@@ -146,11 +146,11 @@ func TestAFaultCanKillANodeAtAStep(t *testing.T) {
 	}
 }
 
-func TestUnsupportedCallOfNodeIsLoggedWithoutEvent(t *testing.T) {
+func TestUnsupportedCallOfNodeIsLoggedAndReported(t *testing.T) {
 	c := startNode(t, "calls ptrace")
 	c.observed.must(c.request(1))
 	c.observed.expect("n1", "ptrace")
-	if got := fmt.Sprint(c.observed.events, c.replies); got != "0 1" {
+	if got := fmt.Sprint(c.observed.events, c.replies); got != "1 1" {
 		t.Errorf("events and replies: %s", got)
 	}
 }
