@@ -51,6 +51,7 @@ type driver struct {
 	// The successful reads and writes of the whole run, and those of the recovery phase.
 	total, recovered [others]int
 	recoveryStart    time.Duration // when the first operation of the recovery phase started
+	functions        functionHealths
 	lastWrite        time.Duration // when a write was last acknowledged
 	now              time.Duration // when the last operation ended
 
@@ -72,7 +73,7 @@ func newDriver(d definition, s settings, r *rand.Rand) *driver {
 	s.profile = &profile{knobs: s.Knobs, consent: s.Consent.Boundaries, rand: r}
 	return &driver{
 		definition: d, settings: s, generator: d.generator(s), router: newRouter(s.Nodes, d.drains),
-		clients: map[nodes.ID]*clientState{}, backoff: backoff{},
+		clients: map[nodes.ID]*clientState{}, backoff: backoff{}, functions: functionHealths{},
 	}
 }
 
@@ -179,6 +180,7 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 		return
 	}
 	d.ops, d.now = append(d.ops, *op), op.Return
+	d.functions.observe(d.definition, op)
 	of := d.definition.class(op.In)
 	if op.Phase == history.Recovery && d.recoveryStart == 0 {
 		d.recoveryStart = op.Call
@@ -222,10 +224,10 @@ const (
 	rejoinWithin = 10 * time.Second
 )
 
-// Settled implements labs.Settler. The recovery phase ends when the system serves each class of request that it served
-// earlier, and every node is back or had time to come back.
+// Settled implements labs.Settler. The recovery phase ends when the system serves each class of request and each function that
+// it served earlier, and every node is back or had time to come back.
 func (d *driver) Settled() bool {
-	if d.recoveryStart == 0 || d.now < d.recoveryStart+minRecovery {
+	if d.recoveryStart == 0 || d.now < d.recoveryStart+minRecovery || d.functions.awaited() {
 		return false
 	}
 	writing := d.recovered[writes] >= minimumSamples && d.now-d.lastWrite < noticeableGap

@@ -25,7 +25,7 @@ func (d definition) recovers(s settings) labs.Guarantee {
 		for of, noun := range []string{reads: "read", writes: "write"} {
 			matches := func(op *history.Op) bool { return d.class(op.In) == class(of) }
 			if slices.ContainsFunc(h.Ops, func(op history.Op) bool { return matches(&op) }) {
-				all = append(all, recovery{noun, matches, s.RecoverWithin, s.failsAfter()})
+				all = append(all, recovery{noun, matches, served, s.RecoverWithin, s.failsAfter()})
 			}
 		}
 		if len(all) == 0 {
@@ -38,8 +38,10 @@ func (d definition) recovers(s settings) labs.Guarantee {
 		}
 		result := all.Check(h)
 		if result.Verdict != history.Fail {
-			if key := d.unavailableKey(s, h); key.Verdict > result.Verdict {
-				result = key
+			for _, part := range []history.Result{d.unavailableKey(s, h), d.unavailableFunction(s, h)} {
+				if part.Verdict > result.Verdict {
+					result = part
+				}
 			}
 		}
 		result.Reason += counted
@@ -75,7 +77,7 @@ func (d definition) unavailableKey(s settings, h *history.History) (worst histor
 		same := func(other *history.Op) bool { return reflect.DeepEqual(other.In, op.In) }
 		since := h.Ops[slices.IndexFunc(h.Ops, func(o history.Op) bool { return o.Call >= h.Healed && same(&o) })].Call
 		servedMeanwhile := func(o history.Op) bool { return o.Return > since && served(&o) && !isState(&o) }
-		r := recovery{request, same, s.RecoverWithin, s.failsAfter()}.afterLastHeal(h)
+		r := recovery{request, same, served, s.RecoverWithin, s.failsAfter()}.afterLastHeal(h)
 		succeeded := func(o history.Op) bool { return o.Call >= since && same(&o) && served(&o) }
 		if since > h.Healed+s.RecoverWithin && slices.ContainsFunc(h.Ops, succeeded) && r.Verdict != history.Fail {
 			continue // no client requested the key in time, so it may have recovered in time
@@ -108,6 +110,7 @@ const raiseRecoverWithin = "raise recover_within if the system or this machine n
 type recovery struct {
 	noun       string
 	matches    func(*history.Op) bool
+	works      func(*history.Op) bool // afterLastHeal takes such an operation for a success
 	within     time.Duration
 	failsAfter time.Duration // a shorter outage that exceeds within is unknown
 }
@@ -165,7 +168,7 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if op.Phase == history.Recovery && op.Return >= h.Healed && r.matches(op) {
-			if served(op) {
+			if r.works(op) {
 				lastServed = op.Return
 			}
 			relapse = op.Call - lastServed
@@ -173,8 +176,8 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 		switch healed := op.Phase == history.Recovery && op.Return >= h.Healed || op.Phase == history.Final; {
 		case !r.matches(op):
 		case !healed:
-			worked = worked || served(op)
-		case !served(op):
+			worked = worked || r.works(op)
+		case !r.works(op):
 			failures, lastAttempt = append(failures, op), max(lastAttempt, op.Return)
 		case first == nil || op.Return < first.Return:
 			first = op

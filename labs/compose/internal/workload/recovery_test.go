@@ -103,7 +103,7 @@ func TestRecoveryBetweenFaultsStartsAfterBackoff(t *testing.T) {
 			}
 			h.Ops = append(h.Ops, op)
 		}
-		got := recovery{"write", func(*history.Op) bool { return true }, 10 * s, 30 * s}.betweenFaults(h)
+		got := recovery{"write", func(*history.Op) bool { return true }, served, 10 * s, 30 * s}.betweenFaults(h)
 		if got.Verdict != want {
 			t.Errorf("service from %s on: %s: %s", back, got.Verdict, got.Reason)
 		}
