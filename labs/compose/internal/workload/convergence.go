@@ -71,6 +71,10 @@ func (v *verdicts) convergence() history.Result {
 		if slices.Contains(n.answers, nil) {
 			return silentNode(n.name, n.reads.failed)
 		}
+		if v.flaky(n) && !v.lastOnly {
+			return history.Doubted("some final reads of %s kept failing, so a replica behind it may be stale or down%s; "+
+				"list the replicas in x-lab.nodes to find it", n.name, errorsOf([]*history.Op{n.lastFailure}))
+		}
 	}
 	return v.sameReplies()
 }

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -83,6 +84,33 @@ func TestStaleReplicaBehindAProxyOfConnectionsFails(t *testing.T) {
 		run := tr.run(t)
 		expect(t, run, "A1", want, "")
 		expect(t, run, "W1", history.Pass, "")
+	}
+}
+
+func TestReplicasBehindAWeightedProxy(t *testing.T) {
+	timeouts := func(c testCall) bool { return c.now > 5*time.Second && c.now < 6*time.Second } // clients get new identities
+	for name, c := range map[string]struct {
+		system replicaSet
+		want   history.Verdict
+	}{
+		"one lags briefly": {replicaSet{lags: onN3(healed + 4*time.Second), fails: replies(timeouts, noReply{})}, history.Pass},
+		"one is stale":     {replicaSet{lags: onN3(time.Hour)}, history.Fail},
+		"one hangs": {replicaSet{fails: replies(func(c testCall) bool {
+			return onN3(time.Hour)(c) && !c.writes
+		}, noReply{})}, history.Undetermined},
+	} {
+		t.Run(name, func(t *testing.T) {
+			replicas, random := c.system.behavior(), rand.New(rand.NewPCG(1, 2))
+			tr := byDefault("counter", func(call testCall) any {
+				call.node = "n1"
+				if random.IntN(8) == 0 {
+					call.node = "n3"
+				}
+				return replicas(call)
+			})
+			tr.config.Backends = 3
+			expect(t, tr.run(t), "A1", c.want, "")
+		})
 	}
 }
 

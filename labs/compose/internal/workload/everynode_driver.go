@@ -147,7 +147,7 @@ func (s *surveyor) nextOnConnection(c *labs.Client) (labs.Request, bool) {
 	waits := s.clock.elapsed < s.settings.convergeWithin()+rejoinWithin
 	for _, n := range s.survey.nodes {
 		key := connection{c.ID, n.name}
-		again := waits && n.byClient[string(c.ID)] != nil && len(n.staleConnections()) > 0
+		again := waits && n.byClient[c.Identity] != nil && len(n.staleConnections()) > 0
 		if !s.survey.writing || s.connected[key] && !again {
 			continue
 		}
@@ -205,6 +205,9 @@ func (s *surveyor) undecided() bool {
 	}
 	for _, n := range v.nodes {
 		t := v.trouble(n)
+		if v.flaky(n) {
+			return true
+		}
 		if t == nil && !v.complete(n) || t != nil && t.to-t.from < limit && !v.byDesign(t) {
 			return true
 		}

@@ -50,6 +50,9 @@ type surveyed struct {
 	progress        time.Duration
 	lowest, highest int64         // of its positions
 	appeared        time.Duration // when it first showed a position
+
+	lastFailure  *history.Op // nil if all requests succeeded
+	sinceFailure int         // the successes after that
 }
 
 // attempts are a node's requests of one kind in the final phase.
@@ -92,7 +95,7 @@ func newSurvey(d definition, s settings, names []string, ops []history.Op) *surv
 	if !s.asksState() {
 		v.proxied = s.Backends > 1
 		if v.proxied {
-			v.expectReplicas(s.Backends)
+			v.expectReplicas(min(s.Backends, 5))
 		}
 		v.ledger = new(d.ledger(s, slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return isFinal(&op) })))
 		if v.requests = v.ledger.requests; len(v.requests) == 0 {
@@ -111,9 +114,12 @@ func newSurvey(d definition, s settings, names []string, ops []history.Op) *surv
 	return v
 }
 
+// manyReplicas is the largest number of replicas behind one node for which a survey prepares.
+const manyReplicas = 12
+
 // expectReplicas prepares for nodes that alternate between n replicas.
 func (v *survey) expectReplicas(n int) {
-	v.repeats = max(v.repeats, 2*min(n, 5))
+	v.repeats = max(v.repeats, 2*min(n, manyReplicas))
 	v.window = 4 * v.repeats
 }
 
@@ -131,8 +137,10 @@ func (v *survey) observe(op *history.Op) {
 	if op.Outcome != history.OK {
 		kind.failed = append(kind.failed, op)
 		delete(n.byClient, op.Client) // its connection may be gone
+		n.lastFailure, n.sinceFailure = op, 0
 		return
 	}
+	n.sinceFailure++
 	*kind = attempts{served: op}
 	if out, ok := op.Out.(stateAt); ok {
 		if n.answers[0] == nil {
@@ -176,6 +184,9 @@ func (v *survey) record(n *surveyed, request int, op *history.Op) (isNew bool) {
 	changed := n.answers[request] != nil && n.answers[request] != a
 	if changed && v.ledger != nil && (!v.everyNode || a.first != op) {
 		v.expectReplicas(len(v.nodes))
+	}
+	if changed && v.ledger != nil && a.first != op { // a replica with a small share of the reads must not escape by chance
+		v.expectReplicas(manyReplicas)
 	}
 	if request == 0 {
 		n.byClient[op.Client] = a
@@ -221,6 +232,12 @@ func (v *survey) trouble(n *surveyed) *trouble {
 		}
 	}
 	return nil
+}
+
+// flaky reports whether a possible proxy answers only some of its recent reads, as when one replica behind it hangs.
+func (v *survey) flaky(n *surveyed) bool {
+	recently := n.lastFailure != nil && n.sinceFailure < v.window
+	return v.proxied && !v.everyNode && recently && n.reads.served != nil
 }
 
 // complete reports whether a node has answered everything that the survey needs.

@@ -304,7 +304,9 @@ func (v *verdicts) disagreement() (r history.Result, disputed bool) {
 		parties = "the replies of " + a.Node
 	}
 	reason := fmt.Sprintf("%s disagreed for %s after the last heal: ", parties, judging.Seconds(max(d.to-d.from, 0)))
-	if more := behind.lacks - ahead.lacks; more > 0 {
+	if more := behind.lacks - ahead.lacks; more > 0 && a.Node == b.Node {
+		reason += fmt.Sprintf("some replies to %s lacked %s", v.call(a), judging.Count(more, "acknowledged write"))
+	} else if more > 0 {
 		reason += fmt.Sprintf("%s on %s lacked %s that it returned on %s", v.call(a), b.Node,
 			judging.Count(more, "acknowledged write"), a.Node)
 	} else {
