@@ -52,6 +52,7 @@ type driver struct {
 	total, recovered [others]int
 	recoveryStart    time.Duration // when the first operation of the recovery phase started
 	functions        functionHealths
+	keys             keyWrites     // in the recovery phase
 	lastWrite        time.Duration // when a write was last acknowledged
 	now              time.Duration // when the last operation ended
 
@@ -73,7 +74,7 @@ func newDriver(d definition, s settings, r *rand.Rand) *driver {
 	s.profile = &profile{knobs: s.Knobs, consent: s.Consent.Boundaries, rand: r}
 	return &driver{
 		definition: d, settings: s, generator: d.generator(s), router: newRouter(s.Nodes, d.drains),
-		clients: map[nodes.ID]*clientState{}, backoff: backoff{}, functions: functionHealths{},
+		clients: map[nodes.ID]*clientState{}, backoff: backoff{}, functions: functionHealths{}, keys: newKeyWrites(),
 	}
 }
 
@@ -181,6 +182,9 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 	}
 	d.ops, d.now = append(d.ops, *op), op.Return
 	d.functions.observe(d.definition, op)
+	if op.Phase == history.Recovery {
+		d.keys.observe(op)
+	}
 	of := d.definition.class(op.In)
 	if op.Phase == history.Recovery && d.recoveryStart == 0 {
 		d.recoveryStart = op.Call
@@ -227,7 +231,7 @@ const (
 // Settled implements labs.Settler. The recovery phase ends when the system serves each class of request and each function that
 // it served earlier, and every node is back or had time to come back.
 func (d *driver) Settled() bool {
-	if d.recoveryStart == 0 || d.now < d.recoveryStart+minRecovery || d.functions.awaited() {
+	if d.recoveryStart == 0 || d.now < d.recoveryStart+minRecovery || d.functions.awaited() || d.keys.awaited(d.now) {
 		return false
 	}
 	writing := d.recovered[writes] >= minimumSamples && d.now-d.lastWrite < noticeableGap

@@ -38,7 +38,7 @@ func (d definition) recovers(s settings) labs.Guarantee {
 		}
 		result := all.Check(h)
 		if result.Verdict != history.Fail {
-			for _, part := range []history.Result{d.unavailableKey(s, h), d.unavailableFunction(s, h)} {
+			for _, part := range []history.Result{d.unavailableKey(s, h), d.unavailableFunction(s, h), s.readOnlyKey(h)} {
 				if part.Verdict > result.Verdict {
 					result = part
 				}

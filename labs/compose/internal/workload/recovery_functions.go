@@ -10,12 +10,19 @@ import (
 // This file has the part of the recovery guarantee that judges each function of the client. One function may stay broken
 // while the other reads and writes succeed.
 
-// functionOf returns the name of the client function that a request calls.
+// functionOf returns the name of the client function that a request calls. A transaction that writes several keys counts
+// as a function of its own, because it may need a coordinator.
 func (d definition) functionOf(body any) string {
 	if call, is := body.(modelCall); is {
 		return call.F
 	}
 	name, _ := d.call(body)
+	if t, is := body.(Txn); is {
+		written := slices.DeleteFunc(slices.Clone(t.Steps), func(s step) bool { return s.action == stepRead })
+		if slices.ContainsFunc(written, func(s step) bool { return s.key != written[0].key }) {
+			return name + " with writes to several keys"
+		}
+	}
 	return name
 }
 

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -34,4 +35,27 @@ func TestEachFunctionMustRecover(t *testing.T) {
 		}
 		expect(t, run, "R1", c.want, text)
 	}
+}
+
+func TestEachShardMustAcceptWritesAgain(t *testing.T) {
+	for until, want := range map[time.Duration]history.Verdict{healed + 8*time.Second: history.Pass, time.Hour: history.Fail} {
+		system := correct()
+		expect(t, byDefault("lin-kv", func(c testCall) any {
+			if c.writes && c.Key%2 == 0 && 5*time.Second < c.now && c.now < until {
+				return connectionRefused
+			}
+			return system(c)
+		}).run(t), "R1", want, "")
+	}
+}
+
+func TestTransactionsOnSeveralKeysMustRecover(t *testing.T) {
+	system := correct()
+	expect(t, byDefault("txn-list-append", func(c testCall) any {
+		appends := slices.DeleteFunc(slices.Clone(c.Steps), func(step [3]any) bool { return step[0] == "r" })
+		if len(appends) > 1 && c.now > 5*time.Second {
+			return connectionRefused
+		}
+		return system(c)
+	}).run(t), "R1", history.Fail, "several keys")
 }
