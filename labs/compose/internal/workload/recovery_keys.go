@@ -10,8 +10,20 @@ import (
 // This file has the part of the recovery guarantee that finds keys which stay read-only while other keys can be written, as
 // when one shard does not recover. The workload keeps replacing its keys, so no single key shows the whole outage.
 
-// stuckAfter is the number of failed writes without a success that make a key stuck.
-const stuckAfter = 5
+// The numbers of failed writes without a success from which the recovery phase continues, and from which a key is stuck.
+const (
+	suspectAfter = 2
+	stuckAfter   = 5
+)
+
+// writtenKey returns the key of a write or a compare-and-set.
+func writtenKey(op *history.Op) (key int64, ok bool) {
+	if in, is := op.In.(cas); is {
+		return in.Key, true
+	}
+	in, is := op.In.(write)
+	return in.Key, is
+}
 
 // keyWrites follows the writes to keys since some time.
 type keyWrites struct {
@@ -26,29 +38,29 @@ func newKeyWrites() keyWrites {
 
 // observe records a completed operation.
 func (k keyWrites) observe(op *history.Op) {
-	switch in, is := op.In.(write); {
+	switch key, is := writtenKey(op); {
 	case !is:
-	case op.Outcome == history.OK:
-		k.serving[op.Node], k.written[in.Key] = true, true
-		delete(k.failed, in.Key)
-	case k.serving[op.Node] && !k.written[in.Key]:
-		k.failed[in.Key] = append(k.failed[in.Key], new(*op))
+	case answered(op):
+		k.serving[op.Node], k.written[key] = true, true
+		delete(k.failed, key)
+	case k.serving[op.Node] && !k.written[key]:
+		k.failed[key] = append(k.failed[key], new(*op))
 	}
 }
 
-// lastStuck returns the failed writes of the stuck key that was tried last, or nil.
-func (k keyWrites) lastStuck() (last []*history.Op) {
+// lastFailing returns the failed writes of the key that was tried last among those with at least n, or nil.
+func (k keyWrites) lastFailing(n int) (last []*history.Op) {
 	for _, ops := range k.failed {
-		if len(ops) >= stuckAfter && (last == nil || ops[len(ops)-1].Index > last[len(last)-1].Index) {
+		if len(ops) >= n && (last == nil || ops[len(ops)-1].Index > last[len(last)-1].Index) {
 			last = ops
 		}
 	}
 	return last
 }
 
-// awaited reports whether a key was stuck so recently that the next key of its shard may be stuck too.
+// awaited reports whether a key failed so recently that the next key of its shard may be stuck too.
 func (k keyWrites) awaited(now time.Duration) bool {
-	ops := k.lastStuck()
+	ops := k.lastFailing(suspectAfter)
 	return ops != nil && now-ops[len(ops)-1].Return < rejoinWithin
 }
 
@@ -60,14 +72,15 @@ func (s settings) readOnlyKey(h *history.History) history.Result {
 			late.observe(op)
 		}
 	}
-	ops := late.lastStuck()
+	ops := late.lastFailing(stuckAfter)
 	if ops == nil {
 		return history.Result{}
 	}
 	first, last := ops[0], ops[len(ops)-1]
+	key, _ := writtenKey(last)
 	r := history.Refuted([]int{first.Index, last.Index},
 		"%s of key %d failed until %s after the last heal, while other keys could be written; the limit is %s%s",
-		judging.Count(len(ops), "write"), last.In.(write).Key, judging.Seconds(last.Call-h.Healed),
+		judging.Count(len(ops), "write"), key, judging.Seconds(last.Call-h.Healed),
 		judging.Limit(s.RecoverWithin), errorsOf(ops))
 	if last.Call-h.Healed < s.failsAfter() {
 		return history.Doubted("%s; %s", r.Reason, raiseRecoverWithin)
