@@ -19,7 +19,7 @@ func (d definition) untested(s settings, run *labs.Run) string {
 	if run.Verdict == history.Fail { // the violation may be the cause, and the remedies would mislead
 		return ""
 	}
-	return cmp.Or(d.servedByNoNode(s, run), unknownWithoutFaults(s, run.History))
+	return cmp.Or(d.servedByNoNode(s, run), unknownWithoutFaults(s, run.History), errorHidesLoss(run.History))
 }
 
 // servedByNoNode returns a reason if writes succeeded while every node was down. Reads do not count, because a read
