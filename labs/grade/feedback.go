@@ -32,7 +32,6 @@ type feedback struct {
 	pending  []loss // the losses whose own run must not be shown
 	public   []loss // for each task, the first public run with each violation; they have no entry
 	runsLeft int    // for all searches
-	unsaved  error  // the first error of Grader.Keep
 }
 
 // failure identifies a failure across runs. One bug causes many kinds of anomaly, so all violations of a guarantee count
@@ -88,8 +87,8 @@ func (fb *feedback) explain(t *Task, r *Result, tallies []tally) {
 		if l.seed.secret {
 			show = fb.Show.Secret
 		}
-		if fb.Keep != nil && fb.unsaved == nil {
-			fb.unsaved = fb.Keep(r.Name, l.id, l.run)
+		if fb.Keep != nil {
+			fb.Keep(r.Name, l.id, l.run)
 		}
 		if show != ShowPoints {
 			fb.describe(l)

@@ -45,7 +45,7 @@ type Grader struct {
 	Tick    func(task string, done, ofAll int)     // called after each run; may be nil
 
 	// Keep is called with the run of each deduction, whose seed may be secret. It may be nil.
-	Keep func(task, guarantee string, run *labs.Run) error
+	Keep func(task, guarantee string, run *labs.Run)
 
 	// Ordinary means that a node that the simulator stops costs the same points as one that crashes. [Grader.Grade] applies
 	// that rule to every simulated program other than WebAssembly, even if Ordinary is false.
@@ -116,8 +116,8 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 	grade.Notice = p.Notice
 	fb := &feedback{Grader: g, program: p, runsLeft: searchRuns}
 	report := func() error {
-		if fb.unsaved != nil || g.Told == nil {
-			return fb.unsaved
+		if g.Told == nil {
+			return nil
 		}
 		return g.Told(g.withholding(grade, all))
 	}

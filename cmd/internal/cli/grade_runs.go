@@ -68,17 +68,20 @@ func (m *grader) newRunKeeper(b *grade.Build) (k *runKeeper, err error) {
 	return k, errors.Join(k.store.Open(m.lab.Name), k.writeIndex())
 }
 
-// keep is a [grade.Grader.Keep].
-func (k *runKeeper) keep(task, guarantee string, run *labs.Run) error {
+// keep is a [grade.Grader.Keep]. An error of saving does not stop the grade; lab reports that error after the result.
+func (k *runKeeper) keep(task, guarantee string, run *labs.Run) {
 	if k.folders[run] == "" {
 		folder, err := k.save(run)
 		if err != nil {
-			return fmt.Errorf("save the run of %s in %q: %w", guarantee, task, err)
+			k.unsaved.note(usage.Errorf("save the run of %s in %q: %w", guarantee, task, err))
+			return
 		}
 		k.folders[run] = folder
 	}
 	k.deductions += fmt.Sprintf("%s, %s: %s\n", escape.Line(task), guarantee, filepath.Join(k.folders[run], "report.html"))
-	return k.writeIndex()
+	if err := k.writeIndex(); err != nil {
+		k.unsaved.note(usage.Errorf("--store %s: %w", k.store.Dir, usage.Cause(err)))
+	}
 }
 
 // save saves a run, whose program is in a temporary folder. A program that only the simulator can execute is copied to

@@ -4,11 +4,14 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/grade"
+	"faultlab/labs/maelstrom"
 )
 
 func TestAnOversizedMetadataFileIsRefused(t *testing.T) {
@@ -61,5 +64,26 @@ func TestGradeWithASearchRefusesAScriptNamedAsWebAssembly(t *testing.T) {
 		trust: true}
 	if _, why, err := m.build(t.Context(), &a.Build[0], root, root, root); !strings.Contains(why, "neither WebAssembly") {
 		t.Errorf("got the reason %q and the error %v", why, err)
+	}
+}
+
+func TestGradeIsPrintedIfItsRunCannotBeSaved(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("the node is a shell script")
+	}
+	t.Chdir(t.TempDir())
+	const assignment = `{format: 1, name: a, lab: echo, build: [{program: [sh, node.sh]}], nodes: 1, time: 1s,
+  seeds: {public: [1]}, tasks: [{nemesis: none, points: {E1: 5}}]}`
+	err := errors.Join(
+		os.MkdirAll("runs/latest/folder", 0o777), // lab cannot replace it with a link
+		os.Mkdir("s", 0o777), os.WriteFile("s/node.sh", []byte("exit 3"), 0o666),
+		os.WriteFile("a.yaml", []byte(assignment), 0o666))
+	if err != nil {
+		t.Fatal(err)
+	}
+	args := strings.Fields("grade a.yaml --submission s --trust --store runs")
+	status, out, errs := labOf(t, t.Context(), maelstrom.EchoLab(), terminal.Screen{Width: 200}, args...)
+	if status != Usage || !strings.Contains(out, "0 of 5") || !strings.Contains(errs, "cannot write to the store") {
+		t.Errorf("exit status %d\n%s%s", status, out, errs)
 	}
 }

@@ -30,7 +30,7 @@ func (a *app) unfixedFailures(ctx context.Context, known labs.Known, run runFlag
 }
 
 // stillFails reports whether an open regression fails as its file expects. A file that only lists signatures has no run,
-// so its word counts.
+// so stillFails returns true for that file.
 func (a *app) stillFails(ctx context.Context, name string, overrides map[string]string, f *regressFlags) bool {
 	var result regression.Result
 	file, err := regression.Read(name)
