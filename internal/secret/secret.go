@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"faultlab/internal/excerpt"
 )
 
 const (
@@ -36,7 +38,7 @@ func Of(holder any) Values {
 }
 
 // New returns the Values of some variables. They include each value in quoted form, and the longer words into which a
-// shell would split it.
+// shell would split it. They also include those words without outer punctuation, which the signature of a failure drops.
 func New(variables map[string]string) (all Values) {
 	splits := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`"'\`, r) }
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
@@ -48,8 +50,10 @@ func New(variables map[string]string) (all Values) {
 		words := strings.FieldsFunc(text, splits)
 		forms := []string{text, quoted[1 : len(quoted)-1]}
 		for _, form := range append(words, strings.Join(words, "")) {
-			if len(form) >= minInWord {
-				forms = append(forms, form)
+			for _, word := range []string{form, excerpt.Gist(form, 1)} {
+				if len(word) >= minInWord {
+					forms = append(forms, word)
+				}
 			}
 		}
 		for _, form := range slices.Compact(slices.Sorted(slices.Values(forms))) {
@@ -142,11 +146,16 @@ func (all Values) hideInChain(err error) {
 			if !field.CanSet() {
 				continue
 			}
+			// Parallel runs may share an error, so a field without a value is not written.
 			switch text := field.Addr().Interface().(type) {
 			case *string:
-				*text = all.Hide(*text)
+				if hidden := all.Hide(*text); hidden != *text {
+					*text = hidden
+				}
 			case *[]string:
-				*text = all.Lines(*text)
+				if hidden := all.Lines(*text); !slices.Equal(hidden, *text) {
+					*text = hidden
+				}
 			}
 		}
 	}

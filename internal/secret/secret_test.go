@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"testing"
+
+	"faultlab/internal/excerpt"
 )
 
 var values = New(map[string]string{
@@ -38,5 +40,24 @@ func TestErrorHidesValuesInItsWholeChain(t *testing.T) {
 	}
 	if !errors.Is(err, fs.ErrNotExist) || values.Error(fs.ErrClosed) != fs.ErrClosed {
 		t.Error("an error has lost its identity")
+	}
+}
+
+func TestHideFindsAValueInTheGistOfAMessage(t *testing.T) {
+	gist := excerpt.Gist("login failed for OpenSesame!", 8)
+	if got := New(map[string]string{"PASSWORD": "OpenSesame!"}).Hide(gist); got != "login failed for ${PASSWORD}" {
+		t.Errorf("%q became %q", gist, got)
+	}
+}
+
+type logError struct{ Log []string }
+
+func (*logError) Error() string { return "the service exited" }
+
+func TestErrorDoesNotWriteToAFieldWithoutAValue(t *testing.T) {
+	lines := []string{"listening"}
+	shared := &logError{lines}
+	if values.Error(shared) != shared || &shared.Log[0] != &lines[0] {
+		t.Error("the error was changed")
 	}
 }
