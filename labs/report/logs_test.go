@@ -21,7 +21,7 @@ type (
 func (crashed) Warning() string { return "exited with status 3" }
 
 func (crashed) WarningKind() labs.WarningKind { return labs.WarningInformation }
-func (elected) Notice() string  { return "became leader" }
+func (elected) Notice() string                { return "became leader" }
 
 // logged returns the fake run, whose failure starts in the partition from 12 s to 20.3 s, as the run of a user's system.
 // a1 writes 1,000 lines per second.
