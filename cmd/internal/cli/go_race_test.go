@@ -180,7 +180,7 @@ func TestBuildANodeThatReachesALimitOfTheRaceDetector(t *testing.T) {
 	goLab(t, "build -race -o node .", Held)
 	run := strings.Fields("run echo --bin ./node --nodes 1 --time 5s --nemesis none")
 	status, out, errs := labOf(t, t.Context(), maelstrom.EchoLab(), terminal.Screen{Width: 80}, run...)
-	if status != Held {
+	if status != Unknown {
 		t.Fatalf("status %d:\n%s%s", status, out, errs)
 	}
 	logs, _ := filepath.Glob("store/latest/nodes/*/log")
