@@ -128,7 +128,7 @@ func (t *tally) delivered(c change) bool { return t.dequeued[c.value] }
 func (t *tally) missing() []change { return slices.DeleteFunc(slices.Clone(t.enqueued), t.delivered) }
 
 func queueGuarantees(s settings) []labs.Guarantee {
-	statement := "Every dequeued value was enqueued. A value may be dequeued more than once."
+	statement := "Every dequeued value was enqueued. A value may be dequeued more than once, but not endlessly."
 	switch s.Consistency {
 	case exactlyOnce:
 		statement = "Every dequeued value was enqueued, and is dequeued only once."
@@ -152,21 +152,26 @@ func queueGuarantees(s settings) []labs.Guarantee {
 				judging.Count(n, "dequeue"), judging.Count(n-len(t.dequeued), "duplicate"))
 		}
 		delete(r.Evidence, "lost")
+		if endless := checkRemoval(h); endless.Verdict > r.Verdict {
+			return endless
+		}
 		return r
 	}
 	return []labs.Guarantee{guarantee("C1", "valid-deliveries", statement, checker.Func(check))}
 }
 
 // A drain is the final phase of the queue workload. It dequeues until no acknowledged value is missing, or until the
-// queue is empty and the wait is over.
+// queue is empty and the wait is over. After a duplicate, it also continues until the queue is empty or [redelivery.endless].
 type drain struct {
-	tally    *tally
-	nodes    []nodes.ID
-	failures map[nodes.ID]int // consecutive
-	empty    map[nodes.ID]bool
-	turn     int
-	settings settings
-	clock    phaseClock
+	tally     *tally
+	nodes     []nodes.ID
+	failures  map[nodes.ID]int // consecutive
+	empty     map[nodes.ID]bool
+	turn      int
+	settings  settings
+	repeats   redelivery
+	duplicate bool // a dequeue of the drain has returned a value again
+	clock     phaseClock
 }
 
 func newDrain(ops []history.Op, ids []nodes.ID, s settings) *drain {
@@ -183,7 +188,8 @@ func (d *drain) next(client int) (labs.Request, bool) {
 		wait = min(wait, catchUpWithin)
 	}
 	empty := !slices.ContainsFunc(d.nodes, func(id nodes.ID) bool { return !d.empty[id] })
-	drained := missing == 0 || empty && d.clock.elapsed >= wait
+	awaitsEmpty := d.duplicate && !d.repeats.emptied && !d.repeats.endless() && d.clock.elapsed < d.settings.wait()
+	drained := missing == 0 && !awaitsEmpty || empty && d.clock.elapsed >= wait
 	awaitsDuplicates := client == 0 && d.clock.elapsed < d.settings.readFor
 	if len(d.nodes) == 0 || drained && !awaitsDuplicates {
 		return labs.Request{}, false
@@ -198,7 +204,11 @@ func (d *drain) next(client int) (labs.Request, bool) {
 
 func (d *drain) done(_ int, op *history.Op) {
 	d.clock.observe(op)
+	if out, _ := op.Out.(found); out.Value != nil && d.tally.dequeued[*out.Value] {
+		d.duplicate = true
+	}
 	d.tally.add(op)
+	d.repeats.observe(op)
 	node := nodes.ID(op.Node)
 	if out, ok := op.Out.(found); ok {
 		d.failures[node], d.empty[node] = 0, out.Value == nil

@@ -38,7 +38,8 @@ func (d definition) recovers(s settings) labs.Guarantee {
 		}
 		result := all.Check(h)
 		if result.Verdict != history.Fail {
-			for _, part := range []history.Result{d.unavailableKey(s, h), d.unavailableFunction(s, h), s.readOnlyKey(h)} {
+			parts := []history.Result{d.unavailableKey(s, h), d.unavailableFunction(s, h), s.readOnlyKey(h), checkRelease(h)}
+			for _, part := range parts {
 				if part.Verdict > result.Verdict {
 					result = part
 				}
