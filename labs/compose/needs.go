@@ -33,7 +33,7 @@ func SimulationNeeds(ctx context.Context, paths []string, o Options) (*Needs, er
 	if !f.Simulated {
 		return nil, nil
 	}
-	s := &System{file: f, options: o}
+	s := &System{file: f, options: o, simulation: &simulation{}}
 	n := &Needs{Go: map[string][]string{}}
 	for _, source := range f.Sources {
 		n.Paths = append(n.Paths, filepath.Dir(source))
@@ -69,7 +69,7 @@ func (s *System) addServiceNeeds(n *Needs, name string) {
 	project := s.file.Project
 	service := project.Services[name]
 	source, _, err := s.findProgram(name, slices.Concat(service.Entrypoint, service.Command))
-	if err == nil {
+	if err == nil && source.Label != "" { // otherwise only the Dockerfile names the program
 		n.addGo(source)
 	}
 	_, named := s.file.Programs[name]
