@@ -64,22 +64,24 @@ func (cs Checks) ExplainedErrors(run *labs.Run) []labs.Warning {
 // a dead connection.
 func (c Check) errorsIn(h *history.History) (all callErrors) {
 	var round []history.Event              // its calls so far, which all ended with an error
-	var lastAnswer, lastCall time.Duration // the ends of the last call without an error, and of the last round
-	failedBefore := map[string]bool{}      // by node: its last call ended with an error
+	var lastAnswer time.Duration           // the end of the last call without an error
+	lastCall := map[string]time.Duration{} // by node: the end of its last call
+	failedBefore := map[string]bool{}      // by node: that call ended with an error
 	endRound := func() {
 		if len(round) == 0 {
 			return
 		}
 		start, end := round[0].At-round[0].Event.(Evaluation).Took, round[len(round)-1].At
-		stale := start-lastCall >= idleAfter || lostConnections(h, start)
 		recovered := c.Recovered(h, start, end, lastAnswer)
 		for _, call := range round {
+			stale := start-lastCall[call.Node] >= idleAfter || lostConnections(h, start)
 			if !recovered || stale && !failedBefore[call.Node] || c.Exempt != nil && c.Exempt(h, call.Node) {
 				all.explained = append(all.explained, call)
 			} else {
 				all.unexplained = append(all.unexplained, call)
 			}
 			failedBefore[call.Node] = true
+			lastCall[call.Node] = call.At
 		}
 		round = nil
 	}
@@ -94,10 +96,10 @@ func (c Check) errorsIn(h *history.History) (all callErrors) {
 		}
 		if e.Hit || len(round) >= c.Nodes {
 			endRound()
-			lastCall = event.At
 		}
 		if e.Hit {
 			lastAnswer = event.At
+			lastCall[event.Node] = event.At
 			failedBefore[event.Node] = false
 		}
 	}

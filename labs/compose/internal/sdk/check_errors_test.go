@@ -80,3 +80,18 @@ func TestRepeatedErrorsOnOneNodeAreExplainedOnlyIfThatNodeIsExempt(t *testing.T)
 		}
 	}
 }
+
+func TestOneErrorOnANodeThatWasIdleIsExplained(t *testing.T) {
+	h := &history.History{}
+	for i, node := range strings.Fields("a b c a b c a b c") {
+		e := Evaluation{Kind: Always, Message: "stock", Hit: true, Condition: true, Last: true}
+		if i == 5 {
+			e = Evaluation{Kind: Always, Message: "stock", Details: "connection reset"}
+		}
+		h.Events = append(h.Events, history.Event{At: time.Duration(i) * time.Second, Node: node, Event: e})
+	}
+	check := Check{Name: "stock", Kind: Always, Nodes: 3, Recovered: func(_ *history.History, _, _, _ time.Duration) bool { return true }}
+	if r := check.Guarantee().Checker.Check(h); r.Verdict != history.Pass {
+		t.Errorf("%s: %s", r.Verdict, r.Reason)
+	}
+}
