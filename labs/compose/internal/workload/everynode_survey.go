@@ -125,6 +125,11 @@ func (v *survey) expectReplicas(n int) {
 
 // observe records a completed operation of the final phase.
 func (v *survey) observe(op *history.Op) {
+	if op.Outcome == history.Unknown { // the client gets another identity
+		for _, n := range v.nodes {
+			delete(n.byClient, op.Client)
+		}
+	}
 	i := slices.IndexFunc(v.nodes, func(n *surveyed) bool { return n.name == op.Node })
 	if i < 0 || !isState(op) && v.class(op.In) != reads {
 		return

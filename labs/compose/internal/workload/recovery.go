@@ -55,8 +55,8 @@ func (d definition) recovers(s settings) labs.Guarantee {
 // unavailableKey judges the recovery of each part of the data whose read all nodes failed after s.RecoverWithin, while
 // other requests succeeded.
 func (d definition) unavailableKey(s settings, h *history.History) (worst history.Result) {
-	if slices.ContainsFunc(h.Windows, func(w history.Window) bool { return len(w.Permanent) > 0 }) {
-		return history.Result{} // those members may have the only copy
+	if lostNodes(h) {
+		return history.Result{}
 	}
 	failedAt := map[string]map[string]bool{} // by request, then by node
 	for i := range h.Ops {
@@ -88,6 +88,11 @@ func (d definition) unavailableKey(s settings, h *history.History) (worst histor
 		}
 	}
 	return worst
+}
+
+// lostNodes reports whether a fault has removed nodes permanently. They may have had the only copy of some keys.
+func lostNodes(h *history.History) bool {
+	return slices.ContainsFunc(h.Windows, func(w history.Window) bool { return len(w.Permanent) > 0 })
 }
 
 // giveUpAfter returns how long lab waits for a system that serves no request after the last heal. The result includes a

@@ -73,7 +73,7 @@ func (s settings) readOnlyKey(h *history.History) history.Result {
 		}
 	}
 	ops := late.lastFailing(stuckAfter)
-	if ops == nil {
+	if ops == nil || lostNodes(h) {
 		return history.Result{}
 	}
 	first, last := ops[0], ops[len(ops)-1]

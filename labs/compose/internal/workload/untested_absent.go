@@ -16,11 +16,13 @@ func errorHidesLoss(h *history.History) string {
 	absent := map[string]bool{}        // the errors of keys that no client had written, before the first fault
 	tried := map[int64]bool{}          // by key: a write has started
 	written := map[int64]*history.Op{} // by key: the first acknowledged write
+	serving := map[string]bool{}       // by node: it has acknowledged a write, so it is up and is no mere follower
 	why := ""
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if key, writes := writtenKey(op); writes {
 			tried[key] = true
+			serving[op.Node] = serving[op.Node] || served(op)
 			if served(op) && written[key] == nil {
 				written[key] = op
 			}
@@ -36,7 +38,7 @@ func errorHidesLoss(h *history.History) string {
 		}
 		text := strings.Join(strings.FieldsFunc(failure.Text, unicode.IsDigit), "")
 		switch write := written[in.Key]; {
-		case !tried[in.Key] && op.Phase == history.WarmUp:
+		case !tried[in.Key] && op.Phase == history.WarmUp && serving[op.Node]:
 			absent[text] = true
 		case write != nil && write.Before(op) && absent[text] && why == "":
 			why = fmt.Sprintf("key %d may have been lost: after its write (#%d), a read (#%d) at %s had the same error as for a "+
