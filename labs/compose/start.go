@@ -162,19 +162,19 @@ func (s *System) inspectClient(ctx context.Context) error {
 	}
 	err := s.tryClient(ctx)
 	if why, optional := s.isOptional(err); s.about.FaultsOnly && optional {
-		return s.withoutLeader(why)
+		return s.withoutLeader(why, "fix the client")
 	}
 	return err
 }
 
 // withoutLeader returns the error of a run without a workload whose client cannot run. A person or a program that injects
 // the faults itself only gets a note, because a fault that targets the leader then fails with an error.
-func (s *System) withoutLeader(why string) error {
+func (s *System) withoutLeader(why, remedy string) error {
 	if s.isDriven() {
 		s.options.Note("faults cannot target the leader, because " + why)
 		return nil
 	}
-	err := s.file.CannotApply("x-lab.client", "client", "faults cannot target the leader, because %s;\nfix the client", why)
+	err := s.file.CannotApply("x-lab.client", "client", "faults cannot target the leader, because %s;\n%s", why, remedy)
 	if err != nil {
 		return &labs.Invalid{Err: err}
 	}
@@ -246,7 +246,7 @@ func (c *cluster) startClient(ctx context.Context) error {
 	if s.program != nil {
 		err := c.reachable(ctx)
 		if s.about.FaultsOnly && errors.As(err, new(*docker.Cannot)) { // a command may use the published ports
-			return s.withoutLeader("the containers are unreachable from this machine")
+			return s.withoutLeader("the containers are unreachable from this machine", "remove x-lab.client")
 		}
 		if err != nil {
 			return err

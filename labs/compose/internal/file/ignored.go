@@ -129,7 +129,8 @@ func (l *loading) checkNetworkOptions(f *File) {
 }
 
 // CheckNetworks returns an error if a service may try to reach another with which it shares no network, because that
-// would succeed in the simulator. A service may try that if its settings name the other, or if both run the same program.
+// would succeed in the simulator. A service may try that if its settings name the other, or if both run the same program
+// of the user.
 func (f *File) CheckNetworks() error {
 	names := f.Project.ServiceNames()
 	for _, name := range names {
@@ -145,7 +146,8 @@ func (f *File) CheckNetworks() error {
 				continue
 			}
 			sameImage := a.Image == b.Image && reflect.DeepEqual(a.Build, b.Build)
-			peers := sameImage && f.Programs[name].Package == f.Programs[other].Package
+			own := a.Image == "" || a.Build != nil || f.Programs[name].Package != "" // so it may know its peers' names
+			peers := own && sameImage && f.Programs[name].Package == f.Programs[other].Package
 			if peers || hasWord(settings, other) {
 				return f.CannotApply(f.Field(name, "networks"), "networks", "%s and %s share no network, but the simulator "+
 					"connects all services;\nuse --on docker", name, other)

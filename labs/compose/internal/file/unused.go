@@ -41,8 +41,9 @@ func (l *loading) checkSetNames(client Client, r *settingsReader) {
 	slices.Sort(used) // of equally near names, the first is suggested
 	unset := slices.DeleteFunc(slices.Clone(used), func(name string) bool { return slices.Contains(r.declared, name) })
 	for _, e := range r.root.get("set").entries() {
-		if hint := didYouMean(e.key, unset); hint != "" && !isUsed(e.key) {
-			e.rejectf("nothing uses this variable%s", hint)
+		waived := slices.Contains(r.root.get("ignore").words(), "set."+e.key)
+		if hint := didYouMean(e.key, unset); hint != "" && !isUsed(e.key) && !waived {
+			e.rejectf("nothing uses this variable%s\nif the client reads it, add set.%s to x-lab.ignore", hint, e.key)
 		}
 	}
 	_, complete := clientNames(client, policy.RequestKnobPrefix)

@@ -54,3 +54,11 @@ func TestSettingsOfAnIncludedFileAreRefusedUnlessIgnored(t *testing.T) {
 	project["compose.yaml"] += "x-lab: {ignore: [include]}\n"
 	project.load(t, Options{})
 }
+
+func TestDeclaredVariableThatLooksMisspeltCanBeWaived(t *testing.T) {
+	const text = "services: {a: {image: a, user: '${node:-}'}}\nx-lab: {client: java -jar client.jar, set: {mode: 1}"
+	if got := (files{"compose.yaml": text + "}"}).refusal(t, Options{}); !strings.Contains(got, "add set.mode to x-lab.ignore") {
+		t.Errorf("got the error %s", got)
+	}
+	files{"compose.yaml": text + ", ignore: [set.mode]}"}.load(t, Options{})
+}
