@@ -180,6 +180,16 @@ func TestActionCompilesAgainForNewSourceOrANewPatchOfGo(t *testing.T) {
 	}
 }
 
+func TestManualsGitLabJobsFailOnAnUnknownVerdict(t *testing.T) {
+	for _, page := range allPages(t) {
+		for _, b := range blocks(read(t, page)) {
+			if b.kind == "yaml gitlab" && strings.Contains(b.text, "$?") {
+				t.Errorf("%s has a job that accepts an unknown verdict:\n%s", page, b.text)
+			}
+		}
+	}
+}
+
 func TestActionRunsADesign(t *testing.T) {
 	f := newForge(t)
 	f.commit(f.project, "sub folder/regress/README.md", "No regression file yet.\n")

@@ -138,7 +138,9 @@ func (tr *trial) save(found failure) string {
 	if len(files) != 1 {
 		tr.t.Fatalf("lab saved %d regression files\n%s", len(files), r)
 	}
-	tr.edit(files[0], func(regression mapping) { regression["seeds_suffice"] = "the cell requires that they show the bug" })
+	if tr.bug.kind != goTest { // the file was saved without a measurement
+		tr.edit(files[0], func(regression mapping) { regression["seeds_suffice"] = "the cell requires that they show the bug" })
+	}
 	return files[0]
 }
 

@@ -71,7 +71,7 @@ func TestExitsAndRepairsDecideTheSignature(t *testing.T) {
 			set := mustDoSet(t, lab, o, 1, nil)
 			run := set.Runs[0]
 			text := fmt.Sprint(run.Reason, run.Findings, set.Sum.Warnings)
-			if (run.Verdict == history.Pass) != (c.signature == "" && c.text != unattended) {
+			if (run.Verdict == history.Pass) != (c.signature == "" && c.text != unattended) || (run.Verdict == history.Fail) != (c.signature != "") {
 				t.Errorf("the verdict is %s: %s", run.Verdict, text)
 			}
 			expectText(t, strings.Join(run.Signatures, "\n"), c.signature)

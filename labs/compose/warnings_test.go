@@ -35,7 +35,7 @@ func TestExitWithStatusZeroRulesOutAPassOnlyIfAFaultMayHaveCausedIt(t *testing.T
 			expectText(t, logOf(run, "worker"), "lab: finished with status 0")
 			text := fmt.Sprint(run.Warnings)
 			suspect := c.detail != ""
-			if (run.Verdict == history.Pass) == suspect || strings.Contains(run.Reason, warning) != suspect {
+			if run.Verdict == history.Fail || (run.Verdict == history.Pass) == suspect || strings.Contains(run.Reason, warning) != suspect {
 				t.Errorf("the verdict is %s, and the warnings are %s", run.Verdict, text)
 			}
 			expectText(t, text, c.detail)
