@@ -43,7 +43,7 @@ func (l *loading) checkSetNames(client Client, r *settingsReader) {
 	for _, e := range r.root.get("set").entries() {
 		waived := slices.Contains(r.root.get("ignore").words(), "set."+e.key)
 		if hint := didYouMean(e.key, unset); hint != "" && !isUsed(e.key) && !waived {
-			e.rejectf("nothing uses this variable%s\nif the client reads it, add set.%s to x-lab.ignore", hint, e.key)
+			e.rejectf("nothing uses this variable%s (if the client reads it, add set.%s to x-lab.ignore)", hint, e.key)
 		}
 	}
 	_, complete := clientNames(client, policy.RequestKnobPrefix)
