@@ -28,6 +28,7 @@ services:
 volumes: {a1, a2, a3, b1, b2, b3, c1, c2, c3}
 
 x-lab:
+  ignore: [build] # the image has the whole of lab, whereas the simulator runs only cmd/node
   workload: log
   consistency: exactly-once
   quorums: [[a1, a2, a3], [b1, b2, b3], [c1, c2, c3]]

@@ -35,6 +35,7 @@ services:
 volumes: {l1, l2, l3, l4, l5, l6, router-eu, router-us, router-ap, compliance-eu, compliance-us, compliance-ap, fx}
 
 x-lab:
+  ignore: [build] # the image has the whole of lab, whereas the simulator runs only cmd/node
   workload: counter
   consistency: strong
   roles: {ledger: [l1, l2, l3, l4, l5, l6]}
