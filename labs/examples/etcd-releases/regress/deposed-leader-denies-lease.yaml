@@ -6,7 +6,7 @@ format: 1
 lab: compose-etcd
 promise: C1 leases-last
 open: etcd 3.7.5 has the bug
-signature: [C1/*]
+signature: [C1/*, C2] # C2: another member then reports the lease as alive
 compose: [../compose.yaml, ../ttl.yaml, ../admin.yaml]
 run: {seed: 1, seeds: 8, time: 12s, rate: 150, on: sim}
 faults:
