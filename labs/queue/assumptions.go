@@ -122,7 +122,7 @@ var (
 	}
 	commitsKept = history.Assumption{
 		Name: "commits-kept", Unit: "shard observation",
-		Text: "No failover may have lost a consumer group's commit of the record, or its leave.",
+		Text: "No failover may have lost a consumer group's commit of the record.",
 	}
 	steadyLeader = history.Assumption{
 		Name: "steady-leader", Unit: "shard observation",

@@ -23,6 +23,7 @@ func TestBoundsFollowTheKnobs(t *testing.T) {
 		}},
 		{"Q19", "retention", "10s", func(story *story) {
 			story.send(first, 1, 1, 1)
+			story.both(first, 0, 1, 1)
 			described(story, 20*s, q.State{Shard: first, End: 1, First: 2})
 		}},
 		{"Q21", "merge-after", "16s", func(story *story) {
@@ -95,6 +96,7 @@ func TestClockFaultsAndStallsExcuseOnlyWhatTheyCanCause(t *testing.T) {
 	}{
 		{"Q19", clock("a1", 24*s, 0, 100_000), clock("a1", 24*s, time.Hour, 1000), func(story *story) {
 			story.send(first, 1, 1, 1)
+			story.both(first, 0, 1, 1)
 			at(story.op("B", q.Read{Shard: first}, q.Gone{Shard: first, First: 2}), 24*s, history.Safety)
 		}},
 		{"Q37", clock("b1", 9*s, 0, 100_000), clock("b1", 9*s, time.Hour, 0), func(story *story) {

@@ -149,9 +149,10 @@ func (j *judge) shardChecks() []labs.Guarantee {
 	return []labs.Guarantee{
 		{
 			ID: "Q19", Name: "bounded-retention", Since: 1, Inside: true,
-			Statement: statement("A record is kept for at least %s. If all consumer groups committed the record at "+
-				"least %s ago, it is dropped by the age of %s, plus %s per leader change. The drift of clocks widens "+
-				"both limits, and their jumps do not. Time under other faults does not count towards the second.",
+			Statement: statement("A record is kept for at least %s, and until a consumer has committed it. Only a "+
+				"lowered shard-records drops it earlier. If all consumer groups committed the record at least %s ago, "+
+				"it is dropped by the age of %s, plus %s per leader change. The drift of clocks widens both limits, "+
+				"and their jumps do not. Time under other faults does not count towards the second.",
 				j.keptLeast(), j.droppedAfter(), j.Retention+j.clockLag(), j.clockLag()),
 			Assumptions: exempt.Assuming(settledShard, agedWithoutFaults, commitsKept),
 			Checker: checker.All{

@@ -206,6 +206,7 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 		return s.op("A", q.Join{Home: "A", Group: plainGroup, Member: member}, out)
 	}
 	joined := func(s *story) {
+		s.op("A", q.Join{Home: "A", Group: plainGroup, Member: "n"}, nil) // so that m is not alone
 		for range 30 {
 			join(s, "m", 1, left)
 			join(s, "n", 1, right)
@@ -302,12 +303,16 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 			}
 		}},
 
+		{"Q19", "an old record is dropped without a commit", history.Fail, func(s *story) {
+			s.send(first, 1, 1, 1)
+			at(s.op("A", q.Read{Shard: first}, q.Gone{Shard: first, First: 2}), time.Minute, history.Safety)
+		}},
 		{"Q23", "members share the shards", history.Pass, joined},
 		{"Q23", "two members have one shard", history.Fail, func(s *story) { joined(s); join(s, "o", 1, right) }},
 		{"Q23", "one member has most of them", history.Fail, func(s *story) { joined(s); join(s, "m", 2, first, left, right); join(s, "n", 2, second) }},
 		{"Q23", "who is alone does not have all", history.Fail, func(s *story) {
 			joined(s)
-			s.op("A", q.Join{Home: "A", Group: ownGroup + " c1 1", Member: "c1"}, q.Assigned{Generation: 1, Shards: []q.Cursor{{Shard: first}}})
+			s.op("A", q.Join{Home: "A", Group: "new", Member: "c1"}, q.Assigned{Generation: 1, Shards: []q.Cursor{{Shard: first}}})
 		}},
 		{"Q23", "who left is still a member", history.Fail, func(s *story) { stays(s, 1) }},
 		{"Q23", "it had been one before a promotion, and was none", history.Pass, func(s *story) { joined(s); stays(s, 1_000_001) }},

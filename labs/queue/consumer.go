@@ -39,7 +39,6 @@ type consumer struct {
 	after    string // the last name that it has read from the sink in the final phase
 	counted  bool
 	last     bool
-	visitor  visitor
 }
 
 // A member polls its assigned shards, delivers the records if it is in the sink group, and commits them.
@@ -73,9 +72,7 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 	if w.notStarted(c.Region) {
 		return nil
 	}
-	// A sleeping consumer resumes as if no time had passed. It first leaves its own group, for which the shards would
-	// keep the records that Q19 and Q29 expect them to drop.
-	if k.asleep > 0 && !k.visitor.inside {
+	if k.asleep > 0 { // it then resumes as if no time had passed
 		k.asleep--
 		return nil
 	}
@@ -83,9 +80,6 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 		k.asleep = int((w.SessionTimeout + 3*time.Second) / usualPace)
 	}
 	calm := w.phase == history.Recovery && !w.foreign
-	if body := k.visitor.next(w, c); body != nil {
-		return body
-	}
 	k.turn++
 	m := k.members[k.turn%2]
 	if body := m.stray(w, c); body != nil {
@@ -97,7 +91,7 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 			return body
 		}
 	}
-	mayLeave := m.joined && !late // a group that leaves before it has read is forgotten
+	mayLeave := m.joined && !late // a late group only joins before it falls silent
 	switch {
 	case m.away > 0:
 		m.away--
@@ -176,10 +170,6 @@ func (k *consumer) done(w *workload, c *labs.Client, op *history.Op) {
 		k.member(in.Group, in.Member).assigned(op)
 		if op.Outcome == history.OK {
 			w.joined[consumerGroup{in.Home, in.Group}] = true
-		}
-	case q.Leave: // the member was marked as not joined when it sent the request
-		if (op.Outcome == history.OK || op.Phase == history.Final) && in.Group == k.visitor.group {
-			k.visitor.inside = false
 		}
 	case q.Poll:
 		if m := k.member(in.Group, in.Member); !m.endsFree(op) {

@@ -1,9 +1,6 @@
 package queue
 
 import (
-	"fmt"
-	"time"
-
 	"faultlab/checker/history"
 	"faultlab/labs"
 	q "faultlab/nodes/queue"
@@ -14,29 +11,23 @@ import (
 // records.
 
 const (
-	freeEvery  = 40 // one in this many turns of a member starts a series of free calls
-	visitEvery = 50 // the same for the calls in a consumer's own groups
-	freeMax    = 16 // records of a free poll; below the values that mark other polls and reads
-
-	// renewWithin is the age of a session up to which a visitor renews it. After 1.5 s, that would make its group
-	// permanent.
-	renewWithin = 400 * time.Millisecond
+	freeEvery = 40 // one in this many turns of a member starts a series of free calls
+	freeMax   = 16 // records of a free poll; below the values that mark other polls and reads
 )
 
 // startsFree reports whether the next call is free. Half of the free calls are followed by another.
-func startsFree(c *labs.Client, follows bool, every int) bool {
+func startsFree(c *labs.Client, follows bool) bool {
 	if follows {
-		every = 2
+		return c.Rand.IntN(2) == 0
 	}
-	return c.Rand.IntN(every) == 0
+	return c.Rand.IntN(freeEvery) == 0
 }
 
-// nextFree returns a free call, or nil. It uses the member's last assignment, even after a leave or a refusal. There
-// are no free calls in the warm-up, because the shards forget a group that leaves before it has read.
+// nextFree returns a free call, or nil. It uses the member's last assignment, even after a leave or a refusal.
 func (m *member) nextFree(w *workload, c *labs.Client) any {
 	follows := m.free != nil
 	m.free = nil
-	if w.foreign || w.phase == history.WarmUp || m.joined && m.age >= m.joinEvery || !startsFree(c, follows, freeEvery) {
+	if w.foreign || m.joined && m.age >= m.joinEvery || !startsFree(c, follows) {
 		return nil
 	}
 	m.age++
@@ -71,43 +62,4 @@ func (m *member) endsFree(op *history.Op) bool {
 		m.joined, m.free = false, nil
 	}
 	return true
-}
-
-// A visitor joins and leaves groups in which it is the only member, in any order. It neither reads nor stays, so the
-// shards must forget each group after each leave. Q19 and Q29 fail if they keep its records.
-type visitor struct {
-	groups  int           // that it has created
-	group   string        // the one that it used last
-	inside  bool          // it has sent a join, and no later leave has been acknowledged
-	since   time.Duration // when that session started
-	follows bool          // its last turn was a call
-}
-
-// next returns the visitor's next call, or nil. It makes calls only in the recovery phase, because a fault may lose a
-// leave.
-func (v *visitor) next(w *workload, c *labs.Client) any {
-	joins := false
-	switch {
-	case v.inside:
-		joins = w.now < v.since+renewWithin && c.Rand.IntN(4) == 0
-	case w.foreign || w.phase != history.Recovery || !startsFree(c, v.follows, visitEvery):
-		v.follows = false
-		return nil
-	default:
-		if v.groups == 0 || c.Rand.IntN(4) == 0 {
-			v.groups++
-			v.group = fmt.Sprintf("%s %s %d", ownGroup, c.ID, v.groups)
-		}
-		joins = c.Rand.IntN(4) > 0
-		v.inside, v.since = joins, w.now
-	}
-	v.follows = true
-	if joins {
-		return q.Join(v.leave(c))
-	}
-	return v.leave(c)
-}
-
-func (v *visitor) leave(c *labs.Client) q.Leave {
-	return q.Leave{Home: c.Region, Group: v.group, Member: string(c.ID)}
 }

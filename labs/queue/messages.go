@@ -31,7 +31,8 @@ func protocol() []labs.Endpoint {
 			Replies: []any{q.SendOK{Shard: shard, Seq: 18}, refused, notNow},
 		}, {
 			About: "Adds a consumer to a group, or renews its membership, and returns its shards.\n\n" +
-				"A consumer that does not join again within 3 s (the knob `session-timeout`) is removed.",
+				"A consumer that does not join again within 3 s (the knob `session-timeout`) is removed. From a group's\n" +
+				"first join on, the shards keep each record until that group has committed it.",
 			Request: q.Join{Home: "A", Group: "plain", Member: "c4"},
 			Replies: []any{q.Assigned{Generation: 2, Shards: []q.Cursor{{Shard: shard, Seq: 12}}}, refused, notNow},
 		}, {

@@ -93,8 +93,8 @@ func TestChecksAllowOnlyWhatAnOutageExplains(t *testing.T) {
 		}},
 		{"Q19", "a promotion lost the commit of an old record", retainedAfterPromotion},
 		{"Q29", "a promotion lost the commit of an old record", retainedAfterPromotion},
-		{"Q19", "a promotion lost the leave of a group", retainedForVisitor},
-		{"Q29", "a promotion lost the leave of a group", retainedForVisitor},
+		{"Q19", "a third group has joined", retainedForVisitor},
+		{"Q29", "a third group has joined", retainedForVisitor},
 	} {
 		t.Run(c.id+" "+c.condition, func(t *testing.T) {
 			for _, holds := range []bool{false, true} {
@@ -121,15 +121,12 @@ func retainedAfterPromotion(s *story, lostCommit bool) {
 	at(s.op("B", q.Describe{Home: "A"}, q.Described{Region: "B", Served: "B", Shards: shards}), 2*time.Minute, history.Final)
 }
 
-// retainedForVisitor describes a shard that keeps records for a group that has left, in the region that a promotion
-// deposed or in its successor.
-func retainedForVisitor(s *story, lostLeave bool) {
-	const group = ownGroup + " c1 1"
-	left := q.Assigned{Generation: 1_000_000}
-	if lostLeave {
-		left.Generation = 1
+// retainedForVisitor describes a shard that keeps records for a third group.
+func retainedForVisitor(s *story, joined bool) {
+	const group = "visitor"
+	if joined {
+		at(s.op("A", q.Join{Home: "A", Group: group}, nil), time.Second, history.Recovery)
 	}
-	at(s.op("A", q.Leave{Home: "A", Group: group}, left), time.Second, history.Recovery)
 	retainedAfterPromotion(s, false)
 	shard := &s.h.Ops[len(s.h.Ops)-1].Out.(q.Described).Shards[0]
 	shard.Cursors = append(shard.Cursors, q.Reading{Group: group})

@@ -132,7 +132,7 @@ func (m *model) verifyRecords(s q.State, ask func(any) any) error {
 		if gone, is := reply.(q.Gone); is {
 			after = gone.First - 1
 			committed := slices.ContainsFunc(s.Cursors, func(c q.Reading) bool { return c.Seq >= after })
-			if !committed && s.End-after < keptWithoutGroups {
+			if !committed {
 				return fmt.Errorf("offset %d is gone, but no group has committed it", after)
 			}
 			continue
@@ -146,9 +146,6 @@ func (m *model) verifyRecords(s q.State, ask func(any) any) error {
 	}
 	return nil
 }
-
-// keptWithoutGroups is the number of records that a shard without consumer groups retains.
-const keptWithoutGroups = 20_000
 
 // verifyGroups checks the cursors of a shard, and that a new member of each group is not refused.
 func (m *model) verifyGroups(s q.State, promotions uint64, ask func(any) any) error {

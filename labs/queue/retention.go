@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -44,9 +43,11 @@ func (b *bounds) faultTime(h *history.History, from, to time.Duration) (sum time
 	return sum
 }
 
-// droppedEarly judges, for Q19, that no reply of any region shows a record as dropped before its time.
+// droppedEarly judges, for Q19, that no reply of any region shows a record as dropped before its time, or before a consumer
+// has tried to commit it. The workload never lets a shard without consumer groups exceed shard-records.
 func (j *judge) droppedEarly(h *history.History) history.Result {
 	f := j.facts(h)
+	commits := commitAttempts(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		out, _ := op.Out.(q.Described)
@@ -59,9 +60,25 @@ func (j *judge) droppedEarly(h *history.History) history.Result {
 					"shows that shard %s has dropped offset %d, which was at most %s old; records are kept for %s",
 					s.Shard, s.First-1, age, j.keptLeast())
 			}
+			if s.First > 1 && reached(commits[s.Shard], s.First-1) > op.Return {
+				return refute(h, []int{i}, "shows that shard %s has dropped offset %d, which no consumer had committed",
+					s.Shard, s.First-1)
+			}
 		}
 	}
 	return history.Skipped("no record was dropped too early")
+}
+
+// commitAttempts returns, for each shard, the calls of the commits that name a higher offset than all earlier ones.
+func commitAttempts(h *history.History) map[q.Shard][]ack {
+	all := map[q.Shard][]ack{}
+	for i := range h.Ops {
+		in, is := h.Ops[i].In.(q.Commit)
+		if list := all[in.Shard]; is && !isInvalid(in) && (list == nil || list[len(list)-1].seq < in.Seq) {
+			all[in.Shard] = append(list, ack{h.Ops[i].Call, in.Seq})
+		}
+	}
+	return all
 }
 
 // early reports whether a shard must still have the record before the offset first, and returns that record's greatest
@@ -123,7 +140,7 @@ func (j *judge) kept(h *history.History) (result history.Result) {
 			for _, group := range []string{plainGroup, sinkGroup} {
 				old = min(old, before(read[progress{home + " " + group, s.Shard}], op.Call-j.droppedAfter()))
 			}
-			if old >= s.First && !tally.Case(settledShard, promoted) {
+			if old >= s.First && !f.heldByOthers(s, op) && !tally.Case(settledShard, promoted) {
 				// A promoted region must first learn again which records the mirrors have.
 				at := max(since, reached(list, s.First))
 				allowed := agedBy + time.Duration(f.leaders(s.Group, at))*j.clockLag() + j.faultTime(h, at, op.Call)
@@ -143,12 +160,9 @@ func (j *judge) kept(h *history.History) (result history.Result) {
 }
 
 // recommits reports whether a promotion may have moved a cursor back, so that a described shard still needs its first
-// record, or needed it until recently. A promotion loses all commits and leaves that its region had not mirrored.
+// record, or needed it until recently. A promotion loses all commits that its region had not mirrored.
 func (f *facts) recommits(s q.State, describe *history.Op) bool {
 	home := homeOf(s.Shard)
-	if slices.ContainsFunc(s.Cursors, func(c q.Reading) bool { return f.leaveLost(home, c.Group, describe) }) {
-		return true
-	}
 	if generationOf(s.Shard) == f.generation(home, describe.Call) {
 		return false
 	}
@@ -158,14 +172,17 @@ func (f *facts) recommits(s q.State, describe *history.Op) bool {
 	})
 }
 
-// leaveLost reports whether a promotion may have lost the leave of a single-member group, which never commits.
-// The region that answered the leave may not have known that it was deposed.
-func (f *facts) leaveLost(home, group string, describe *history.Op) bool {
-	return strings.HasPrefix(group, ownGroup+" ") && slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
-		in, is := op.In.(q.Leave)
-		out, answered := op.Out.(q.Assigned)
-		mirrored := min(op.Return+f.mirroredBy(), describe.Return)
-		return is && answered && in.Group == group && regime(out.Generation) < f.generation(home, mirrored)
+// heldByOthers reports whether a described shard keeps its first record for a group other than plainGroup and sinkGroup.
+// A client must have joined that group.
+func (f *facts) heldByOthers(s q.State, describe *history.Op) bool {
+	return slices.ContainsFunc(s.Cursors, func(c q.Reading) bool {
+		if c.Group == plainGroup || c.Group == sinkGroup || c.Seq >= s.First {
+			return false
+		}
+		return slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
+			in, joins := op.In.(q.Join)
+			return joins && in.Home == homeOf(s.Shard) && in.Group == c.Group && op.Call < describe.Return
+		})
 	})
 }
 
@@ -259,7 +276,7 @@ func (j *judge) dropped(h *history.History) (result history.Result) {
 			// A promotion may lose a commit, and a new leader drops nothing before its first step of the clock.
 			expired := age >= j.Retention+j.ClockStep && dealt < op.Call-j.droppedAfter()
 			looked++
-			if expired && !tally.Case(commitsKept, f.recommits(s, op)) &&
+			if expired && !f.heldByOthers(s, op) && !tally.Case(commitsKept, f.recommits(s, op)) &&
 				!tally.Case(steadyLeader, f.leaders(s.Group, op.Call-j.clockLag()) > 0) {
 				late = late.Or(refute(h, []int{i},
 					"shows that shard %s still holds offset %d, which is %s old and which both groups have committed",

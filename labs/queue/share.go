@@ -1,8 +1,8 @@
 package queue
 
 import (
+	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -37,6 +37,7 @@ func (j *judge) shared(h *history.History) history.Result {
 	}
 	var gone []left
 	lists, alone := 0, 0
+	used := newUntil(h)
 	for _, i := range j.facts(h).returns() {
 		op := &h.Ops[i]
 		out, ok := op.Out.(q.Assigned)
@@ -66,7 +67,7 @@ func (j *judge) shared(h *history.History) history.Result {
 					g.group, g.home, g.number, op.Call-h.Ops[l.op].Return).As(anomaly.Unfinished)
 			}
 		}
-		if strings.HasPrefix(in.Group, ownGroup+" ") {
+		if op.Return < used[consumerGroup{in.Home, in.Group}] {
 			taken := 0
 			for _, c := range out.Shards {
 				from, to, _ := c.Shard.Span()
@@ -102,6 +103,32 @@ func (j *judge) shared(h *history.History) history.Result {
 	r := history.Passed("all %d shard assignments were balanced and did not overlap; %d of them were in groups with a "+
 		"single consumer", lists, alone)
 	return judging.Enough(r, lists, 50, "joins were answered")
+}
+
+// newUntil returns, for each consumer group, the time until which it got only the joins of one member.
+func newUntil(h *history.History) map[consumerGroup]time.Duration {
+	founders, until := map[consumerGroup]string{}, map[consumerGroup]time.Duration{}
+	for i := range h.Ops {
+		var g consumerGroup
+		switch in := h.Ops[i].In.(type) {
+		case q.Join:
+			g = consumerGroup{in.Home, in.Group}
+			if _, known := until[g]; !known {
+				founders[g], until[g] = in.Member, math.MaxInt64
+			}
+			if founders[g] == in.Member {
+				continue
+			}
+		case q.Poll:
+			g = consumerGroup{in.Home, in.Group}
+		case q.Commit:
+			g = consumerGroup{in.Home, in.Group}
+		default:
+			continue
+		}
+		until[g] = min(until[g], h.Ops[i].Call)
+	}
+	return until
 }
 
 // inOrderOfReturn returns the indices of all operations, sorted by return time.

@@ -33,7 +33,6 @@ const (
 const (
 	plainGroup = "plain"
 	sinkGroup  = "sink" // its members deliver records to the idempotent sink before they commit
-	ownGroup   = "own"  // the prefix of groups with a single member, which reads nothing
 )
 
 // A workload generates the clients' requests. In each region, clients are alternately producers and consumers. Producers also
@@ -149,10 +148,7 @@ func (w *workload) rank(c *labs.Client) int {
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	var body any
 	w.phase = phase
-	w.now = max(w.now, c.Now-time.Second)                                           // no reply advances the time while the clients are idle
-	if phase == history.Final && w.rank(c)%2 == 1 && w.consumer(c).visitor.inside { // the group holds back retention
-		return w.request(c, w.consumer(c).visitor.leave(c)), true
-	}
+	w.now = max(w.now, c.Now-time.Second) // no reply advances the time while the clients are idle
 	if phase == history.Final && w.now < w.settled() {
 		r := w.request(c, w.settle(c))
 		r.Rest = gatewayWait

@@ -53,7 +53,7 @@ const (
 	repairKind                         // truncate mirrors to their correct prefix; only of earlier releases
 	settingsKind                       // the leader's values of the knobs that affect the state
 	reserveKind                        // a consumer group has joined, so shards keep their records
-	releaseKind                        // that group has left without reading
+	releaseKind                        // that group has left without reading; only of earlier releases
 	rewriteKind                        // replace the corrupt records of mirrors
 	removalKind                        // retention no longer waits for a region; only in the directory group D
 	ageKind                            // advance the clock and drop old data

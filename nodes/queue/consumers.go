@@ -16,10 +16,6 @@ import (
 // that serves the keyspace. The members and the readable shards are in its log. The time of each member's last join and the
 // progress of the shards are only in its memory.
 
-// settleTicks is the time after a member's first join from which its further joins show that the group is there to stay. It
-// is longer than a client retries one join.
-const settleTicks = 30
-
 // A membership is the replicated state of a consumer group. Members and Shards are sorted, and the assignment of shards follows
 // from these two lists alone. Number counts the changes to either.
 type membership struct {
@@ -91,16 +87,14 @@ func readable(all []Standing) []Cursor {
 	return list
 }
 
-// Progress asks a consensus group for a consumer group's progress in the shards that it holds. Settled means that the consumer
-// group has existed for a while, and Left that its last member has left. The reply is not confirmed by a quorum, so a deposed
-// leader may send a stale one, and consumers may be assigned records that they have read. Each shard's own group still
-// ensures that no consumer reads a child too early.
+// Progress asks a consensus group for a consumer group's progress in the shards that it holds. Once there is a reply, those
+// shards keep their records for the consumer group. The reply is not confirmed by a quorum, so a deposed leader may send a
+// stale one, and consumers may be assigned records that they have read. Each shard's own group still ensures that no
+// consumer reads a child too early.
 type Progress struct {
 	Home       string `json:"home"`
 	Generation uint64 `json:"generation"`
 	Consumers  string `json:"consumers"`
-	Settled    bool   `json:"settled,omitempty"`
-	Left       bool   `json:"left,omitempty"`
 }
 
 // Progressed is the reply to Progress.
@@ -126,24 +120,14 @@ func (m *machine) progress(q Progress) any {
 	return a
 }
 
-// introduce has all groups of the region welcome a consumer group that has started to poll. Its coordinator does that too,
-// but only after a further join.
-func (l *leader) introduce(env nodes.Env, home, group string) {
-	q := Progress{Home: home, Generation: l.m.regime(home).Generation, Consumers: group, Settled: true}
-	l.n.askAll(env, l.Region, q, func(nodes.Env, []any) {})
-}
-
 // A coordination is a coordinator's in-memory state of a consumer group.
 type coordination struct {
 	home, group string
 	name        string             // see coordinated; also the name under which joins wait
 	heard       map[string]int     // by member: the leader's tick of its last join
-	since       map[string]int     // by member: the tick of the first join of its session that this leader received
 	progress    map[int][]Standing // by number of the consensus group that reported it
 	quiet       int                // ticks since the last Progress request
 	looking     bool
-	settled     bool // see settleTicks
-	left        bool // the last member has left, and not all consensus groups have heard of that
 }
 
 // coordinated returns the key under which a consumer group is stored.
@@ -155,7 +139,7 @@ func (l *leader) coordination(home, group string) *coordination {
 	c := l.coordinations[key]
 	if c == nil {
 		c = &coordination{
-			home: home, group: group, name: key, heard: map[string]int{}, since: map[string]int{},
+			home: home, group: group, name: key, heard: map[string]int{},
 			progress: map[int][]Standing{}, quiet: inTicks(l.m.tuning.AssignInterval),
 		}
 		if m := l.m.memberships[key]; m != nil { // members from a former leader's term get a full session timeout
@@ -168,22 +152,6 @@ func (l *leader) coordination(home, group string) *coordination {
 	return c
 }
 
-// renew starts or extends a member's session.
-func (c *coordination) renew(member string, now int) {
-	if _, continues := c.since[member]; !continues {
-		c.since[member] = now
-	}
-	c.heard[member] = now
-	c.settled = c.settled || now-c.since[member] > settleTicks
-	c.left = false
-}
-
-// end ends a member's session.
-func (c *coordination) end(member string) {
-	delete(c.heard, member)
-	delete(c.since, member)
-}
-
 // join records a member's heartbeat and replies with its assignment. A new member waits until it is in the log.
 func (l *leader) join(env nodes.Env, a replicated.Asker, b Join) {
 	if !l.m.serves(b.Home, l.m.regime(b.Home).Generation) {
@@ -191,7 +159,7 @@ func (l *leader) join(env nodes.Env, a replicated.Asker, b Join) {
 		return
 	}
 	c := l.coordination(b.Home, b.Group)
-	c.renew(b.Member, l.ticks)
+	c.heard[b.Member] = l.ticks
 	m := l.m.memberships[coordinated(b.Home, b.Group)]
 	if m != nil && slices.Contains(m.Members, b.Member) && len(c.progress) == l.m.layout.perRegion {
 		l.group.Answer(env, a, l.assigned(c, m, b.Member))
@@ -209,12 +177,8 @@ func (l *leader) leave(env nodes.Env, a replicated.Asker, b Leave) {
 		return
 	}
 	c := l.coordination(b.Home, b.Group)
-	c.end(b.Member)
+	delete(c.heard, b.Member)
 	l.spread(env, c)
-	if len(c.heard) == 0 {
-		c.left = true
-		l.lookAhead(env, c)
-	}
 	var m membership
 	if is := l.m.memberships[coordinated(b.Home, b.Group)]; is != nil {
 		m = *is
@@ -242,7 +206,7 @@ func (l *leader) assigned(c *coordination, m *membership, member string) Assigne
 // needs no progress, because nothing is assigned.
 func (l *leader) spread(env nodes.Env, c *coordination) {
 	if len(c.heard) == 0 {
-		clear(c.progress) // the next join must wait until the shards keep their records again
+		clear(c.progress) // it is not refreshed until the next join
 	} else if len(c.progress) < l.m.layout.perRegion {
 		return
 	}
@@ -262,23 +226,16 @@ func (l *leader) spread(env nodes.Env, c *coordination) {
 	l.offer(env, e)
 }
 
-// lookAhead asks all groups of the region for the consumer group's progress. Requests do not overlap, so a reserve and a
-// release keep their order.
+// lookAhead asks all groups of the region for the consumer group's progress.
 func (l *leader) lookAhead(env nodes.Env, c *coordination) {
-	if c.looking || len(c.heard) == 0 && !c.left {
+	if c.looking || len(c.heard) == 0 {
 		return
 	}
 	c.looking, c.quiet = true, 0
-	q := Progress{c.home, l.m.regime(c.home).Generation, c.group, c.settled, c.left}
+	q := Progress{c.home, l.m.regime(c.home).Generation, c.group}
 	l.n.askAll(env, l.Region, q, func(env nodes.Env, answers []any) {
 		c.looking = false
 		if l.m.lead != l || !l.m.serves(q.Home, q.Generation) {
-			return
-		}
-		if q.Left || c.left {
-			unheard := func(answer any) bool { _, ok := answer.(Progressed); return !ok }
-			c.left = c.left && (!q.Left || slices.ContainsFunc(answers, unheard))
-			c.quiet = inTicks(l.m.tuning.AssignInterval)
 			return
 		}
 		for i, answer := range answers {
@@ -314,7 +271,7 @@ func (l *leader) consumersTick(env nodes.Env) {
 			continue
 		}
 		l.spread(env, c) // a member may have left before it was in the log
-		if l.m.memberships[c.name].empty() && !c.left && !c.looking {
+		if l.m.memberships[c.name].empty() && !c.looking {
 			l.dissolve(env, c, "it has left")
 		}
 	}
@@ -325,7 +282,7 @@ func (l *leader) part(env nodes.Env, c *coordination) {
 	silent := 0
 	for member, at := range c.heard {
 		if l.ticks-at > inTicks(l.m.tuning.SessionTimeout) {
-			c.end(member)
+			delete(c.heard, member)
 			silent++
 		}
 	}

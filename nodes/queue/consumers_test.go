@@ -67,68 +67,50 @@ func TestShardIsReadableAfterItsParentsUntilFullyRead(t *testing.T) {
 	}
 }
 
-// retainsFor reports whether a shard of keyspace A keeps its records for a consumer group.
+// retainsFor reports whether every shard of keyspace A keeps its records for a consumer group.
 func (w *world) retainsFor(group string) bool {
-	return slices.ContainsFunc(until[Described](w, "A", 3*time.Second, Describe{"A"}).Shards, func(s State) bool {
-		return len(s.Cursors) > 0 && s.Cursors[0].Group == group
+	return !slices.ContainsFunc(until[Described](w, "A", 3*time.Second, Describe{"A"}).Shards, func(s State) bool {
+		return len(s.Cursors) == 0 || s.Cursors[0].Group != group
 	})
 }
 
-func TestEveryJoinIsTentative(t *testing.T) {
-	coordinator := name("A", numberOf("g"))
-	join := func(w *world, member string) { until[Assigned](w, "A", 3*time.Second, Join{"A", "g", member}) }
-	for name, between := range map[string]func(*world){
-		"after a leave": func(*world) {},
-		"after a timeout": func(w *world) {
-			join(w, "m")
-			w.run(2 * time.Second)
-		},
-		"beside a silent member": func(w *world) {
-			join(w, "silent")
-			w.run(2 * time.Second)
-			join(w, "m")
-			expect[Assigned](w, "A", Leave{"A", "g", "m"})
-		},
-		"after a leave that only a new leader saw": func(w *world) {
-			until[Done](w, "A", 3*time.Second, Lead{coordinator, "a1"})
-			join(w, "other")
-			until[Done](w, "A", 3*time.Second, Lead{coordinator, "a2"})
-			expect[Assigned](w, "A", Leave{"A", "g", "other"})
-			w.run(100 * time.Millisecond)
-			until[Done](w, "A", 3*time.Second, Lead{coordinator, "a3"})
-		},
-		"after a split":     func(w *world) { until[Done](w, "A", 3*time.Second, Split{"A/0000-3fff"}) },
-		"after a promotion": func(w *world) { until[Done](w, "B", 10*time.Second, Promote{"A", "B"}) },
+func TestShardsKeepTheirRecordsForAGroupThatHasLeft(t *testing.T) {
+	for name, next := range map[string]any{
+		"at once": Describe{"A"}, "after a split": Split{"A/0000-3fff"}, "after a promotion": Promote{Home: "A", To: "B"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, "", 1)
-			for try := range 3 {
-				join(w, "m")
-				w.run(time.Second) // after a promotion, region A describes a mirror
-				if !w.retainsFor("g") {
-					t.Fatalf("join %d keeps no records", try+1)
-				}
-				expect[Assigned](w, "A", Leave{"A", "g", "m"})
-				w.run(time.Second)
-				if w.retainsFor("g") {
-					t.Fatalf("the shards keep their records after leave %d", try+1)
-				}
-				between(w)
-				w.run(2 * time.Second)
+			expect[Assigned](w, "A", Join{"A", "g", "m"})
+			expect[Assigned](w, "A", Leave{"A", "g", "m"})
+			w.run(2 * time.Second)
+			w.ask("B", time.Second, next)
+			w.run(5 * time.Second)
+			if !w.retainsFor("g") {
+				t.Error("a shard has forgotten the group")
 			}
 		})
 	}
 }
 
-func TestMemberThatStaysMakesItsGroupPermanent(t *testing.T) {
-	w := newWorld(t, "", 1)
-	expect[Assigned](w, "A", Join{"A", "g", "m"})
-	w.run(2 * time.Second)
-	expect[Assigned](w, "A", Join{"A", "g", "m"})
-	expect[Assigned](w, "A", Leave{"A", "g", "m"})
-	w.run(time.Second)
-	if !w.retainsFor("g") {
-		t.Error("the shards have forgotten the group")
+func TestFirstPollWaitsUntilAllShardsKnowTheGroup(t *testing.T) {
+	f := &failover{world: newWorld(t, "", 1)}
+	until[Done](f.world, "A", 3*time.Second, Lead{"A1", "a1"})
+	release, err := f.c.DegradeSelected(t.Context(), links(f.top.In("A"), f.top.In("A")), nodes.Quality{Cut: true},
+		func(_ nodes.Link, body any) bool {
+			r, is := body.(replicated.Relay)
+			return is && r.Sort() == "progress"
+		})
+	must(t, err)
+	poll := Poll{Group: "g", Shard: First("A")[0]}
+	for range 3 {
+		if answer, is := f.ask("A", time.Second, poll).(Records); is {
+			t.Fatalf("the poll got %v, although some shards do not know the group", answer)
+		}
+	}
+	must(t, release(t.Context()))
+	until[Records](f.world, "A", 3*time.Second, poll)
+	if !f.retainsFor("g") {
+		t.Error("a shard does not know the group")
 	}
 }
 

@@ -213,7 +213,7 @@ func (s *shard) status(t topic) string {
 
 func (c *cursor) text() string {
 	return fmt.Sprint("offset ", c.Seq) + describe.If(c.Generation > 0, fmt.Sprint(", generation ", c.Generation)) +
-		describe.If(!c.Open, ", waiting for the parents") + describe.If(c.Tentative, ", only reserved")
+		describe.If(!c.Open, ", waiting for the parents") + describe.If(c.Reserved, ", only reserved")
 }
 
 // text returns the last number of a producer, and the numbers of those records whose offsets it does not have.

@@ -48,7 +48,7 @@ func (l *leader) holderOf(m *machine, s *shard) holder {
 		}
 	}
 	if len(s.groups) == 0 {
-		return holder{s.home, "without a consumer group, up to shard-records"}
+		return holder{s.home, "for which there is no consumer group"}
 	}
 	slowest := s.groups[0]
 	for _, c := range s.groups {

@@ -19,8 +19,8 @@ var (
 		"age at which a record is dropped, once all groups have committed it and all mirrors have it")
 	clockStep = nodes.DurationKnob("clock-step", 5*time.Second, time.Second, 5*time.Second,
 		"interval at which a leader advances the replicated clock that measures retention and producer expiry")
-	shardRecords = nodes.IntKnob("shard-records", maxLines, 16, maxLines,
-		"records beyond which a shard without consumer groups drops its oldest mirrored ones")
+	shardRecords = nodes.IntKnob("shard-records", allLines, 16, allLines,
+		"records beyond which a shard without consumer groups drops its oldest mirrored ones; the default drops none")
 	dedupWindow = nodes.IntKnob("dedup-window", Window, 8, 256,
 		"recent sends of a producer whose offsets a shard remembers")
 	producerExpiry = nodes.DurationKnob("producer-expiry", 5*time.Minute, 25*time.Second, 10*time.Minute,

@@ -15,7 +15,7 @@
 //   - recognize.go: deduplication state that is derived from records
 //   - fingerprint.go: sends that reuse a number
 //   - read.go, cursor.go and generation.go: reads, and the cursors of consumer groups
-//   - reserve.go: retention for a consumer group that has only joined
+//   - reserve.go: retention for a new consumer group
 //   - split.go, handover.go and load.go: splits and merges
 //
 // Between regions:

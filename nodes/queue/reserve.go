@@ -11,35 +11,33 @@ import (
 
 // This file makes a consumer group known to the shards of its keyspace, so that they keep the records that it has not read.
 //
-// A group gets a tentative cursor in each shard before its first join is answered. The cursor becomes permanent when the group
-// polls or settles. If the group's last member leaves before that, the cursor is removed: a client that only tries a join
-// must not make the shards grow for ever. No timeout removes a cursor.
+// A group gets a reserved cursor in each shard before its first join or poll is answered. No request or timeout removes a
+// cursor.
 
-// welcome proposes the cursors that a consumer group lacks, or the removal of its tentative ones, and replies to q. The
-// reply waits for a reserve or a release, because the coordinator relies on it and a change of leader may lose a proposal.
+// welcome proposes the cursors that a consumer group lacks, and replies to q. The reply waits for the reserve, because a
+// change of leader may lose a proposal.
 func (l *leader) welcome(env nodes.Env, a replicated.Asker, q Progress) {
-	var c command
-	for _, s := range l.m.served(q.Home, q.Generation) {
-		if s.groups.of(q.Consumers) != nil {
-			continue
-		}
-		if q.Settled {
-			l.offer(env, &claim{Shard: s.Shard, Group: q.Consumers})
-		}
-		if _, reserved := s.groups.find(q.Consumers); q.Left {
-			c = &release{q.Home, q.Generation, q.Consumers}
-		} else if !reserved {
-			c = &reserve{q.Home, q.Generation, q.Consumers}
-		}
-	}
-	if c == nil {
-		l.group.Answer(env, a, l.m.progress(q))
+	lacks := func(s *shard) bool { _, has := s.groups.find(q.Consumers); return !has }
+	if slices.ContainsFunc(l.m.served(q.Home, q.Generation), lacks) {
+		l.group.Propose(env, a, &reserve{q.Home, q.Generation, q.Consumers})
 		return
 	}
-	l.group.Propose(env, a, c)
+	l.group.Answer(env, a, l.m.progress(q))
 }
 
-// A reserve gives a consumer group a tentative cursor in each shard of a keyspace in which it has no cursor.
+// introduce proposes a consumer group's first claim of a shard, once all groups of the region have welcomed it. A consumer
+// may poll without a join.
+func (l *leader) introduce(env nodes.Env, c *claim) {
+	home := c.Shard.Home()
+	l.n.askAll(env, l.Region, Progress{home, l.m.regime(home).Generation, c.Group}, func(env nodes.Env, answers []any) {
+		unheard := func(answer any) bool { _, ok := answer.(Progressed); return !ok }
+		if l.m.lead == l && !slices.ContainsFunc(answers, unheard) {
+			l.offer(env, c)
+		}
+	})
+}
+
+// A reserve gives a consumer group a reserved cursor in each shard of a keyspace in which it has no cursor.
 type reserve struct {
 	Home       string
 	Generation uint64 // of the keyspace
@@ -59,13 +57,13 @@ func (c *reserve) apply(_ nodes.Env, m *machine) any {
 		if _, has := s.groups.find(c.Group); has {
 			continue
 		}
-		s.groups.put(&cursor{Group: strings.Clone(c.Group), Tentative: true})
+		s.groups.put(&cursor{Group: strings.Clone(c.Group), Reserved: true})
 		s.touched = m.index
 	}
 	return m.progress(Progress{Home: c.Home, Generation: c.Generation, Consumers: c.Group})
 }
 
-// A release removes the tentative cursors of a consumer group.
+// A release removes the reserved cursors of a consumer group. Only earlier releases have logged it.
 type release reserve
 
 func (*release) kind() kind { return releaseKind }
@@ -74,15 +72,12 @@ func (c *release) pack(p *pack.Pack) { (*reserve)(c).pack(p) }
 
 func (c *release) apply(_ nodes.Env, m *machine) any {
 	for _, s := range m.served(c.Home, c.Generation) {
-		if at, has := s.groups.find(c.Group); has && s.groups[at].Tentative {
+		if at, has := s.groups.find(c.Group); has && s.groups[at].Reserved {
 			s.groups = slices.Delete(s.groups, at, at+1)
 			s.touched = m.index
-			if m.lead != nil {
-				m.lead.dropping = true // the cursor may have held records back at the last step of the clock
-			}
 		}
 	}
-	return m.progress(Progress{Home: c.Home, Generation: c.Generation, Consumers: c.Group})
+	return nil
 }
 
 // served returns the group's shards of a keyspace, or nil unless its region serves the keyspace in that generation.
@@ -94,7 +89,7 @@ func (m *machine) served(home string, generation uint64) []*shard {
 }
 
 // inheritGroups gives a new shard a cursor for each consumer group that the other shards of its keyspace have here. A consumer
-// group may have joined or left since the parent's group sent c. The entries of earlier releases use only the cursors in c.
+// group may have joined since the parent's group sent c. The entries of earlier releases use only the cursors in c.
 func (m *machine) inheritGroups(s *shard, c *adopt) {
 	if !m.configured {
 		return
@@ -110,8 +105,8 @@ func (m *machine) inheritGroups(s *shard, c *adopt) {
 	}
 	for _, groups := range known {
 		for _, from := range groups {
-			if from.Tentative {
-				s.groups.put(&cursor{Group: strings.Clone(from.Group), Tentative: true})
+			if from.Reserved {
+				s.groups.put(&cursor{Group: strings.Clone(from.Group), Reserved: true})
 			} else {
 				s.cursor(from.Group)
 			}

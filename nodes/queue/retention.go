@@ -13,8 +13,9 @@ import (
 // long backlog expire in steps.
 
 const (
-	maxLines = 20_000 // the most that shard-records can be, and its value in the entries of earlier releases
-	dropStep = 32_768 // records of a shard that one command drops at most
+	allLines = 1_000_000_000 // the default of shard-records; no quota holds that many records
+	maxLines = 20_000        // the value of shard-records in the entries that carry no settings
+	dropStep = 32_768        // records of a shard that one command drops at most
 )
 
 // copiedAll returns, for the non-empty shards served here, the offsets up to which all other regions have them, if those
@@ -28,8 +29,9 @@ func (l *leader) copiedAll(clock int64) (all []Cursor, more bool) {
 		at := l.copied(s)
 		if len(s.groups) > 0 {
 			at = min(at, l.m.expiredTo(s, clock))
+			more = more || at >= s.First+dropStep
 		}
-		more = more || at >= s.First+dropStep || at >= s.First && l.m.oversized(s)
+		more = more || at >= s.First && l.m.oversized(s)
 		at = min(at, s.First+dropStep-1)
 		if at > s.Copied {
 			all = append(all, Cursor{Shard: s.Shard, Seq: at})

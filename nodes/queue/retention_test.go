@@ -2,8 +2,11 @@ package queue
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
+
+	"faultlab/nodes/replicated"
 )
 
 // overflow sends enough records to the key cat to exceed the limit of a shard without groups.
@@ -15,7 +18,7 @@ func (w *world) overflow(region, producer string) {
 }
 
 func TestLateGroupReceivesEveryRecord(t *testing.T) {
-	w := tunedWorld(t, map[string]int64{})
+	w := tunedWorld(t, map[string]int64{"shard-records": maxLines})
 	shard := expect[SendOK](w, "A", anonymous("cat", 1, values(1000, 1)...)).Shard
 	w.run(12 * time.Second) // the shard logs that its mirrors have the records
 	expect[Records](w, "A", Poll{Group: "g", Shard: shard, Max: 10})
@@ -56,7 +59,7 @@ func TestGroupThatJoinedOnceReceivesEveryRecord(t *testing.T) {
 		"after a promotion": func(w *world) { until[Done](w, "B", 10*time.Second, Promote{"A", "B"}) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := tunedWorld(t, map[string]int64{})
+			w := tunedWorld(t, map[string]int64{"shard-records": maxLines})
 			expect[SendOK](w, "A", anonymous("cat", 1, "v"))
 			w.run(6 * time.Second)
 			expect[Assigned](w, "A", Join{"A", "g", "m"})
@@ -71,34 +74,61 @@ func TestGroupThatJoinedOnceReceivesEveryRecord(t *testing.T) {
 	}
 }
 
-func TestGroupHoldsBackExpiryUntilItLeavesWithoutReading(t *testing.T) {
+func TestRecordsWithoutAGroupAreKeptUpToTheQuota(t *testing.T) {
+	w := tunedWorld(t, map[string]int64{"quota-bytes": 3_500_000, "retention": int64(time.Second)})
+	w.overflow("A", "p")
+	last := expect[SendOK](w, "A", anonymous("cat", 1, values(maxValues, 1)...))
+	w.run(12 * time.Second)
+	origin := w.c.Node("a1").(*replicated.Node).Beside().(*node).machine("A1")
+	before := origin.index
+	w.run(time.Second)
+	if entries := origin.index - before; entries > 3 {
+		t.Errorf("the idle group logged %d entries in 1 s", entries)
+	}
+	for _, region := range w.top.Regions() {
+		expect[Records](w, region, Read{Shard: last.Shard, Max: 1})
+	}
+	next := anonymous("cat", maxValues+1, "v")
+	if no := expect[NotNow](w, "A", next); !strings.Contains(no.Why, "no consumer group") {
+		t.Errorf("the refusal is %q", no.Why)
+	}
+	expect[Committed](w, "A", Commit{Group: "g", Shard: last.Shard, Seq: last.Seq})
+	until[SendOK](w, "A", 10*time.Second, next)
+}
+
+func TestGroupThatHasLeftHoldsBackExpiryUntilItCommits(t *testing.T) {
 	w := tunedWorld(t, map[string]int64{"retention": int64(10 * time.Second)})
-	expect[Assigned](w, "A", Join{"A", "visitor", "m"})
+	generation := expect[Assigned](w, "A", Join{"A", "visitor", "m"}).Generation
+	expect[Records](w, "A", Poll{Group: "visitor", Generation: generation, Shard: First("A")[3]})
+	expect[Assigned](w, "A", Leave{"A", "visitor", "m"})
 	shard := expect[SendOK](w, "A", anonymous("cat", 1, "v")).Shard
 	expect[Committed](w, "A", Commit{Group: "g", Shard: shard, Seq: 1})
 	w.run(20 * time.Second)
 	expect[Records](w, "A", Read{Shard: shard})
-	expect[Assigned](w, "A", Leave{"A", "visitor", "m"})
+	expect[Committed](w, "A", Commit{Group: "visitor", Shard: shard, Seq: 1})
 	until[Gone](w, "A", 10*time.Second, Read{Shard: shard})
 }
 
-func TestJoinAndLeaveTakeEffectAlthoughALeaderLosesItsProposal(t *testing.T) {
+func TestJoinTakesEffectAlthoughALeaderLosesItsProposal(t *testing.T) {
 	w := newWorld(t, "", 1)
-	shard := First("A")[1]
-	for _, c := range []struct {
-		request any
-		cursors int
-	}{{Join{"A", "g", "m"}, 1}, {Leave{"A", "g", "m"}, 0}} {
-		until[Done](w, "A", 3*time.Second, Lead{"A2", "a2"})
-		w.run(time.Second)
-		w.c.Call(client("A"), "a2", Lead{"A2", "a3"}, time.Second, func(any, bool) {})
-		expect[Assigned](w, "A", c.request)
-		w.run(100 * time.Millisecond)
-		for _, s := range until[Described](w, "A", 3*time.Second, Describe{"A"}).Shards {
-			if s.Shard == shard && len(s.Cursors) != c.cursors {
-				t.Errorf("after %T, the shard has the cursors %v", c.request, s.Cursors)
-			}
-		}
+	until[Done](w, "A", 3*time.Second, Lead{"A2", "a2"})
+	w.run(time.Second)
+	w.c.Call(client("A"), "a2", Lead{"A2", "a3"}, time.Second, func(any, bool) {})
+	expect[Assigned](w, "A", Join{"A", "g", "m"})
+	if !w.retainsFor("g") {
+		t.Error("a shard does not know the group")
+	}
+}
+
+func TestReleaseOfAnEarlierLogRemovesOnlyReservedCursors(t *testing.T) {
+	m := groupOf()
+	m.Do(silent{}, &claim{Shard: m.list[0].Shard, Group: "polled"})
+	for _, group := range []string{"joined", "polled"} {
+		m.Do(silent{}, &reserve{"A", 0, group})
+		m.Do(silent{}, decode(encode(&release{"A", 0, group})))
+	}
+	if got := fmt.Sprint(m.describe("A").Shards[0].Cursors); got != "[{polled 0}]" {
+		t.Errorf("the shard has the cursors %s", got)
 	}
 }
 

@@ -133,7 +133,7 @@ func TestFreezeDoesNotCopySink(t *testing.T) {
 func TestBacklogExpiresInSteps(t *testing.T) {
 	const records = 7 * maxValues
 	for hasGroup, first := range map[bool]uint64{true: records + 1, false: records + 1 - maxLines} {
-		w := tunedWorld(t, map[string]int64{"retention": int64(time.Second)})
+		w := tunedWorld(t, map[string]int64{"retention": int64(time.Second), "shard-records": maxLines})
 		shard := First("A")[0]
 		for n := uint64(1); n < records; n += maxValues {
 			expect[SendOK](w, "A", anonymous("cat", n, values(maxValues, 0)...))

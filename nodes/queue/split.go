@@ -214,7 +214,7 @@ func (m *machine) inherit(s *shard, c *adopt) {
 		s.inheritProducers(c.Producers, c.Archive, m.clock)
 	}
 	for _, from := range c.Cursors {
-		if from.Tentative {
+		if from.Reserved {
 			continue // see inheritGroups
 		}
 		m.regime(s.home).raise(s.cursor(from.Group), from.Generation)
