@@ -110,6 +110,7 @@ func (run *Run) doubtOfActions(g Guarantee) string {
 	before := *run
 	before.History, before.unfinished = &h, true
 	h.Ops, h.Events, h.Windows = slices.Clone(h.Ops), slices.Clone(h.Events), slices.Clone(h.Windows)
+	h.Admin = slices.Clone(h.Admin)
 	h.Carried, h.Disks, h.Logs = nil, nil, nil
 	cutHistory(&h, at-1)
 	if r, _ := before.check(g, before.checked()); r.Verdict == history.Fail && g.holdsOnPrefixes() {

@@ -159,9 +159,7 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 	}
 	to, turn := o.Ask(e.run.Topology, aim), 0
 	send := func(request any, turn int, handle func(reply any, ok bool)) {
-		member, _ := e.run.Topology.Member(to[turn%len(to)])
-		admin := nodes.Member{ID: "admin", Region: member.Region, Zone: member.Zone}
-		e.cluster.Call(admin, member.ID, request, adminAckWait, handle)
+		e.callAsAdmin(to[turn%len(to)], request, handle)
 	}
 	repeat := func() { // through a node far from the last one in the list, and without regard to the reply
 		if f.Operator == nemesis.Repeats && e.lastAdminOps[key] == w && e.cluster.Now() < w.until && !e.healing {
@@ -214,6 +212,33 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 	}
 	ask()
 	return w
+}
+
+// callAsAdmin sends one attempt of an admin operation from the node's own zone, and records it in History.Admin.
+// A reply is recorded even if it comes after the timeout.
+func (e *engine) callAsAdmin(to nodes.ID, request any, done func(reply any, ok bool)) {
+	member, _ := e.run.Topology.Member(to)
+	admin := nodes.Member{ID: "admin", Region: member.Region, Zone: member.Zone}
+	index, now := len(e.h.Admin), e.cluster.Now()
+	e.h.Admin = append(e.h.Admin, history.Op{
+		Index: index, Client: string(admin.ID), Node: string(to), Region: member.Region, In: request,
+		Call: now, Return: now + adminAckWait, Outcome: history.Unknown, Phase: e.phase,
+	})
+	record := func(reply any) {
+		if op := &e.h.Admin[index]; op.Outcome == history.Unknown && !e.closed {
+			op.Out, op.Return, op.Outcome = reply, e.cluster.Now(), e.lab.classify(request, reply)
+		}
+	}
+	if l, ok := e.cluster.(lateListener); ok {
+		l.OnLateReply(record)
+		defer l.OnLateReply(nil)
+	}
+	e.cluster.Call(admin, member.ID, request, adminAckWait, func(reply any, ok bool) {
+		if ok {
+			record(reply)
+		}
+		done(reply, ok)
+	})
 }
 
 // clientFaults lets the nemesis inject faults into the clients of a run.

@@ -49,6 +49,14 @@ func TestAdminOperationIsRetriedUntilDoneAndThenUndone(t *testing.T) {
 	if w := run.History.Windows; len(w) != 1 || !w[0].Took || w[0].Why != "" {
 		t.Errorf("%+v", w)
 	}
+	var recorded []string
+	for _, op := range run.History.Admin {
+		recorded = append(recorded, fmt.Sprintf("%s %s %s", op.Node, op.In.(move).To, op.Outcome))
+	}
+	want := []string{"a1 a2 unknown", "b1 a2 unknown", "a1 a2 unknown", "b1 a2 ok", "a1 home ok", "a1 home ok"}
+	if !slices.Equal(recorded, want) {
+		t.Errorf("History.Admin has %q, not %q", recorded, want)
+	}
 }
 
 func TestSlowAdminOperationTakesEffectAndIsUndoneAfterItsLastAttempt(t *testing.T) {

@@ -36,6 +36,7 @@ func (e *engine) snapshot() snapshot {
 	}
 	h.Ops, h.Events, h.Carried = slices.Clip(h.Ops[:settled]), slices.Clip(h.Events), slices.Clip(h.Carried)
 	h.Disks, h.Logs = slices.Clip(h.Disks), slices.Clip(h.Logs)
+	h.Admin = cutOps(slices.Clone(h.Admin), now)
 	h.End, h.Stalls, h.Windows = now, e.stalls(), slices.Clone(h.Windows)
 	if e.phase == history.WarmUp || e.phase == history.Safety || e.overtime.active {
 		h.Healed, h.Windows = now, e.windowsSoFar()
@@ -95,14 +96,8 @@ func (e *engine) unlessFailed(err error) error {
 }
 
 // cutHistory reduces a history to what was known at the given time. It must have all operations and events up to then.
-// An operation that returned later becomes unknown, because its result may show the effect of a later operation.
 func cutHistory(h *history.History, at time.Duration) {
-	h.Ops = slices.DeleteFunc(h.Ops, func(op history.Op) bool { return op.Call > at })
-	for i := range h.Ops {
-		if op := &h.Ops[i]; op.Return > at {
-			op.Return, op.Out, op.Outcome = at, nil, history.Unknown
-		}
-	}
+	h.Ops, h.Admin = cutOps(h.Ops, at), cutOps(h.Admin, at)
 	h.Events = slices.DeleteFunc(h.Events, func(e history.Event) bool { return e.At > at })
 	h.Windows = slices.DeleteFunc(h.Windows, func(w history.Window) bool { return w.Start > at })
 	for i := range h.Windows {
@@ -113,6 +108,18 @@ func cutHistory(h *history.History, at time.Duration) {
 	h.Logs = slices.DeleteFunc(h.Logs, func(l history.LongLog) bool { return l.At > at })
 	h.Disks = slices.DeleteFunc(h.Disks, func(d history.DiskSize) bool { return d.At > at })
 	h.Healed, h.End = min(h.Healed, at), at
+}
+
+// cutOps removes the operations that were called after the given time, in place. An operation that returned later becomes
+// unknown, because its result may show the effect of a later operation.
+func cutOps(ops []history.Op, at time.Duration) []history.Op {
+	ops = slices.DeleteFunc(ops, func(op history.Op) bool { return op.Call > at })
+	for i := range ops {
+		if op := &ops[i]; op.Return > at {
+			op.Return, op.Out, op.Outcome = at, nil, history.Unknown
+		}
+	}
+	return ops
 }
 
 // holdsOnPrefixes reports whether g is a safety property: if a prefix of a history violates it, so does the history.

@@ -19,6 +19,7 @@ const (
 	runFile     = "run.json"
 	historyFile = "history.jsonl"
 	eventsFile  = "events.jsonl"
+	AdminFile   = "admin.jsonl"  // holds History.Admin, unless it is empty
 	ResultsFile = "results.json" // holds Results
 	reportFile  = "report.html"
 	planFile    = "plan.yaml" // of a run whose faults were injected by hand
@@ -33,6 +34,9 @@ func Files() []string { return []string{runFile, historyFile, eventsFile, Result
 func (run *Run) OptionalFiles() (names []string) {
 	if run.Output != nil {
 		names = append(names, JobFile)
+	}
+	if len(run.History.Admin) > 0 {
+		names = append(names, AdminFile)
 	}
 	if run.abort != "" {
 		names = append(names, errorFile)
@@ -149,7 +153,10 @@ type arguments struct {
 type recorded struct {
 	Operations int `json:"operations"`
 	Events     int `json:"events"`
+	Admin      int `json:"admin,omitempty"`
 }
+
+func linesOf(h *history.History) recorded { return recorded{len(h.Ops), len(h.Events), len(h.Admin)} }
 
 // historyCodec returns the codec for histories. It handles the system's message types, and wire.Error, which any node
 // may reply with.

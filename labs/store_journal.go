@@ -130,7 +130,8 @@ func (w *journalWriter) write(dir string, run *Run) error {
 		}),
 		appendLines(filepath.Join(dir, eventsFile), w.written.Events, len(h.Events), func(dst []byte, i int) ([]byte, error) {
 			return history.AppendEvent(dst, &h.Events[i], i == 0, w.codec)
-		}))
+		}),
+		writeAdmin(dir, h.Admin, w.codec))
 	if err != nil {
 		return err
 	}
@@ -165,7 +166,7 @@ func (w *journalWriter) handOver(run *Run, name, dir string) bool {
 	}
 	from, to := filepath.Join(w.dir, name), filepath.Join(dir, name)
 	switch h := run.History; {
-	case w.written != recorded{len(h.Ops), len(h.Events)}:
+	case w.written != linesOf(h):
 		return false
 	case name == historyFile && hasLateReplies(h):
 		return atomicfile.Write(to, func(out io.Writer) error { return w.amend(out, from, h.Ops) }) == nil
@@ -247,7 +248,7 @@ func cutUnfinished(h *history.History, want recorded) {
 		end = min(end, h.Events[n-1].At-1)
 	}
 	if end < 0 { // even the first instant is incomplete
-		h.Ops, h.Events = nil, nil
+		h.Ops, h.Admin, h.Events = nil, nil, nil
 	}
 	cutHistory(h, max(end, 0))
 	for i := range h.Ops {

@@ -46,6 +46,12 @@ func Load(dir string, labs []Lab) (run *Run, lab Lab, o Origin, err error) {
 	if h.Events, err = readFile(filepath.Join(dir, eventsFile), codec, j.Recorded.Events, j.Unfinished, history.ReadEvents); err != nil {
 		return fail("%w", err)
 	}
+	if j.Recorded.Admin > 0 {
+		h.Admin, err = readFile(filepath.Join(dir, AdminFile), codec, j.Recorded.Admin, j.Unfinished, history.ReadOps)
+		if err != nil {
+			return fail("%w", err)
+		}
+	}
 	if j.Unfinished {
 		cutUnfinished(h, j.Recorded)
 	}

@@ -93,6 +93,9 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 			return err
 		}
 	}
+	if err := writeAdmin(dir, h.Admin, codec); err != nil {
+		return err
+	}
 	if err := writeLogs(dir, run.Topology.IDs(), run.Logs); err != nil {
 		return err
 	}
@@ -131,6 +134,15 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 	return nil
 }
 
+// writeAdmin writes the admin requests of the nemesis, if there are any.
+func writeAdmin(dir string, ops []history.Op, codec history.Codec) error {
+	if len(ops) == 0 {
+		return nil
+	}
+	write := func(w io.Writer) error { return history.WriteOps(w, ops, codec) }
+	return atomicfile.Write(filepath.Join(dir, AdminFile), write)
+}
+
 // runJSON returns the content of run.json.
 func (run *Run) runJSON(o Origin) runJSON {
 	a, h := run.Options, run.History
@@ -149,7 +161,7 @@ func (run *Run) runJSON(o Origin) runJSON {
 		Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken,
 		Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Disks: h.Disks, LongLogs: h.Logs,
 		Leaders: h.Leaders, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
-		Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
+		Phase: phase, Recorded: linesOf(h), Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
 		UnsupportedUse: run.UnsupportedUse, EndedEarly: run.EndedEarly, Unfinished: run.unfinished, Error: run.abort,
 		Description: run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,
 		Fingerprint: run.Options.Fingerprint, UnsupportedCalls: run.UnsupportedCalls, NoPass: run.noPass,

@@ -226,6 +226,10 @@ type History struct {
 	Healed  time.Duration // when the last fault was healed and the recovery phase started
 	End     time.Duration // when the run ended
 
+	// Admin has the admin requests of the nemesis in call order, one for each attempt. They overlap, and have their own
+	// indexes, so a [Result] cannot cite them in Ops.
+	Admin []Op
+
 	// Leaders has, by Raft group, the last time at which the group had a leader that commits. A group that never had one
 	// is absent. The map is nil if the run has no such measurement.
 	Leaders map[string]time.Duration

@@ -124,7 +124,7 @@ func (l allowList) run(run *labs.Run, lab labs.Lab) error {
 // inStore checks the files that [labs.Load] would read from the given run folder. Load follows symbolic links, so each
 // file must be absent, or be a regular file inside the results directory.
 func (s *Server) inStore(at string, run *labs.Run) error {
-	names := labs.Files()
+	names := append(labs.Files(), labs.AdminFile)
 	for _, id := range run.Topology.IDs() {
 		names = append(names, path.Join("nodes", string(id), "log"))
 	}
