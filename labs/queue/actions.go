@@ -20,6 +20,9 @@ func actionOf(request any) (kind, text string) {
 	case q.Merge:
 		return "merge", fmt.Sprintf("merge shards %s and %s", in.Left, in.Right)
 	case q.Promote:
+		if in.Force {
+			return "promote", fmt.Sprintf("promote region %s for keyspace %s, even with a loss", in.To, in.Home)
+		}
 		return "promote", fmt.Sprintf("promote region %s for keyspace %s", in.To, in.Home)
 	case q.PromoteNow:
 		return "promote", fmt.Sprintf("promote region %s for keyspace %s by force", in.To, in.Home)

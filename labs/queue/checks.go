@@ -123,15 +123,20 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 				"A report counts every failover that preceded its request.",
 			Checker: checker.Func(j.lossesAreReported),
 		}, {
+			ID: "Q45", Name: "loss-needs-force", Since: 8, Inside: true,
+			Statement: "A failover leaves out no acknowledged record unless a request forced it.",
+			Checker:   checker.Func(j.lossesAreForced),
+		}, {
 			ID: "Q35", Name: "sends-stay-whole", Since: 4,
 			Statement: "The records of one send stay together: neither a shard's mirror nor a shard truncated by a " +
 				"failover ends in the middle of a send.",
 			Checker: checker.Func(j.torn),
 		}, {
 			ID: "Q37", Name: "takeover-waits", Class: labs.ClassLiveness, Since: 4, Timed: true, Inside: true,
-			Statement: statement("Unless it is forced, a failover waits for the old region's records: if it completes "+
-				"within %s of its request, it loses no acknowledged record. If the old region is cut off, the "+
-				"failover completes within %s. The drift of clocks widens both limits, and their jumps do not.",
+			Statement: statement("Even with force, a promote request waits for the old region's records: if the "+
+				"failover completes within %s of that request, it loses no acknowledged record. If the old region is "+
+				"cut off, a forced failover completes within %s, and any other is refused by then. The drift of "+
+				"clocks widens both limits, and their jumps do not.",
 				j.waitsLeast(), j.waitsMost()),
 			Assumptions: exempt.Assuming(lastingCut),
 			Checker:     checker.Func(j.promotionWaits),

@@ -456,6 +456,19 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 			s.isolated()
 			at(s.op("B", q.Promote{Home: "A", To: nowhere}, q.NotYet{}), 5*time.Second, history.Safety)
 		}},
+		{"Q37", "without force, it is refused", history.Pass, func(s *story) { unforced(s, q.Refused{}); s.isolated() }},
+		{"Q37", "without force, it stays pending", history.Fail, func(s *story) { unforced(s, q.NotYet{}); s.isolated() }},
+		{"Q16", "a promotion from a cut-off region is refused", history.Pass, func(s *story) {
+			unforced(s, q.Refused{})
+			s.isolated()
+		}},
+		{"Q16", "a promotion from a healthy region is refused", history.Fail, func(s *story) { unforced(s, q.Refused{}) }},
+		{"Q45", "a forced promotion loses a record", history.Pass, func(s *story) { takeover(s, 2*time.Second, 8) }},
+		{"Q45", "an unforced promotion loses a record", history.Fail, func(s *story) {
+			s.isolated()
+			takeover(s, 2*time.Second, 8)
+			s.h.Ops[len(s.h.Ops)-1].In = q.Promote{Home: "A", To: "B"}
+		}},
 		{"Q37", "that takes long", history.Fail, func(s *story) { s.isolated(); takeover(s, 4*time.Second, 8) }},
 
 		{"Q38", "halves are served by two groups", history.Pass, func(s *story) { halve(s, "A2") }},
@@ -505,11 +518,19 @@ func nowhereAt(s *story, late time.Duration) {
 	op.Return = op.Call + late
 }
 
-// takeover promotes region B for a keyspace with nine records. The promotion takes the given time and keeps the given
-// number of records.
+// unforced requests a promotion without force at 5 s, and repeats the request at 9 s, when it gets the given reply.
+func unforced(s *story, reply any) {
+	s.event("a1", q.Serves{Group: "A1", Shard: first})
+	at(s.op("B", q.Promote{Home: "A", To: "B"}, q.NotYet{}), 5*time.Second, history.Safety)
+	at(s.op("B", q.Promote{Home: "A", To: "B"}, reply), 9*time.Second, history.Safety)
+	s.h.End = 20 * time.Second
+}
+
+// takeover forces the promotion of region B for a keyspace with nine records. The promotion takes the given time and
+// keeps the given number of records.
 func takeover(s *story, late time.Duration, end uint64) {
 	s.send(first, 1, 1, 9)
-	at(s.op("B", q.Promote{Home: "A", To: "B"}, q.NotYet{}), 5*time.Second, history.Safety)
+	at(s.op("B", q.Promote{Home: "A", To: "B", Force: true}, q.NotYet{}), 5*time.Second, history.Safety)
 	s.promoted(end)
 	s.h.Events[len(s.h.Events)-1].At = 5*time.Second + late
 	s.h.End = 20 * time.Second

@@ -180,7 +180,8 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration, tall
 				continue
 			}
 			first := slices.IndexFunc(h.Ops, func(op history.Op) bool {
-				return op.In == any(q.Promote{Home: home, To: p.Region}) && op.Call > from && !f.changed(home, op.Call, p.at)
+				in, _ := op.In.(q.Promote)
+				return in.Home == home && in.To == p.Region && op.Call > from && !f.changed(home, op.Call, p.at)
 			})
 			if first >= 0 && slices.ContainsFunc(h.Events, func(e history.Event) bool {
 				_, is := e.Event.(raftlog.Leads)

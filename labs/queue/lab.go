@@ -1,5 +1,5 @@
 // Package queue is the lab of the cross-region FIFO queue in nodes/queue: its topology, its workload, and its guarantees and
-// implementation checks Q1 to Q43, A1 to A7 and R1 to R3. REFERENCE.md lists them.
+// implementation checks Q1 to Q45, A1 to A7 and R1 to R3. REFERENCE.md lists them.
 package queue
 
 import (
@@ -31,7 +31,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  7,
+		Edition:  8,
 		Outcome:  outcome,
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 

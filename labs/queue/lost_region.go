@@ -29,7 +29,7 @@ func (w *workload) Lost(ids []nodes.ID) {
 func (w *workload) removal(region string) (requests []any) {
 	for _, home := range w.regions {
 		if home == region || w.latest[home].Served == region {
-			requests = append(requests, q.Promote{Home: home, To: w.after(region)})
+			requests = append(requests, q.Promote{Home: home, To: w.after(region), Force: true})
 		}
 	}
 	return append(requests, q.RemoveRegion{Region: region})

@@ -85,7 +85,8 @@ func protocol() []labs.Endpoint {
 			q.Merge{Left: "A/0000-1fff", Right: "A/2000-3fff"}),
 		standard.Operation("Makes a region serve a keyspace (`--nemesis ops:promote`).\n\n"+
 			"While a node of the serving region answers, the reply is `not_yet` until all records are copied. Sends stop only for the last\n"+
-			"of them. If the serving region is unreachable, the shards end where the new region's mirrors end.\n\n"+
+			"of them. If the serving region is unreachable, the reply is `refused`. With `force`, the shards then end where the new\n"+
+			"region's mirrors end. `ops:promote` always sets `force`.\n\n"+
 			"In `not_yet`, the optional integer `behind` counts the records that remain to be copied. In `done`, `\"lossy\":true`\n"+
 			"means that acknowledged records may have been left out.", q.Promote{Home: "A", To: "B"}),
 		standard.Operation("Permanently stops keeping records for a lost region. Runs send it only to built-in nodes.\n\n"+

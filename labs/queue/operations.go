@@ -31,8 +31,10 @@ var operations = []labs.Operation{
 	}, {
 		Kind: "ops", Name: "promote", About: "another region takes over a keyspace, and later gives it back",
 		Aims: takeovers,
-		Do:   func(a nemesis.Aim) any { return q.Promote{Home: a.Group, To: labs.RegionOf(string(a.Nodes[0]))} },
-		Undo: func(a nemesis.Aim) any { return q.Promote{Home: a.Group, To: a.Group} },
+		Do: func(a nemesis.Aim) any {
+			return q.Promote{Home: a.Group, To: labs.RegionOf(string(a.Nodes[0])), Force: true}
+		},
+		Undo: func(a nemesis.Aim) any { return q.Promote{Home: a.Group, To: a.Group, Force: true} },
 		Ask: func(t nodes.Topology, a nemesis.Aim) []nodes.ID {
 			return append(t.In(labs.RegionOf(string(a.Nodes[0]))), t.In(a.Group)...)
 		},

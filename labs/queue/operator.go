@@ -33,6 +33,7 @@ type operator struct {
 	turn    int
 	takes   string // the keyspace that its region is to take over
 	asks    int
+	forces  bool   // that promotion was refused
 	took    string // the keyspace that its region has taken over
 	since   time.Duration
 	began   bool
@@ -192,7 +193,7 @@ func (o *operator) next(w *workload, c *labs.Client) any {
 		if o.takes == w.seized && w.phase == history.Recovery {
 			return q.PromoteNow{Home: o.takes, To: c.Region}
 		}
-		return q.Promote{Home: o.takes, To: c.Region}
+		return q.Promote{Home: o.takes, To: c.Region, Force: o.forces && w.phase == history.Safety}
 	}
 	regions := w.regions
 	for range regions {
@@ -280,6 +281,7 @@ func (o *operator) done(w *workload, c *labs.Client, op *history.Op) {
 		}
 	case q.Promote:
 		done := op.Outcome == history.OK
+		_, refused := op.Out.(q.Refused)
 		switch {
 		case in.Home == c.Region && in.To == c.Region:
 			if done && w.phase == history.Recovery {
@@ -290,6 +292,8 @@ func (o *operator) done(w *workload, c *labs.Client, op *history.Op) {
 			}
 		case done && in.Home == o.takes:
 			w.moved[in.Home], o.took, o.since, o.takes = true, in.Home, op.Return, ""
+		case refused && in.Home == o.takes && !in.Force:
+			o.forces, o.asks = true, 0
 		case o.asks > takeoverBy && w.phase == history.Safety:
 			o.takes = ""
 		}
@@ -318,6 +322,6 @@ func (o *operator) watch(w *workload, c *labs.Client, home string, at, lag time.
 	third, known := o.lag[w.after(c.Region)]
 	cutOff := lag > stale && (w.eager || known && at-third < fresh)
 	if cutOff && w.after(home) == c.Region && o.takes == "" && !w.moved[home] {
-		o.takes, o.asks = home, 0
+		o.takes, o.asks, o.forces = home, 0, false
 	}
 }

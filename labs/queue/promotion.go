@@ -12,7 +12,8 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// This file judges that a planned promotion leaves no tail, and that the reply to a promotion is true (Q26, Q44).
+// This file judges that a planned promotion leaves no tail, and that the reply to a promotion is true (Q26, Q44,
+// Q45).
 
 // planned judges Q26. If the serving region was reachable, all records that it acknowledged must be on the lineage, however
 // far the mirrors were behind. At any time, a promoted region that has the whole previous lineage must continue it.
@@ -98,12 +99,18 @@ func (j *judge) promotionsDone(h *history.History) history.Result {
 	return history.Skipped("no reply to a failover request was wrong")
 }
 
-// donePromotion returns the request and the reply of a planned or forced promotion that got Done.
-func donePromotion(op *history.Op) (in q.Promote, out q.Done, ok bool) {
-	in, ok = op.In.(q.Promote)
-	if forced, now := op.In.(q.PromoteNow); now {
-		in, ok = q.Promote(forced), true
+// promotionIn returns an operation's request for a promotion. A PromoteNow counts as a forced Promote.
+func promotionIn(op *history.Op) (in q.Promote, ok bool) {
+	if now, is := op.In.(q.PromoteNow); is {
+		return q.Promote{Home: now.Home, To: now.To, Force: true}, true
 	}
+	in, ok = op.In.(q.Promote)
+	return in, ok
+}
+
+// donePromotion returns the request and the reply of a promotion that got Done.
+func donePromotion(op *history.Op) (in q.Promote, out q.Done, ok bool) {
+	in, ok = promotionIn(op)
 	out, done := op.Out.(q.Done)
 	return in, out, ok && done
 }
@@ -139,6 +146,30 @@ func (j *judge) lossesAreReported(h *history.History) history.Result {
 		return judging.Missing(h, "no failover request got done, and no report was requested")
 	}
 	return history.Passed("%s to failover and report requests hid no failover or loss", judging.Count(replies, "reply"))
+}
+
+// lossesAreForced judges Q45. A promotion that left out an acknowledged record must have had a request with Force.
+func (j *judge) lossesAreForced(h *history.History) history.Result {
+	f := j.facts(h)
+	leftOut, promotions := f.leftOut(), 0
+	for _, home := range j.regions {
+		for _, p := range f.promotions[home] {
+			promotions++
+			forces := func(r request) bool {
+				return r.force && r.may(home, p.Region) && r.from < p.at && p.earliest < f.expiry(r.until)
+			}
+			send, lost := leftOut[keyspaceGeneration{home, p.Generation}]
+			if lost && !slices.ContainsFunc(f.promotionRequests(), forces) {
+				r := refute(h, []int{send}, "was acknowledged, but the failover to region %s at %s left it out, "+
+					"although no request forced that failover", p.Region, p.at)
+				return f.afterFailover(r, h.Ops[send].Out.(q.SendOK).Shard).As(anomaly.LossyFailover)
+			}
+		}
+	}
+	if promotions == 0 {
+		return judging.Missing(h, "no keyspace had a failover")
+	}
+	return history.Passed("%s left out no acknowledged record without force", judging.Count(promotions, "failover"))
 }
 
 // generationsAreTrue judges, for Q26, the number of promotions and the serving region in replies. A description may
@@ -268,13 +299,18 @@ func (j *judge) reachable(h *history.History, home string, i int) bool {
 	if i > 0 {
 		old = f.promotions[home][i-1].Region
 	}
-	asked, forced := j.firstRequest(h, home, i)
-	return asked >= 0 && !forced && slices.ContainsFunc(j.topology.In(old), func(id nodes.ID) bool {
-		only := func(w history.Window) bool { return hides(w, string(id), p.Region) }
+	asked, now := j.firstRequest(h, home, i)
+	return asked >= 0 && !now && j.inTouch(h, old, p.Region, period{asked, p.at})
+}
+
+// inTouch reports whether one node of a region could answer every node of another region throughout a period.
+func (j *judge) inTouch(h *history.History, region, other string, p period) bool {
+	return slices.ContainsFunc(j.topology.In(region), func(id nodes.ID) bool {
+		only := func(w history.Window) bool { return hides(w, string(id), other) }
 		intact := judging.FaultFree{
 			Of: judging.Harmful &^ judging.HitsClients, Only: only, Grace: j.failover, Rejoin: judging.Recovery,
 		}
-		return intact.Between(h, asked, p.at)
+		return intact.Between(h, p.from, p.until)
 	})
 }
 

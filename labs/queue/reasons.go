@@ -49,10 +49,9 @@ func (f *facts) firstSend(v *value) *history.Op {
 func (f *facts) afterFailover(r history.Result, s q.Shard) history.Result {
 	for _, p := range f.promotions[homeOf(s)] {
 		if p.Generation > generationOf(s) {
-			want := q.Promote{Home: p.Home, To: p.Region}
 			return judging.Against(f.h, r, judging.Last(f.h, p.at, func(op *history.Op) bool {
-				requests := op.In == any(want) || op.In == any(q.PromoteNow(want))
-				return requests && p.earliest < f.expiry(op.Return)
+				in, _ := promotionIn(op)
+				return in.Home == p.Home && in.To == p.Region && p.earliest < f.expiry(op.Return)
 			}))
 		}
 	}

@@ -77,8 +77,11 @@ func (j *judge) caused(h *history.History) history.Result {
 			builtIn := len(h.Events) > 0 && op.ClientFault != nemesis.Manual
 			if builtIn && judging.Refused(op) && !isInvalid(in) && !j.mayRefuse(h, op) {
 				failure, _ := op.Out.(wire.Error)
-				return refute(h, []int{i}, "is valid, but was rejected: %s", cmp.Or(no.Why, failure.Text)).
-					As(anomaly.FalseRejection)
+				r := refute(h, []int{i}, "is valid, but was rejected: %s", cmp.Or(no.Why, failure.Text))
+				if p, promotes := in.(q.Promote); promotes && !p.Force { // a starved region may not answer in time
+					r = r.Late(op.Call-j.TakeoverTimeout-j.failover, op.Return, gatewayWait)
+				}
+				return r.As(anomaly.FalseRejection)
 			}
 		}
 	}
@@ -88,6 +91,14 @@ func (j *judge) caused(h *history.History) history.Result {
 
 // mayRefuse reports whether the history allows the refusal of a valid request, other than a send or a poll.
 func (j *judge) mayRefuse(h *history.History, op *history.Op) bool {
+	if in, is := op.In.(q.Promote); is && !in.Force { // the gateway may not know which region serves the keyspace
+		silent := func(region string) bool {
+			return region != in.To && !j.inTouch(h, region, in.To, period{op.Call - j.TakeoverTimeout, op.Return})
+		}
+		if slices.ContainsFunc(j.regions, silent) {
+			return true
+		}
+	}
 	switch in := op.In.(type) {
 	case q.SnapshotNow, q.Effects:
 		return false

@@ -63,7 +63,8 @@ func (f *facts) findUnstable() (merged []period) {
 type request struct {
 	home, to    string
 	from, until time.Duration
-	now         bool // it is a forced promotion
+	force       bool // it allows a loss
+	now         bool // it is a PromoteNow
 	op          int  // -1 if the nemesis sent it
 }
 
@@ -73,14 +74,15 @@ func requests(h *history.History) (all []request) {
 		op := &h.Ops[i]
 		switch in := op.In.(type) {
 		case q.Promote:
-			all = append(all, request{in.Home, in.To, op.Call, op.Return, false, i})
+			all = append(all, request{in.Home, in.To, op.Call, op.Return, in.Force, false, i})
 		case q.PromoteNow:
-			all = append(all, request{in.Home, in.To, op.Call, op.Return, true, i})
+			all = append(all, request{in.Home, in.To, op.Call, op.Return, true, true, i})
 		}
 	}
 	for _, w := range h.Windows {
 		if promotes(w) && len(w.Nodes) > 0 {
-			all = append(all, request{"", labs.RegionOf(w.Nodes[0]), w.Start, w.End, false, -1}, request{"", "", w.End, h.End, false, -1})
+			all = append(all, request{"", labs.RegionOf(w.Nodes[0]), w.Start, w.End, true, false, -1},
+				request{"", "", w.End, h.End, true, false, -1})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b request) int { return cmp.Compare(a.from, b.from) })
@@ -93,8 +95,8 @@ func (r *request) may(home, to string) bool {
 }
 
 // firstRequest returns the time of the first request that may have caused a keyspace's promotion with index i, or -1.
-// forced reports whether one such request was a PromoteNow.
-func (j *judge) firstRequest(h *history.History, home string, i int) (asked time.Duration, forced bool) {
+// now reports whether one such request was a PromoteNow.
+func (j *judge) firstRequest(h *history.History, home string, i int) (asked time.Duration, now bool) {
 	f := j.facts(h)
 	p, begin := f.promotions[home][i], time.Duration(0)
 	if i > 0 {
@@ -106,15 +108,15 @@ func (j *judge) firstRequest(h *history.History, home string, i int) (asked time
 			if at := max(r.from, begin); asked < 0 || at < asked {
 				asked = at
 			}
-			forced = forced || r.now
+			now = now || r.now
 		}
 	}
-	return asked, forced
+	return asked, now
 }
 
-// promotionWaits judges Q37, which limits the wait of a promotion that is not forced from both sides:
+// promotionWaits judges Q37, which limits the wait of a Promote from both sides:
 //   - A promotion that completes before its timeout must have every acknowledged record of the old region.
-//   - A promotion must complete within waitsMost if the old region is cut off.
+//   - If the old region is cut off, a forced promotion must complete within waitsMost, and any other must be refused.
 func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
@@ -126,7 +128,7 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 		for i, p := range f.promotions[home] {
 			asked, now := j.firstRequest(h, home, i)
 			_, gained := timerError(h, asked, p.at)
-			// Skip a promotion without a known request, because its wait has no start. A forced promotion need not wait.
+			// Skip a promotion without a known request, because its wait has no start. A PromoteNow need not wait.
 			// A promotion may also have reached its timeout, which comes earlier on a fast clock.
 			if asked < 0 || now || p.at+gained > asked+j.waitsLeast() {
 				continue
@@ -152,7 +154,7 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 	}
 	// The upper limit. A promotion must not wait indefinitely for a region that cannot answer.
 	for i, r := range all {
-		// Only a client's valid request for an unforced failover counts. The keyspace of a request by the nemesis is
+		// Only a client's valid Promote counts. The keyspace of a request by the nemesis is
 		// unknown, and a request for the home region gives the keyspace back.
 		if r.op < 0 || r.now || r.to == r.home || isInvalid(h.Ops[r.op].In) {
 			continue
@@ -160,7 +162,10 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 		served, _ := f.served(r.home, r.from)
 		// Nothing has to change if the target already serves the keyspace. A request without a reply may never have
 		// arrived. If the region may still be working on an earlier request, the wait did not start with this one.
-		if served == r.to || h.Ops[r.op].Out == nil || slices.ContainsFunc(all[:i], func(o request) bool { return o.may(r.home, r.to) && o.until > r.from-j.movesFor() }) {
+		earlier := func(o request) bool {
+			return o.may(r.home, r.to) && o.until > r.from-j.movesFor() && (o.force || !r.force)
+		}
+		if served == r.to || h.Ops[r.op].Out == nil || slices.ContainsFunc(all[:i], earlier) {
 			continue
 		}
 		// A slow clock delays the timeout, and so extends the limit.
@@ -183,7 +188,13 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 		if cut, ok := labs.OnlyCutOff(h.Members, around, nil); !ok || cut != served {
 			continue
 		}
-		if waited++; !f.changed(r.home, r.from, r.from+limit) {
+		waited++
+		if !r.force {
+			if late := stillPending(h, all[i:], period{r.from + limit, min(around[0].End, r.from+j.movesFor())}); late >= 0 {
+				return refute(h, []int{r.op, late}, "to move keyspace %s to region %s was neither done nor refused %s "+
+					"after the first request, while region %s was cut off", r.home, r.to, limit, served).As(anomaly.Unfinished)
+			}
+		} else if !f.changed(r.home, r.from, r.from+limit) {
 			return refute(h, []int{r.op}, "to move keyspace %s to region %s did not complete within %s, while region %s was cut off",
 				r.home, r.to, limit, served).As(anomaly.Unfinished)
 		}
@@ -194,4 +205,21 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 	}
 	return history.Passed("%s waited for the old region's records, but no longer than the timeout allows",
 		judging.Count(waited, "region failover"))
+}
+
+// stillPending returns a repetition of the first request that got NotYet within a period, or -1. It also returns -1 if an
+// earlier repetition got a final reply or was forced.
+func stillPending(h *history.History, all []request, p period) int {
+	for _, r := range all {
+		if r.op < 0 || !r.may(all[0].home, all[0].to) {
+			continue
+		}
+		if r.force || r.until > p.until || h.Ops[r.op].Outcome != history.Unknown {
+			break
+		}
+		if _, pending := h.Ops[r.op].Out.(q.NotYet); pending && r.from > p.from {
+			return r.op
+		}
+	}
+	return -1
 }

@@ -15,9 +15,9 @@ func TestRegionThatMissedPromotionGivesNoFinalReply(t *testing.T) {
 	until[Done](w, "A", 5*time.Second, Split{whole})
 	heal := w.cut("A")
 	expect[SendOK](w, "A", numbered(1))
-	until[Done](w, "B", 10*time.Second, Promote{"A", "B"})
+	until[Done](w, "B", 10*time.Second, Promote{Home: "A", To: "B", Force: true})
 	for _, request := range []any{
-		Promote{"A", "A"}, PromoteNow{"A", "A"}, Split{whole}, merge, Report{Home: "A"}, Resend{"A"}, Reconcile{"A"},
+		Promote{Home: "A", To: "A"}, PromoteNow{"A", "A"}, Split{whole}, merge, Report{Home: "A"}, Resend{"A"}, Reconcile{"A"},
 	} {
 		reply := w.await("A", request)
 		if _, pending := reply.(NotYet); !pending {
@@ -25,7 +25,7 @@ func TestRegionThatMissedPromotionGivesNoFinalReply(t *testing.T) {
 		}
 	}
 	must(t, heal(t.Context()))
-	until[Done](w, "A", 10*time.Second, Promote{"A", "A"})
+	until[Done](w, "A", 10*time.Second, Promote{Home: "A", To: "A"})
 	if p := w.promoted["A2"]; p.Region != "A" {
 		t.Errorf("the failback is done, but the promotions are %v", w.promoted)
 	}
@@ -42,7 +42,7 @@ func TestDeposedLeaderGivesNoFinalReplyToMerge(t *testing.T) {
 
 func TestPromotionThatCannotCompleteLeavesKeyspaceWorking(t *testing.T) {
 	for group, lost := range map[string][]nodes.ID{Directory: {"b1", "c1"}, "C1": {"c1", "c3"}} {
-		for _, request := range []any{Promote{"A", "C"}, PromoteNow{"A", "C"}} {
+		for _, request := range []any{Promote{Home: "A", To: "C"}, PromoteNow{"A", "C"}} {
 			f := newFailover(t, 0)
 			f.wipe(lost...)()
 			var last any
@@ -109,7 +109,7 @@ func TestFinalRepliesArriveOverSlowLinks(t *testing.T) {
 		f.run(5 * time.Second)
 		patiently[Done](f, "C", Split{First("C")[0].Range})
 		patiently[Reported](f, "C", Report{Home: "C"})
-		patiently[Done](f, "C", Promote{"B", "C"})
+		patiently[Done](f, "C", Promote{Home: "B", To: "C"})
 		patiently[Done](f, "C", RemoveRegion{"B"})
 	}
 }

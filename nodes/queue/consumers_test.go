@@ -148,7 +148,7 @@ func TestGenerationsFenceOnlyStaleMembersAfterMillionsOfChanges(t *testing.T) {
 		for i := range 5 {
 			change(fmt.Sprint("m", i))
 		}
-		until[Done](w, "B", 10*time.Second, Promote{"A", "B"})
+		until[Done](w, "B", 10*time.Second, Promote{Home: "A", To: "B"})
 		w.run(time.Second)
 		change("promoted")
 	}

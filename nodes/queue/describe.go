@@ -70,6 +70,7 @@ func description(v any) (d nodes.Description) {
 		d = describe.Text("the records %s to the sink of keyspace %s", describe.List(v.Names), v.Home)
 	case Promote:
 		d = describe.Text("region %s for keyspace %s", v.To, v.Home)
+		d.Text += describe.If(v.Force, ", even with a loss")
 	case PromoteNow:
 		d = describe.Text("region %s for keyspace %s, by force", v.To, v.Home)
 	case Takeover:

@@ -46,7 +46,7 @@ var (
 	mirrorBatch = nodes.IntKnob("mirror-batch", 500, 50, 2000,
 		"records in one part of the reply to a pull")
 	takeoverTimeout = nodes.DurationKnob("takeover-timeout", 1500*time.Millisecond, time.Second, 2500*time.Millisecond,
-		"time that a promotion waits for a serving region that does not reply")
+		"time that a promotion waits for a silent serving region, before it is refused or forced")
 	resendBatch = nodes.IntKnob("resend-batch", 200, 32, 1000,
 		"records that one resend request appends, of those that a promotion left out")
 

@@ -205,15 +205,16 @@ type Merge struct {
 }
 
 // Promote requests that a region serve a keyspace. While the serving region answers, the promotion waits until all records
-// are mirrored, and stops sends only for the last of them. Otherwise the lineage ends at the records that were mirrored, as
-// Promoted declares. The promotion is abandoned unless the request is repeated.
+// are mirrored, and stops sends only for the last of them. Otherwise it is refused, unless Force is set: the lineage then
+// ends at the records that were mirrored, as Promoted declares. The promotion is abandoned unless the request is repeated.
 type Promote struct {
-	Home string `json:"home" doc:"The keyspace."`
-	To   string `json:"to" doc:"The region that is to serve the keyspace."`
+	Home  string `json:"home" doc:"The keyspace."`
+	To    string `json:"to" doc:"The region that is to serve the keyspace."`
+	Force bool   `json:"force,omitempty" doc:"If the serving region is unreachable, leave out the records that the new region lacks."`
 }
 
-// PromoteNow is like Promote, but does not wait. The region serves the keyspace with the records that it has mirrored, as if
-// the serving region were unreachable.
+// PromoteNow is like a forced Promote, but does not wait. The region serves the keyspace with the records that it has
+// mirrored, as if the serving region were unreachable.
 type PromoteNow struct {
 	Home string `json:"home"`
 	To   string `json:"to"`

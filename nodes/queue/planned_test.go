@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,7 +50,7 @@ func (f *failover) load(i int) {
 func (f *failover) request(d time.Duration) {
 	f.t.Helper()
 	for end := f.c.Now() + d; f.c.Now() < end; f.run(200 * time.Millisecond) {
-		f.c.Call(client("C"), "c2", Promote{"A", "C"}, time.Second, func(any, bool) {})
+		f.c.Call(client("C"), "c2", Promote{Home: "A", To: "C"}, time.Second, func(any, bool) {})
 	}
 	if len(f.promoted) > 0 {
 		f.t.Fatalf("the promotion did not wait: %v", f.promoted)
@@ -59,7 +60,7 @@ func (f *failover) request(d time.Duration) {
 // finish completes the promotion, and checks that it left no record out.
 func (f *failover) finish() {
 	f.t.Helper()
-	if until[Done](f.world, "C", time.Minute, Promote{"A", "C"}).Lossy {
+	if until[Done](f.world, "C", time.Minute, Promote{Home: "A", To: "C"}).Lossy {
 		f.t.Error("the reply says that records may be left out")
 	}
 	f.run(3 * time.Second)
@@ -115,7 +116,7 @@ func TestPlannedPromotionWaitsForBacklogWithoutStoppingSends(t *testing.T) {
 	var progress []uint64
 	for range 7 {
 		f.request(time.Second)
-		progress = append(progress, expect[NotYet](f.world, "A", Promote{"A", "C"}).Behind)
+		progress = append(progress, expect[NotYet](f.world, "A", Promote{Home: "A", To: "C"}).Behind)
 	}
 	if len(slices.Compact(progress)) < 5 {
 		t.Errorf("the replies show no progress: %v", progress)
@@ -158,7 +159,7 @@ func TestPlannedPromotionCompletesOverSlowLinks(t *testing.T) {
 	f := newFailover(t, 0)
 	heal := f.degrade(f.top.In("A"), f.top.In("C"), nodes.Quality{Delay: 800 * time.Millisecond})
 	f.run(5 * time.Second)
-	patiently[Done](f, "C", Promote{"A", "C"})
+	patiently[Done](f, "C", Promote{Home: "A", To: "C"})
 	heal()
 	f.finish()
 }
@@ -179,7 +180,7 @@ func (f *failover) holdRequestsToDirectory(from ...nodes.ID) (release func()) {
 func (f *failover) strandTakeover() (release func()) {
 	f.run(3 * time.Second)
 	release = f.holdRequestsToDirectory("c2")
-	f.c.Call(client("C"), "c2", Promote{"A", "C"}, time.Second, func(any, bool) {})
+	f.c.Call(client("C"), "c2", Promote{Home: "A", To: "C"}, time.Second, func(any, bool) {})
 	f.runUntil("queue: a promotion declares all there is")
 	f.run(time.Second)
 	f.kill("c2")()
@@ -256,9 +257,54 @@ func TestReplySaysWhetherPromotionMayHaveLeftRecordsOut(t *testing.T) {
 		}
 		f.run(5 * time.Second)
 	}
-	check(Promote{"A", "A"}, false)
-	check(Promote{"A", "C"}, false)
+	check(Promote{Home: "A", To: "A"}, false)
+	check(Promote{Home: "A", To: "C"}, false)
 	check(PromoteNow{"A", "A"}, true)
 	f.cut("A")
-	check(Promote{"A", "B"}, true)
+	check(Promote{Home: "A", To: "B", Force: true}, true)
+}
+
+func TestPromotionFromUnreachableRegionIsRefusedUnlessForced(t *testing.T) {
+	for _, gateway := range []string{"B", "C"} {
+		f := &failover{world: newWorld(t, "", 1)}
+		f.degrade(f.top.In("A"), f.top.In("B"), nodes.Quality{Cut: true})
+		at := expect[SendOK](f.world, "A", anonymous("cat", 1, "v", "w"))
+		f.run(2 * time.Second)
+		f.kill(f.top.In("A")...)
+		no := until[Refused](f.world, gateway, 5*time.Second, Promote{Home: "A", To: "B"})
+		if !strings.Contains(no.Why, "region C has and region B lacks: 2") {
+			t.Errorf("the reason is %q", no.Why)
+		}
+		no = until[Refused](f.world, gateway, 5*time.Second, Promote{Home: "A", To: "C"})
+		if strings.Contains(no.Why, "region B has") {
+			t.Errorf("the reason is %q", no.Why)
+		}
+		if f.run(10 * time.Second); len(f.promoted) > 0 {
+			t.Fatalf("a refused promotion completed: %v", f.promoted)
+		}
+		until[Done](f.world, gateway, 5*time.Second, Promote{Home: "A", To: "C", Force: true})
+		if got := until[Records](f.world, "C", time.Second, Read{Shard: at.Shard}).Records; len(got) != 2 {
+			t.Errorf("region C has the records %v", got)
+		}
+	}
+}
+
+func TestRefusedPromotionDoesNotResume(t *testing.T) {
+	f := newFailover(t, 0)
+	heal := f.cut("A")
+	until[Refused](f.world, "C", 5*time.Second, Promote{Home: "A", To: "C"})
+	must(t, heal(t.Context()))
+	if f.run(5 * time.Second); len(f.promoted) > 0 {
+		t.Fatalf("the promotion completed: %v", f.promoted)
+	}
+	f.finish()
+}
+
+func TestUnforcedRequestDoesNotProlongAForcedPromotion(t *testing.T) {
+	f := newFailover(t, 0)
+	f.degrade([]nodes.ID{"a1"}, f.top.In("C"), nodes.Quality{Cut: true})
+	f.c.Call(client("C"), "c2", Promote{Home: "A", To: "C", Force: true}, time.Second, func(any, bool) {})
+	f.request(7 * time.Second)
+	f.cut("A")
+	f.request(5 * time.Second)
 }

@@ -28,7 +28,7 @@ func TestPlannedPromotionLosesNothingWithSlowDirectory(t *testing.T) {
 	}
 	heal, err := w.c.Degrade(context.Background(), links, nodes.Quality{Cut: true})
 	must(t, err)
-	w.c.Call(client("B"), "b2", Promote{"A", "B"}, time.Second, func(any, bool) {})
+	w.c.Call(client("B"), "b2", Promote{Home: "A", To: "B", Force: true}, time.Second, func(any, bool) {})
 	acknowledged := 0
 	for i := range 300 {
 		w.c.Call(client("A"), "a2", Send{Home: "A", Key: fmt.Sprint("k", i%12), Producer: fmt.Sprint("p", i), Number: 1, Values: []string{"v"}}, time.Second, func(b any, _ bool) {
@@ -69,9 +69,9 @@ func TestGroupRejectsConsumersOfLaterPromotion(t *testing.T) {
 
 func TestALateDuplicateOfAForwardedPromotionIsIgnored(t *testing.T) {
 	w := newWorld(t, "", 1)
-	until[Done](w, "C", 5*time.Second, Promote{"A", "B"})
+	until[Done](w, "C", 5*time.Second, Promote{Home: "A", To: "B"})
 	w.run(time.Second)
-	until[Done](w, "C", 5*time.Second, Promote{"A", "A"})
+	until[Done](w, "C", 5*time.Second, Promote{Home: "A", To: "A"})
 	w.run(time.Second)
 	for generation, want := range []string{"A", "A", "B"} {
 		w.ask("B", time.Second, forwardedPromotion{Home: "A", Generation: uint64(generation)})

@@ -23,6 +23,7 @@
 //   - mirror.go and parts.go: mirrors
 //   - promote.go, lineage.go and directory.go: promotions
 //   - reachability.go: whether the serving region is unreachable
+//   - force.go: the refusal of a promotion that may leave records out
 //   - freeze.go: the pause of sends before a planned promotion
 //   - pin.go: retention while a promotion is pending
 //   - regime.go: the effect of a promotion on a group

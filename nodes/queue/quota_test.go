@@ -70,7 +70,7 @@ func TestTailDoesNotHoldQuota(t *testing.T) {
 	until[Done](w, "B", 10*time.Second, PromoteNow{"A", "B"})
 	must(t, heal(t.Context()))
 	w.run(4 * time.Second)
-	until[Done](w, "A", 20*time.Second, Promote{"A", "A"})
+	until[Done](w, "A", 20*time.Second, Promote{Home: "A", To: "A"})
 	until[SendOK](w, "A", 5*time.Second, anonymous("cat", 2, "v"))
 }
 
@@ -93,7 +93,7 @@ func TestNodeThatIsFullOfProducersRecovers(t *testing.T) {
 		w := tunedWorld(t, map[string]int64{
 			"quota-bytes": 5000, "retention": int64(time.Second), "producer-expiry": int64(25 * time.Second),
 		})
-		until[Done](w, region, 10*time.Second, Promote{"A", region})
+		until[Done](w, region, 10*time.Second, Promote{Home: "A", To: region})
 		for i := range 18 {
 			until[SendOK](w, region, time.Second, Send{"A", "cat", fmt.Sprint(i), 1, values(1, 1)})
 		}

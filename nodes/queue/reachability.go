@@ -31,6 +31,8 @@ type promotionPing struct {
 	For    candidacy `json:"for"`
 	Behind uint64    `json:"behind,omitempty"` // see move.behind
 	Known  bool      `json:"known,omitempty"`  // the sender has measured Behind
+
+	Refusal string `json:"refusal,omitempty"` // see move.refusal
 }
 
 // promotionPong is the reply to promotionPing.
@@ -47,14 +49,19 @@ func (n *node) ping(env nodes.Env, m *move) {
 		return
 	}
 	for _, id := range env.Topology().IDs() {
-		env.Send(id, promotionPing{candidacy{m.home, m.generation, n.region}, m.behind, m.compared})
+		env.Send(id, promotionPing{candidacy{m.home, m.generation, n.region}, m.behind, m.compared, m.refusal})
 	}
 }
 
 // answerPing answers a ping, and notes its progress.
 func (n *node) answerPing(env nodes.Env, from nodes.ID, c promotionPing) {
-	if k := n.known.keyspace(c.For.Home); c.Known && k != nil && k.Generation == c.For.Generation {
-		n.behind[c.For] = c.Behind
+	if k := n.known.keyspace(c.For.Home); k != nil && k.Generation == c.For.Generation {
+		if c.Known {
+			n.behind[c.For] = c.Behind
+		}
+		if c.Refusal != "" {
+			n.refusals[c.For] = refusal{c.Refusal, env.Now()}
+		}
 	}
 	env.Send(from, promotionPong{c.For.Home})
 }

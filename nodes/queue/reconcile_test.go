@@ -72,7 +72,7 @@ func corruptedMirror(t *testing.T, offsets ...uint64) (*world, Shard) {
 }
 
 func TestRepairedMirrorIsPromotedAfterItsOriginHasDroppedTheRecords(t *testing.T) {
-	for name, promote := range map[string]any{"planned": Promote{"A", "B"}, "forced": PromoteNow{"A", "B"}} {
+	for name, promote := range map[string]any{"planned": Promote{Home: "A", To: "B"}, "forced": PromoteNow{"A", "B"}} {
 		t.Run(name, func(t *testing.T) {
 			w, s := corruptedMirror(t, 150)
 			w.run(2 * time.Second)

@@ -71,6 +71,7 @@ func (n *node) learn(env nodes.Env, r Regimes) {
 			env.Emit(Promoted{Home: k.Home, Generation: k.Generation, Region: k.Region, Declared: k.cursors()})
 			env.Emit(Learnt{k.Home, k.Generation})
 			maps.DeleteFunc(n.behind, func(c candidacy, _ uint64) bool { return c.Home == k.Home })
+			maps.DeleteFunc(n.refusals, func(c candidacy, _ refusal) bool { return c.Home == k.Home })
 		}
 	}
 	checkLearnt(env)

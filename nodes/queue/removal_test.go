@@ -64,7 +64,7 @@ func TestRemovalOfLostRegionFreesTheQuota(t *testing.T) {
 			f := smallQuota(t)
 			restart := lose(f)
 			until[Refused](f.world, "B", 10*time.Second, RemoveRegion{"A"}) // it still serves its keyspace
-			until[Done](f.world, "B", 10*time.Second, Promote{"A", "B"})
+			until[Done](f.world, "B", 10*time.Second, Promote{Home: "A", To: "B", Force: true})
 			restart()
 			until[Committed](f.world, "C", 5*time.Second, f.fill(2))
 			f.run(8 * time.Second)
@@ -78,7 +78,7 @@ func TestRemovalOfLostRegionFreesTheQuota(t *testing.T) {
 			}
 			until[SendOK](f.world, "B", 10*time.Second, numbered(2))
 			until[Refused](f.world, "B", 5*time.Second, numbered(1)) // no mirror in A has to confirm that
-			until[Done](f.world, "C", 10*time.Second, Promote{"A", "C"})
+			until[Done](f.world, "C", 10*time.Second, Promote{Home: "A", To: "C"})
 		})
 	}
 }
@@ -87,7 +87,7 @@ func TestRemovedRegionResendsItsTailButIsNeverPromoted(t *testing.T) {
 	f := smallQuota(t)
 	heal := f.cut("A")
 	expect[SendOK](f.world, "A", numbered(1))
-	until[Done](f.world, "B", 10*time.Second, Promote{"A", "B"})
+	until[Done](f.world, "B", 10*time.Second, Promote{Home: "A", To: "B", Force: true})
 	until[Done](f.world, "B", 10*time.Second, RemoveRegion{"A"})
 	commit := f.fill(1)
 	until[Committed](f.world, "C", 5*time.Second, commit)
@@ -96,7 +96,7 @@ func TestRemovedRegionResendsItsTailButIsNeverPromoted(t *testing.T) {
 	must(t, heal(t.Context()))
 	f.run(5 * time.Second)
 	for _, request := range []any{
-		Promote{"A", "A"}, PromoteNow{"C", "A"}, Read{Shard: commit.Shard}, Describe{"C"}, Reconcile{"C"},
+		Promote{Home: "A", To: "A"}, PromoteNow{"C", "A"}, Read{Shard: commit.Shard}, Describe{"C"}, Reconcile{"C"},
 	} {
 		expect[Refused](f.world, "A", request)
 	}
@@ -111,7 +111,7 @@ func TestRemovedRegionResendsItsTailButIsNeverPromoted(t *testing.T) {
 
 func TestDirectoryRefusesTakeoverOfRegionThatWasRemovedMeanwhile(t *testing.T) {
 	f := newFailover(t, 0)
-	until[Done](f.world, "B", 10*time.Second, Promote{"C", "B"})
+	until[Done](f.world, "B", 10*time.Second, Promote{Home: "C", To: "B"})
 	until[Done](f.world, "B", 10*time.Second, Lead{Directory, "b1"})
 	releaseRevocations := f.holdRequestsToDirectory(append(f.top.In("A"), "c1", "c3")...)
 	releaseTakeover := f.strandTakeover()
@@ -129,7 +129,7 @@ func TestLastRegionRunsAloneAndCannotBeRemoved(t *testing.T) {
 	f := smallQuota(t)
 	for _, region := range []string{"A", "B"} {
 		restart := f.wipe(f.top.In(region)...)
-		until[Done](f.world, "C", 20*time.Second, Promote{region, "C"})
+		until[Done](f.world, "C", 20*time.Second, Promote{Home: region, To: "C", Force: true})
 		until[Done](f.world, "C", 10*time.Second, RemoveRegion{region})
 		restart() // the directory needs its voter back
 		f.run(10 * time.Second)

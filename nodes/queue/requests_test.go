@@ -62,7 +62,7 @@ func TestReusedNumberIsRefused(t *testing.T) {
 	check("after retention", 2, at)
 	until[Done](w, "A", time.Second, Split{at.Shard.Range})
 	check("in another group", 2, at)
-	until[Done](w, "A", 5*time.Second, Promote{"A", "B"})
+	until[Done](w, "A", 5*time.Second, Promote{Home: "A", To: "B"})
 	check("after a promotion", 2, at)
 
 	at = expect[SendOK](w, "A", anonymous("yak", 9, "a", "b"))
@@ -147,7 +147,7 @@ func TestImpossibleRequestsAreRefused(t *testing.T) {
 	w := newWorld(t, "", 2)
 	long := strings.Repeat("n", maxNameBytes+1)
 	for _, request := range []any{
-		Promote{"A", "Z"}, PromoteNow{"", "A"}, Report{Home: "Z"}, Resend{}, Reconcile{"a"}, SnapshotNow{"A5"}, Reload{},
+		Promote{Home: "A", To: "Z"}, PromoteNow{"", "A"}, Report{Home: "Z"}, Resend{}, Reconcile{"a"}, SnapshotNow{"A5"}, Reload{},
 		Lead{}, Lead{"A1", "b1"}, Split{"A/0005-0005"}, Split{"A/3fff-0000"}, Split{"Z/0000-3fff"}, Merge{}, Flip{},
 		Merge{"A/c000-ffff", "A/0000-3fff"}, Merge{"A/0000-3fff", "B/4000-7fff"},
 		Join{"A", long, "m"}, Leave{"A", "g", long}, Poll{Group: long}, Commit{Group: long}, Deliver{"A", []string{""}},

@@ -56,7 +56,7 @@ func TestGroupThatJoinedOnceReceivesEveryRecord(t *testing.T) {
 			until[Done](w, "A", 3*time.Second, Split{"A/0000-3fff"})
 			until[Done](w, "A", 3*time.Second, Merge{"A/0000-1fff", "A/2000-3fff"})
 		},
-		"after a promotion": func(w *world) { until[Done](w, "B", 10*time.Second, Promote{"A", "B"}) },
+		"after a promotion": func(w *world) { until[Done](w, "B", 10*time.Second, Promote{Home: "A", To: "B"}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := tunedWorld(t, map[string]int64{"shard-records": maxLines})

@@ -155,7 +155,7 @@ func TestPlannedPromotionLosesNothing(t *testing.T) {
 	for i := range 20 {
 		until[SendOK](w, "A", 2*time.Second, Send{Home: "A", Key: fmt.Sprint("k", i), Producer: "p", Number: uint64(i + 1), Values: []string{"v"}})
 	}
-	until[Done](w, "B", 8*time.Second, Promote{"A", "B"})
+	until[Done](w, "B", 8*time.Second, Promote{Home: "A", To: "B"})
 	w.run(time.Second)
 	if d := until[Described](w, "A", 2*time.Second, Describe{"A"}); d.Generation != 1 || d.Served != "B" {
 		t.Errorf("A says %+v", d)
@@ -220,7 +220,7 @@ func TestRecordsAcknowledgedByIsolatedRegionAreReportedAndResendable(t *testing.
 	for i := range 10 {
 		send("A", fmt.Sprint("k", i))
 	}
-	until[Done](w, "B", 10*time.Second, Promote{"A", "B"})
+	until[Done](w, "B", 10*time.Second, Promote{Home: "A", To: "B", Force: true})
 	w.run(time.Second)
 	// The last send is retried in the new serving region, as its producer would do after a timeout.
 	retried := until[SendOK](w, "B", 3*time.Second, Send{Home: "A", Key: "k9", Producer: "p", Number: number, Values: []string{fmt.Sprint("v", number)}})
@@ -479,7 +479,7 @@ func (w *world) storm(seed uint64, long time.Duration) {
 				w.run(time.Duration(chance.IntN(1000)) * time.Millisecond)
 				home, to := homes[chance.IntN(2)], regions[chance.IntN(3)]
 				for range 12 {
-					w.c.Call(client(to), w.top.In(to)[chance.IntN(3)], Promote{home, to}, time.Second, func(any, bool) {})
+					w.c.Call(client(to), w.top.In(to)[chance.IntN(3)], Promote{Home: home, To: to, Force: true}, time.Second, func(any, bool) {})
 					w.run(400 * time.Millisecond)
 				}
 			}
@@ -504,13 +504,13 @@ func (w *world) storm(seed uint64, long time.Duration) {
 			down = append(down, w.top.Members[chance.IntN(9)].ID)
 			must(t, w.c.PowerLoss(ctx, down))
 		}
-		promotion := Promote{homes[chance.IntN(2)], regions[chance.IntN(3)]}
+		promotion := Promote{Home: homes[chance.IntN(2)], To: regions[chance.IntN(3)]}
 		for range 1 + chance.IntN(4) {
 			switch chance.IntN(6) {
 			case 0, 1:
 				call(promotion)
 			case 2:
-				call(Promote{homes[chance.IntN(2)], regions[chance.IntN(3)]})
+				call(Promote{Home: homes[chance.IntN(2)], To: regions[chance.IntN(3)], Force: true})
 			case 3:
 				from := chance.IntN(8) * 0x2000
 				call(Split{span{homes[chance.IntN(2)], uint16(from), uint16(from + 0x1fff)}.String()})

@@ -56,7 +56,7 @@ func (l *Layout) validate(request any) error {
 	case Promote:
 		return cmp.Or(l.validRegion("home", b.Home), l.validRegion("to", b.To))
 	case PromoteNow:
-		return l.validate(Promote(b))
+		return l.validate(Promote{Home: b.Home, To: b.To})
 	case RemoveRegion:
 		return l.validRegion("region", b.Region)
 	case SnapshotNow:
