@@ -119,6 +119,10 @@ func (h *Host) prepare(b *Init) (err error) {
 	if h.disk, err = openDisk(h.cfg.Dir, h.faults); err != nil {
 		return &DiskError{err}
 	}
+	if b.Boot == nodes.New.String() && h.disk.holdsData() {
+		return fmt.Errorf("host: cannot boot %s as a new node: the folder %s has been used before; "+
+			`start the node without --new-cluster or "boot":"new"`, b.NodeID, h.cfg.Dir)
+	}
 	h.disk.limit = h.limit
 	_, watched := h.cfg.System.New(b.Bug).(nodes.Watcher)
 	self, _ := h.topology.Member(b.NodeID)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/nodelog"
 	"faultlab/nodes/internal/synctime"
 )
 
@@ -226,6 +227,17 @@ func (l *log) create(gen uint64) error {
 	}
 	l.gen, l.file, l.fresh = gen, file, true
 	return nil
+}
+
+// holdsData reports whether any log has been written. The log [nodelog.Name] does not count, because a node writes it also
+// while it only waits for its peers.
+func (d *disk) holdsData() bool {
+	for stem, l := range d.logs {
+		if stem != stemOf(nodelog.Name) && (l.size > 0 || l.bad >= 0) {
+			return true
+		}
+	}
+	return false
 }
 
 // Log implements nodes.Disk.

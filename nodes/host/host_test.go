@@ -12,6 +12,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/crashtext"
+	"faultlab/nodes/internal/nodelog"
 )
 
 func TestNodeInitializesServesAndStops(t *testing.T) {
@@ -141,6 +142,25 @@ func TestNodeThatDetectsALostDiskIsNotToldThatItIsNew(t *testing.T) {
 		r := pipe(t, s, t.TempDir())
 		r.init(field)
 		r.want("*" + want + " 1 [] <nil>")
+		r.end()
+	}
+}
+
+func TestNodeThatHasOnlyWaitedMayBootAsNew(t *testing.T) {
+	dir := t.TempDir()
+	d, err := openDisk(dir, DiskFaults{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.Log(nodelog.Name).Append([]byte("x"))
+	d.Log("A")
+	d.Sync()
+	d.settle()
+	d.close()
+	for _, field := range []string{"", `,"boot":"new"`} {
+		r := pipe(t, system(plain), dir)
+		r.init(field)
+		r.want("*new 1 [] <nil>")
 		r.end()
 	}
 }

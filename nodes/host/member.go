@@ -55,9 +55,7 @@ func recordBoot(dir string, id nodes.ID, word string) (boot nodes.Boot, err erro
 			boot = nodes.Restart
 		}
 	case nodes.New.String():
-		if used {
-			return 0, fmt.Errorf("host: cannot boot %s as a new node: the folder %s has been used before", id, dir)
-		}
+		boot = nodes.New
 	case nodes.Restart.String():
 		boot = nodes.Restart
 	case nodes.Replaced.String():

@@ -137,7 +137,7 @@ func (g *Group) open() {
 // elements. With no spare capacity, the slice can safely be shared with the sender and with duplicates of the message.
 func (g *Group) step(env nodes.Env, from nodes.ID, r Raft) {
 	if g.standby != nil {
-		g.standby.keep(from, r)
+		g.standby.from, g.standby.last = from, r
 		return
 	}
 	if !g.sameFounding(env, from, r) {

@@ -8,30 +8,15 @@ import (
 // A standby is the state of a member with an empty log whose owner has not yet decided whether the member is new or has
 // lost its disk. Such a member writes nothing and sends nothing.
 type standby struct {
-	leader nodes.ID // the last node that sent a leader's message
-
 	// The last message is handled after the wait. Members end their waits at slightly different times, and the first
 	// election would otherwise often time out.
 	from nodes.ID
 	last Raft
 }
 
-func (s *standby) keep(from nodes.ID, r Raft) {
-	s.from, s.last = from, r
-	if beforeSync(r.Message.Type) {
-		s.leader = from
-	}
-}
-
 // bind sets the functions of c, which package founding documents.
 func (g *Group) bind(c *founding.Control) {
 	c.Waiting = func() bool { return g.standby != nil }
-	c.IgnoredLeader = func() nodes.ID {
-		if g.standby == nil {
-			return ""
-		}
-		return g.standby.leader
-	}
 	c.Started = func() bool { return g.hard.Term > foundingTerm || returned(g.id) }
 	c.Found = func(env nodes.Env) {
 		g.found(env, true)

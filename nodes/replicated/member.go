@@ -20,8 +20,7 @@ type member struct {
 	lead     *Lead
 	firstLed uint64 // the first term that this member led since a restart; 0 in the first boot
 
-	founding       founding.Control `inspect:"-"`
-	foundingRounds int              `inspect:"-"` // rounds of the roll call in which enough voters had answered to found the group
+	founding founding.Control `inspect:"-"`
 
 	digests  requestDigests          `inspect:"-"`
 	compared [comparisons]comparison `inspect:"-"`

@@ -23,13 +23,14 @@ type operatedCluster struct {
 	lists    map[nodes.ID][]nodes.Member   // for the next boot of each node, if it is not the topology's list
 	folders  map[nodes.ID]string           // the data folder for the next boot of each node
 	prepare  map[nodes.ID]func(nodes.Disk) // changes a node's folders once, before its next boot
-	toldNew  bool                          // the first boot of each node is announced as new
+	toldNew  map[nodes.ID]bool             // the nodes whose next boot declares a new cluster
 
 	rejoins int
 	seats   map[string]raftlog.Seats // the last change of each group
 	leaders map[raftlog.Leads]nodes.ID
 	acked   map[string][]int64 // by list
 	adds    int64
+	logged  map[nodes.ID][]string
 }
 
 // operate returns a cluster whose nodes are all down, and have never run.
@@ -39,6 +40,7 @@ func operate(t *testing.T, seed uint64, s nodes.System, topology nodes.Topology)
 		knobs: map[nodes.ID]map[string]int64{}, running: map[nodes.ID]*replicated.Node{},
 		lists: map[nodes.ID][]nodes.Member{}, folders: map[nodes.ID]string{}, prepare: map[nodes.ID]func(nodes.Disk){},
 		seats: map[string]raftlog.Seats{}, leaders: map[raftlog.Leads]nodes.ID{}, acked: map[string][]int64{},
+		toldNew: map[nodes.ID]bool{}, logged: map[nodes.ID][]string{},
 	}
 	s.New = func(bug string) nodes.Node { return &operatedNode{Node: c.system.New(bug), c: c} }
 	var err error
@@ -61,9 +63,12 @@ func (n *operatedNode) Start(env nodes.Env) {
 	if list := c.lists[id]; list != nil {
 		n.env.topology.Members = list
 	}
-	if env.Boot() != nodes.Restart && !c.toldNew {
+	if c.toldNew[id] {
+		n.env.boot = nodes.New
+	} else if env.Boot() != nodes.Restart {
 		n.env.boot = nodes.Empty
 	}
+	delete(c.toldNew, id)
 	if prepare := c.prepare[id]; prepare != nil {
 		delete(c.prepare, id)
 		prepare(env.Disk())
@@ -118,7 +123,9 @@ func (c *operatedCluster) Reached(_ nodes.ID, probe string) {
 	}
 }
 
-func (c *operatedCluster) Log(time.Duration, nodes.ID, string) {}
+func (c *operatedCluster) Log(_ time.Duration, id nodes.ID, line string) {
+	c.logged[id] = append(c.logged[id], line)
+}
 
 func (c *operatedCluster) must(err error) {
 	c.t.Helper()
@@ -136,6 +143,14 @@ func (c *operatedCluster) start(ids ...nodes.ID) {
 	for _, id := range ids {
 		c.must(c.Boot(c.t.Context(), id))
 	}
+}
+
+// startNew starts nodes as lab node does with --new-cluster.
+func (c *operatedCluster) startNew(ids ...nodes.ID) {
+	for _, id := range ids {
+		c.toldNew[id] = true
+	}
+	c.start(ids...)
 }
 
 func (c *operatedCluster) stop(ids ...nodes.ID) {

@@ -61,7 +61,7 @@ func TestRestartWithAnotherFixedKnobIsRefused(t *testing.T) {
 
 func TestLateNodesWithAnotherFixedKnobAreRefusedUntilItIsCorrected(t *testing.T) {
 	c := operate(t, 1, withKnobs(), topology(3, 3))
-	c.start("a1", "a2", "a3")
+	c.startNew("a1", "a2", "a3")
 	c.mustAdd("a1", "A/x")
 	late := c.topology.IDs()[3:]
 	c.set(widthKnob, 7, late...)
@@ -78,6 +78,8 @@ func TestMisconfiguredRegionOfANewClusterIsRefused(t *testing.T) {
 	c.set(widthKnob, 7, "a1", "a2", "a3")
 	c.start(c.topology.IDs()...)
 	c.mustRefuse("has 4, but this node has 7", "a1", "a2", "a3")
+	clear(c.knobs)
+	c.start("a1", "a2", "a3")
 	c.mustAdd("b1", "C/x")
 }
 
@@ -86,7 +88,7 @@ func TestRegionsWithDifferentFixedKnobsExchangeNoRequests(t *testing.T) {
 	c.set(widthKnob, 7, "b1", "b2", "b3")
 	heal := c.cut(c.topology.In("A"), c.topology.In("B"))
 	healBack := c.cut(c.topology.In("B"), c.topology.In("A"))
-	c.start(c.topology.IDs()...)
+	c.startNew(c.topology.IDs()...)
 	c.mustAdd("a1", "A/x")
 	c.mustAdd("b1", "B/x")
 	heal()
@@ -115,8 +117,10 @@ func TestDiskWithoutARecordAdoptsTheGivenKnobs(t *testing.T) {
 
 func TestDelayedCallDoesNotIsolateANodeWhoseKnobWasCorrected(t *testing.T) {
 	c := operate(t, 1, withKnobs(), topology(1, 3))
-	c.start("a1", "a2")
+	c.startNew("a1", "a2")
 	c.mustAdd("a1", "A/x")
+	c.stop("a1")
+	c.start("a1") // it now calls a3 until a3 answers
 	slow := []nodes.Link{{From: "a3", To: "a1"}, {From: "a3", To: "a2"}}
 	heal, err := c.Degrade(t.Context(), slow, nodes.Quality{Delay: 10 * time.Second})
 	c.must(err)

@@ -17,24 +17,22 @@ import (
 //   - If any node knew that the group had started before that node first heard of this boot, the member rejoins as a
 //     learner. So does a member that merely starts late, because a peer cannot rule out that a predecessor took part.
 //   - If all nodes have answered and none knew that, the member founds the group.
-//   - If only a majority of the voters has answered, the member founds the group after [foundingRounds], unless it has
-//     heard of a start by then. A new cluster thus starts although some nodes are missing.
+//   - Otherwise the member waits without a limit. Any silent node may hold the group's data, because the voters may have
+//     changed. Only the boot [nodes.New], with which an operator declares a new cluster, skips the wait.
 //
 // A group has started once a member has left the initial term, which takes a majority of founders. A member that rejoins
 // therefore never takes away a vote that the first election needs. Every node stores which groups have started, also
-// groups of other regions, and so can stop a member that meets only peers that never ran.
-//
-// One case cannot be told from a new cluster: a majority of a group's voters has no trace of the group, and no node that
-// has one is reachable.
+// groups of other regions, so a group that has lost all of its disks does not start again.
 //
 // The messages also show whether two nodes belong to one cluster: see strangers.go.
 
 const (
-	rollTimer      = "replicated/roll"
-	announceTimer  = "replicated/announce"
-	roundInterval  = 250 * time.Millisecond // between calls, while a member waits and shortly after a boot
-	idleInterval   = 2 * time.Second        // between later calls
-	foundingRounds = 8                      // well above the time in which a running node reconnects and answers
+	rollTimer     = "replicated/roll"
+	announceTimer = "replicated/announce"
+	roundInterval = 250 * time.Millisecond // between calls, while a member waits and in the first fastRounds
+	idleInterval  = 2 * time.Second        // between later calls
+	fastRounds    = 16
+	reportRounds  = 4 // between checks whether a wait must be logged
 )
 
 // A rollCall asks a node what it knows about the cluster.
@@ -62,6 +60,7 @@ type roll struct {
 	answered  map[nodes.ID]bool     // the nodes of this cluster that have answered
 	callers   map[nodes.ID]caller   // the last boot of each node that this node has heard of
 	strangers map[nodes.ID]stranger // the nodes whose last call did not fit this cluster
+	reported  []nodes.ID            // the silent nodes that the log has named last
 }
 
 // A caller records which groups were known to have started when this node first heard of another node's boot.
@@ -97,6 +96,23 @@ func (n *Node) announce(env nodes.Env) {
 	}
 }
 
+// reportWait logs which nodes the waiting members need an answer from, if those nodes have changed.
+func (n *Node) reportWait(env nodes.Env) {
+	silent := slices.DeleteFunc(env.Topology().IDs(), func(id nodes.ID) bool { return id == env.ID() || n.roll.answered[id] })
+	if slices.Equal(silent, n.roll.reported) {
+		return
+	}
+	n.roll.reported = silent
+	var groups []string
+	for _, m := range n.members {
+		if m.founding.Waiting() {
+			groups = append(groups, m.Name)
+		}
+	}
+	env.Logf("this node has no log of %v, and waits for the nodes %v, which may have the data; start them, "+
+		"or restart the waiting nodes with --new-cluster if the cluster has never run", groups, silent)
+}
+
 // waiting reports whether a member waits for the roll call.
 func (n *Node) waiting() bool {
 	return slices.ContainsFunc(n.members, func(m *member) bool { return m.founding.Waiting() })
@@ -107,12 +123,10 @@ func (n *Node) waiting() bool {
 // node is left to call.
 func (n *Node) callRoll(env nodes.Env) {
 	n.roll.rounds++
-	for _, m := range n.members {
-		if m.founding.Waiting() && n.hasFounders(env, m) {
-			m.foundingRounds++
-		}
-	}
 	n.found(env)
+	if n.waiting() && n.roll.rounds%reportRounds == 0 {
+		n.reportWait(env)
+	}
 	call, more := n.ownCall(env), false
 	for _, id := range env.Topology().IDs() {
 		unheard := func(p *place) bool { return slices.Contains(p.Voters, id) && call.Foundings[p.Name] == "" }
@@ -124,7 +138,7 @@ func (n *Node) callRoll(env nodes.Env) {
 		}
 	}
 	switch {
-	case n.waiting(), more && n.roll.rounds <= 2*foundingRounds:
+	case n.waiting(), more && n.roll.rounds <= fastRounds:
 		env.After(roundInterval, rollTimer)
 	case more:
 		env.After(idleInterval, rollTimer)
@@ -232,38 +246,15 @@ func (n *Node) rejoin(env nodes.Env, witness nodes.ID, started []string) {
 	}
 }
 
-// hasFounders reports whether a majority of a group's voters has answered, and most of the nodes that this node has heard
-// from belong to its cluster.
-func (n *Node) hasFounders(env nodes.Env, m *member) bool {
-	founders := 0
-	for _, id := range m.Voters {
-		if id == env.ID() || n.roll.answered[id] {
-			founders++
-		}
-	}
-	return 2*founders > len(m.Voters) && len(n.roll.strangers) <= len(n.roll.answered)
-}
-
-// found ends the wait of each member whose group no node knew to have started.
+// found makes the waiting members found their groups, once all nodes have answered.
 func (n *Node) found(env nodes.Env) {
-	complete := len(n.roll.answered) == len(n.nodes)-1
+	if len(n.roll.answered) < len(n.nodes)-1 {
+		return
+	}
 	for _, m := range n.members {
-		switch leader := m.founding.IgnoredLeader(); {
-		case !m.founding.Waiting():
-		case complete:
-			n.foundGroup(env, m)
-		case m.foundingRounds <= foundingRounds:
-		case slices.Contains(n.record.Started, m.Name): // the start may predate this boot, and a silent node may have seen it
-			n.rejoin(env, "another node", []string{m.Name})
-		case leader != "" && !n.roll.answered[leader]: // the group has started, and only the answer that says so is missing
-			n.rejoin(env, leader, []string{m.Name})
-		default:
-			n.foundGroup(env, m)
+		if m.founding.Waiting() {
+			n.record.bindList()
+			m.founding.Found(env)
 		}
 	}
-}
-
-func (n *Node) foundGroup(env nodes.Env, m *member) {
-	n.record.bindList()
-	m.founding.Found(env)
 }

@@ -3,6 +3,8 @@ package replicated_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -27,7 +29,7 @@ func TestNewClusterStartsWithoutMembershipChanges(t *testing.T) {
 
 func TestLateNodesAndRegionsJoin(t *testing.T) {
 	c := operate(t, 1, system(nil), topology(2, 3))
-	c.start("a2", "a3")
+	c.startNew("a2", "a3")
 	c.mustAdd("a2", "A/x")
 	c.start("a1", "b1", "b2", "b3")
 	c.mustAdd("a1", "B/x")
@@ -45,7 +47,7 @@ func TestRestartsBeforeTheFirstElectionDoNotBlockIt(t *testing.T) {
 		c.run(5 * time.Second)
 		c.stop(id)
 	}
-	c.start("a1", "a2")
+	c.start("a1", "a2", "a3")
 	c.mustAdd("a1", "A/x")
 }
 
@@ -65,7 +67,7 @@ func TestEmptyNodeDoesNotElectALaggingPeer(t *testing.T) {
 
 func TestAnotherRegionStopsAnEmptyMajority(t *testing.T) {
 	c := operate(t, 1, system(nil), topology(2, 3))
-	c.start("a1", "a2", "b1")
+	c.startNew("a1", "a2", "b1")
 	c.mustAdd("a1", "A/x")
 	c.run(3 * time.Second)
 	c.stop("a1", "b1")
@@ -87,12 +89,11 @@ func TestGroupThatLostAllDisksDoesNotStartAgain(t *testing.T) {
 func TestNodesOfAnAnnouncedClusterLearnOfOtherGroups(t *testing.T) {
 	for _, missesAnnouncement := range []bool{false, true} {
 		c := operate(t, 1, system(nil), topology(2, 3))
-		c.toldNew = true
 		heal := func() {}
 		if missesAnnouncement {
 			heal = c.cut(c.topology.In("A"), c.topology.In("B"))
 		}
-		c.start(c.topology.IDs()...)
+		c.startNew(c.topology.IDs()...)
 		c.mustAdd("a1", "A/x")
 		c.run(100 * time.Millisecond)
 		heal()
@@ -125,16 +126,6 @@ func (c *operatedCluster) cut(from, to []nodes.ID) (heal func()) {
 	undo, err := c.Degrade(c.t.Context(), links, nodes.Quality{Cut: true})
 	c.must(err)
 	return func() { c.must(undo(c.t.Context())) }
-}
-
-func TestEmptyNodeHeedsALeaderThatDoesNotAnswer(t *testing.T) {
-	c := operate(t, 1, oneGroup(3), topology(1, 3))
-	c.start("a1", "a2")
-	c.mustAdd("a1", "A/x")
-	c.cut([]nodes.ID{"a2", "a3"}, []nodes.ID{"a1"}) // a1 leads for another half second
-	c.wipe("a2")
-	c.start("a2", "a3")
-	c.mustNotServe("a3", "A/x")
 }
 
 // Nodes start at random times, and lose power and messages, also before the first election. In each later round, one
@@ -178,16 +169,62 @@ func TestRandomStartsAndWipesLoseNothing(t *testing.T) {
 	}
 }
 
-func TestEmptyMajorityHeedsANodeThatLearnsOfTheGroupLater(t *testing.T) {
-	c := operate(t, 1, oneGroup(3), topology(2, 3))
-	c.start("a1", "a2", "b1")
+// Only one node knows of the group in each case, and it is down while all others start with empty folders.
+func TestEmptyNodesWaitForTheLastSilentNode(t *testing.T) {
+	for _, silent := range []nodes.ID{"a3", "b3"} {
+		c := operate(t, 1, oneGroup(3), topology(2, 3))
+		c.start(c.topology.IDs()...)
+		c.mustAdd("a1", "A/x")
+		c.run(time.Second)
+		others := slices.DeleteFunc(c.topology.IDs(), func(id nodes.ID) bool { return id == silent })
+		c.stop(silent)
+		c.wipe(others...)
+		clear(c.logged)
+		c.start(others...)
+		c.run(time.Minute)
+		c.mustNotServe("a1", "A/x")
+		lines := c.logged["a1"]
+		if len(lines) != 1 || !strings.Contains(lines[0], "["+string(silent)+"]") || !strings.Contains(lines[0], "--new-cluster") {
+			t.Errorf("a1 logged %q, want one line that names %s and the flag", lines, silent)
+		}
+		c.start(silent)
+		c.mustNotServe("a1", "A/x")
+	}
+}
+
+func TestFormerMembersDoNotFoundTheirGroupAgain(t *testing.T) {
+	c := operate(t, 1, system(func(d *replicated.Design) {
+		d.Groups = func(t nodes.Topology) []replicated.Group {
+			return []replicated.Group{{Name: "A", Voters: t.IDs()[:3], Spares: t.IDs()[3:]}}
+		}
+	}), topology(1, 5))
+	c.start(c.topology.IDs()...)
 	c.mustAdd("a1", "A/x")
-	c.run(3 * time.Second)
-	c.stop("a1", "b1")
-	c.wipe("a2")
-	c.cut([]nodes.ID{"b1"}, c.topology.In("A"))
-	c.start("a2", "a3", "b2")
-	c.run(500 * time.Millisecond)
-	c.start("b1") // it tells b2, which has already answered a2 and a3
-	c.mustNotServe("a3", "A/x")
+	change := replicated.Reseat{Group: "A", In: []nodes.ID{"a4", "a5"}, Out: []nodes.ID{"a1", "a2"}}
+	if _, ok := request[replicated.Done](c, "a3", change, 10*time.Second); !ok {
+		t.Fatal("the members did not change")
+	}
+	c.stop("a3", "a4", "a5")
+	c.wipe("a1", "a2")
+	c.start("a1", "a2")
+	c.mustNotServe("a1", "A/x")
+	c.start("a3", "a4", "a5")
+	c.mustKeep("a1", "A/x")
+}
+
+func TestWaitingNodesStartOnceTheClusterIsDeclaredNew(t *testing.T) {
+	c := operate(t, 1, system(nil), topology(3, 3))
+	present := c.topology.IDs()[:6]
+	c.start(present...)
+	c.mustNotServe("a1", "A/x")
+	for _, id := range present {
+		c.stop(id)
+		c.startNew(id)
+		c.run(2 * time.Second)
+	}
+	c.mustAdd("a3", "B/x")
+	c.start("c1", "c2", "c3")
+	c.mustAdd("a3", "C/x")
+	c.stop("a1")
+	c.mustAdd("c1", "A/x")
 }

@@ -47,7 +47,7 @@ func TestMemberOfAnEarlierFoundingIsRefused(t *testing.T) {
 			c.asReleased("a3")
 		}
 		c.useFolder("new-", "a1", "a2")
-		c.start("a1", "a2")
+		c.startNew("a1", "a2")
 		c.mustAdd("a1", "A/x")
 		c.stop("a1")
 		c.start("a3")
@@ -112,7 +112,7 @@ func TestHalfAClusterWithOtherFoldersExchangesNoRequests(t *testing.T) {
 func TestEmptyMemberFollowsItsLeaderAfterHearingOfAnEarlierFounding(t *testing.T) {
 	c := used(t, 2)
 	c.useFolder("new-", "a1", "a2")
-	c.start("a1", "a2")
+	c.startNew("a1", "a2")
 	c.mustAdd("a1", "A/x")
 	c.stop("a1", "a2")
 	c.wipe("a3")
@@ -127,10 +127,13 @@ func TestEmptyMemberFollowsItsLeaderAfterHearingOfAnEarlierFounding(t *testing.T
 func TestPowerLossInTheFirstBootDoesNotMakeAFounderAStranger(t *testing.T) {
 	for i := range 120 {
 		c := operate(t, uint64(i), system(nil), topology(1, 3))
-		c.toldNew = i%2 == 0
+		start := c.start
+		if i%2 == 0 {
+			start = c.startNew
+		}
 		_, err := c.Damage(t.Context(), "a2", nodes.Damage{Form: nodes.SlowFsync, Delay: 20 * time.Millisecond})
 		c.must(err)
-		c.start("a1", "a2", "a3")
+		start("a1", "a2", "a3")
 		c.run(time.Duration(i) * 500 * time.Microsecond)
 		c.must(c.PowerLoss(t.Context(), []nodes.ID{"a2"}))
 		c.run(2 * time.Second)

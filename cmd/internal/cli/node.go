@@ -52,6 +52,10 @@ On SIGTERM the node finishes the work in progress and exits. If it is killed, it
 acknowledged data when it restarts. If it starts with an empty folder in a cluster that has run,
 it rejoins as a learner and copies the data from its peers.
 
+A new cluster starts once all of its nodes have answered each other. To start it without some
+nodes, give the others --new-cluster. A node refuses that flag once its folder holds data. Never
+give it to a node that has lost its disk.
+
 Exit status: 0 normal shutdown; 2 the node panicked or sent a flood of messages; 3 its disk failed;
 253 it cannot start (for example, the address is in use, the folder is not writable, or a fixed
 knob differs from its disk or its peers); 254 bad arguments.`,

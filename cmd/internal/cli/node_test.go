@@ -62,6 +62,19 @@ func TestNodeServesOverStdio(t *testing.T) {
 	}
 }
 
+func TestNodeRefusesNewClusterOnceItHasData(t *testing.T) {
+	args := "--new-cluster --data " + t.TempDir()
+	lines := `{"src":"lab","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}
+{"src":"c1","dest":"n1","body":{"type":"put","msg_id":1,"n":7}}
+`
+	if status, _, err := node(t, args, lines); status != Held {
+		t.Fatalf("the first start: status %d, %q", status, err)
+	}
+	if status, _, err := node(t, args, lines); status != Cannot || !strings.Contains(err, "without --new-cluster") {
+		t.Errorf("the second start: status %d, %q", status, err)
+	}
+}
+
 func TestNodeRejectsBadFlags(t *testing.T) {
 	for args, want := range map[string]string{
 		"--http 80":             "expected an address",

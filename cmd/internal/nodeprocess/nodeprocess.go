@@ -28,7 +28,7 @@ import (
 // Options are the flags of lab node.
 type Options struct {
 	listen, http, data string
-	stdio              bool
+	stdio, newCluster  bool
 	id, bug            string
 	knobs              map[string]string
 
@@ -48,6 +48,8 @@ func (o *Options) Bind(f *pflag.FlagSet) {
 	f.StringVar(&o.id, "id", os.Getenv("LAB_NODE_ID"),
 		"start as this `node` without an init message; each peer must have its id as its host name, "+
 			"and the same port (default: $LAB_NODE_ID)")
+	f.BoolVar(&o.newCluster, "new-cluster", false,
+		"declare that the cluster has never run, and start without waiting for all nodes; only for the first start")
 	f.StringVar(&o.bug, "bug", "", "with --id or --stdio: switch on the known bug with this `name`")
 	f.StringToStringVar(&o.knobs, "set", nil,
 		"with --id or --stdio: a knob as `NAME=VALUE`, which may change at a restart unless it is fixed")
@@ -108,8 +110,8 @@ func (o Options) Run(ctx context.Context, lab labs.Lab, log io.Writer) error {
 	return h.Run(ctx, t)
 }
 
-// completion returns the function that adds --bug and --set to an init message. A message without a topology gets the
-// lab's own, if it names the nodes of that topology.
+// completion returns the function that adds --bug, --new-cluster and --set to an init message. A message without a
+// topology gets the lab's own, if it names the nodes of that topology.
 func (o Options) completion(lab labs.Lab) (func(*host.Init) error, error) {
 	if o.id == "" && !o.stdio && (o.bug != "" || o.knobs != nil) {
 		return nil, usage.Errorf("--bug and --set need --id or --stdio")
@@ -123,6 +125,9 @@ func (o Options) completion(lab labs.Lab) (func(*host.Init) error, error) {
 	}
 	return func(init *host.Init) error {
 		init.Bug = cmp.Or(o.bug, init.Bug)
+		if o.newCluster {
+			init.Boot = cmp.Or(init.Boot, nodes.New.String())
+		}
 		if init.Topology == nil {
 			init.Topology = topologyWith(lab, init.NodeIDs)
 		}

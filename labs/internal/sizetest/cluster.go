@@ -39,6 +39,7 @@ type node struct {
 	dir          string
 	pprofAddress string
 	process      *Process // nil while the node is down
+	started      bool     // it has run before
 	earlierCPU   float64  // seconds used by the node's killed processes
 	conn         atomic.Pointer[conn]
 
@@ -85,8 +86,12 @@ func (c *Cluster) Start(ids ...nodes.ID) {
 	down := slices.DeleteFunc(slices.Clone(c.orAll(ids)), func(id nodes.ID) bool { return c.nodes[id].process != nil })
 	for _, id := range down {
 		n := c.nodes[id]
-		n.process = StartProcess(c.tb, []string{pprofVariable + "=" + n.pprofAddress},
-			os.Args[0], "node", c.system, "--listen", c.addresses[id], "--data", n.dir)
+		args := []string{"node", c.system, "--listen", c.addresses[id], "--data", n.dir}
+		if !n.started { // a test may start one region before the others
+			args = append(args, "--new-cluster")
+		}
+		n.started = true
+		n.process = StartProcess(c.tb, []string{pprofVariable + "=" + n.pprofAddress}, os.Args[0], args...)
 	}
 	for _, id := range down {
 		c.nodes[id].conn.Store(c.dial(id))

@@ -20,8 +20,6 @@ type Control struct {
 
 	// Waiting reports whether the member waits for Found or Rejoin.
 	Waiting func() bool
-	// IgnoredLeader returns the last leader that sent a message to the member while it waits, or "".
-	IgnoredLeader func() nodes.ID
 	// Started reports whether the member has seen an election, or has lost a log that may have recorded one.
 	Started func() bool
 
