@@ -190,7 +190,8 @@ func TestExitStatuses(t *testing.T) {
 		{name: "a node's address that is not this machine's", args: "node register --data d --listen 192.0.2.1:7000", want: Cannot, err: "listen tcp 192.0.2.1:7000"},
 		{name: "a node's folder that is a file", args: "node register --data file --listen 127.0.0.1:0", want: Cannot, err: "mkdir file: not a directory"},
 		{name: "a node that is told to end", args: "node register --data d --listen 127.0.0.1:0", want: Held, ctx: done},
-		{name: "a node without a folder of its own", args: "node register --listen 127.0.0.1:0", want: Held, ctx: done},
+		{name: "a node without a folder of its own", args: "node register --listen 127.0.0.1:0", want: Usage, err: "use --data FOLDER"},
+		{name: "a node with a temporary disk", args: "node register --temporary --listen 127.0.0.1:0", want: Held, ctx: done},
 
 		{name: "help", args: "run --help", want: Held},
 		{name: "nothing", args: "", want: Held},

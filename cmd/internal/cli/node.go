@@ -60,7 +60,7 @@ Exit status: 0 normal shutdown; 2 the node panicked or sent a flood of messages;
 253 it cannot start (for example, the address is in use, the folder is not writable, or a fixed
 knob differs from its disk or its peers); 254 bad arguments.`,
 		Example: `  lab node LAB --listen 127.0.0.1:7000 --data a1
-  lab node LAB --stdio`,
+  lab node LAB --stdio --temporary`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return usage.Errorf("no system given (%s)", usage.Choices(a.systemNames()))

@@ -41,7 +41,7 @@ func node(t *testing.T, args, lines string) (status int, out, err string) {
 
 func TestNodeServesOverStdio(t *testing.T) {
 	init := `{"src":"lab","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}` + "\n"
-	status, out, err := node(t, "", init)
+	status, out, err := node(t, "--temporary", init)
 	if status != Held || !strings.HasPrefix(out, `{"src":"n1","dest":"lab","body":{"type":"init_ok","in_reply_to":1}}`+"\n") || err != "" {
 		t.Errorf("status %d, %q, %q", status, out, err)
 	}
@@ -50,7 +50,7 @@ func TestNodeServesOverStdio(t *testing.T) {
 	if status != Cannot || !strings.Contains(out, `"type":"error"`) || err != "lab: host: invalid boot \"sometimes\": use new, restart or replaced\n" {
 		t.Errorf("status %d, %q, %q", status, out, err)
 	}
-	status, _, err = node(t, "", strings.Replace(init, `"node_ids"`, `"bug":"panic-at-1000","node_ids"`, 1)+
+	status, _, err = node(t, "--temporary", strings.Replace(init, `"node_ids"`, `"bug":"panic-at-1000","node_ids"`, 1)+
 		`{"src":"c1","dest":"n1","body":{"type":"put","msg_id":1,"n":1000}}`+"\n")
 	if status != nodeCrashed || !strings.HasPrefix(err, "lab: panic: the number is too large (register.go:60)\n") {
 		t.Errorf("status %d, %q", status, err)
@@ -77,7 +77,9 @@ func TestNodeRefusesNewClusterOnceItHasData(t *testing.T) {
 
 func TestNodeRejectsBadFlags(t *testing.T) {
 	for args, want := range map[string]string{
-		"--http 80":             "expected an address",
+		"":                      "use --data FOLDER, or --temporary",
+		"--temporary --data d":  "conflicts with the folder d",
+		"--temporary --http 80": "expected an address",
 		"--stdio=false --bug x": "need --id or --stdio",
 		"--bug x":               `no bug "x"`,
 		"--id z9":               "the nodes of register are",

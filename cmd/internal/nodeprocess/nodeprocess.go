@@ -28,6 +28,7 @@ import (
 // Options are the flags of lab node.
 type Options struct {
 	listen, http, data string
+	temporary          bool
 	stdio, newCluster  bool
 	id, bug            string
 	knobs              map[string]string
@@ -42,7 +43,8 @@ func (o *Options) Bind(f *pflag.FlagSet) {
 		"the `HOST:PORT` to listen on; gossip uses the next port (default: $LAB_LISTEN, or 127.0.0.1:7000)")
 	f.StringVar(&o.http, "http", "", "a further `HOST:PORT` that serves only HTTP, also with --stdio")
 	f.StringVar(&o.data, "data", os.Getenv("LAB_DATA"),
-		"the `folder` for the node's disk (default: $LAB_DATA, or a temporary folder)")
+		"the `folder` for the node's disk (default: $LAB_DATA)")
+	f.BoolVar(&o.temporary, "temporary", false, "in place of --data: use a temporary disk, and delete it when the node exits")
 	f.BoolVar(&o.stdio, "stdio", false,
 		"exchange all messages, including those between nodes, over standard input and output instead of TCP")
 	f.StringVar(&o.id, "id", os.Getenv("LAB_NODE_ID"),
@@ -75,6 +77,12 @@ func (o Options) Run(ctx context.Context, lab labs.Lab, log io.Writer) error {
 	if err != nil {
 		return err
 	}
+	switch {
+	case o.data == "" && !o.temporary:
+		return usage.Errorf("no folder given for the node's disk: use --data FOLDER, or --temporary to lose the data at exit")
+	case o.data != "" && o.temporary:
+		return usage.Errorf("--temporary conflicts with the folder %s from --data or $LAB_DATA", o.data)
+	}
 	if o.http != "" {
 		if _, _, err := net.SplitHostPort(o.http); err != nil {
 			return usage.Errorf("--http %s: expected an address with a port, such as 127.0.0.1:8000", o.http)
@@ -85,7 +93,7 @@ func (o Options) Run(ctx context.Context, lab labs.Lab, log io.Writer) error {
 		}
 		defer cfg.HTTP.Listener.Close()
 	}
-	if cfg.Dir == "" {
+	if o.temporary {
 		cfg.Dir, err = os.MkdirTemp("", "lab-node-")
 		if err != nil {
 			return fmt.Errorf("create a folder for the node's disk: %w", err)
