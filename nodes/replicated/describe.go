@@ -81,6 +81,8 @@ func (x describer) body(v any) (d nodes.Description) {
 		}
 		d.Text, d.Group = fmt.Sprintf("state after entry %d: %s", v.Index, holds), v.Group
 		d.Body = map[string]any{"group": v.Group, "index": v.Index, "state": holds}
+	case findLeader:
+		d.Text, d.Group = "asks whether the receiver leads", v.Group
 	case rollCall:
 		d.Text = "asks which groups have started"
 	case rollAnswer:

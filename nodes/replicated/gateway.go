@@ -110,13 +110,27 @@ func (n *Node) end(env nodes.Env, r *request, answer any) {
 // leader returns the most likely leader of a group, skipping members that are reported as down.
 func (n *Node) leader(p *place) nodes.ID {
 	id := n.seeker.Leader(p.Name, p.log, p.seats)
-	for range p.seats {
+	for range p.Voters {
 		if !n.gone[id] {
 			break
 		}
-		id = p.seats[(slices.Index(p.seats, id)+1)%len(p.seats)]
+		id = p.Voters[(slices.Index(p.Voters, id)+1)%len(p.Voters)]
 	}
 	return id
+}
+
+// rotate makes the next initial voter the presumed leader of a group. Most spares know nothing of the group, and trying each
+// would take one round trip. They are therefore asked all at once, in each pass through the voters.
+func (n *Node) rotate(env nodes.Env, p *place) {
+	n.seeker.Rotate(p.Name, p.log, p.Voters)
+	if n.seeker.Leader(p.Name, p.log, p.Voters) != p.Voters[0] {
+		return
+	}
+	for _, id := range p.Spares {
+		if id != env.ID() {
+			env.Send(id, findLeader{p.Name})
+		}
+	}
 }
 
 func (n *Node) send(env nodes.Env, r *request, to nodes.ID) {
@@ -189,7 +203,7 @@ func (n *Node) tick(env nodes.Env) {
 			continue
 		}
 		if n.leader(r.place) == r.to { // otherwise another leader is already known
-			n.seeker.Rotate(r.Group, n.logs.Group(r.Group), r.place.seats)
+			n.rotate(env, r.place)
 		}
 		if n.bug == RefuseUnknown && (r.client != "" || r.route != nil) {
 			n.end(env, r, Refused{"no leader has taken it"})

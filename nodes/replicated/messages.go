@@ -28,8 +28,13 @@ type Relay struct {
 	Term   uint64 `json:"term,omitempty"` // the group's last term whose leader the sender knows
 }
 
+// A findLeader asks a spare whether it leads a group. Only a leader replies, with a [Relayed] that names the group.
+type findLeader struct {
+	Group string `json:"group"`
+}
+
 // Relayed is the reply to a [Relay]. If Body is empty, there is no result: another member leads, or the request has to
-// wait. If Group is set, the sender received a message meant for that group's leader, but is not the leader.
+// wait. If Group is set, the message answers no request, and only names that group's leader if the sender knows it.
 type Relayed struct {
 	Group   string   `json:"group,omitempty"`
 	Number  uint64   `json:"number"`

@@ -147,7 +147,7 @@ func System(d Design) nodes.System {
 	return nodes.System{
 		Name:   d.Name,
 		New:    func(bug string) nodes.Node { return newNode(&d, v, bug) },
-		Bodies: slices.Concat(bodies, raftlog.Bodies(), []any{rollCall{}, rollAnswer{}}),
+		Bodies: slices.Concat(bodies, raftlog.Bodies(), []any{rollCall{}, rollAnswer{}, findLeader{}}),
 		Bugs:   d.Bugs,
 		Knobs:  d.knobs(),
 		Probes: append(append(raftlog.Probes(), probes...), d.Probes...),
