@@ -25,6 +25,7 @@ type facts struct {
 	acted    []p.Acted         // the calls that took effect, without duplicates
 	failed   map[uint64]string // the reason why a release failed its test request, by version
 	moves    []move
+	stays    []stay
 }
 
 // A move is the period in which an object moves between regions. It starts when the old region stops accepting calls.
@@ -38,6 +39,13 @@ type move struct {
 	from, to time.Duration
 }
 
+// A stay is evidence that an object has reached a region by some time: the control nodes recorded that region, or the region
+// started to move the object on.
+type stay struct {
+	object, region string
+	at             time.Duration
+}
+
 // A seal is the start of a move: the epoch of the object that the move ends, and the time.
 type seal struct {
 	epoch uint64
@@ -46,7 +54,9 @@ type seal struct {
 
 func factsOf(t nodes.Topology, h *history.History) *facts {
 	f := &facts{h: h, settle: settleTime(t), failed: map[uint64]string{}}
+	regionOf := map[string]string{}
 	for _, m := range h.Members {
+		regionOf[m.ID] = m.Region
 		if !slices.Contains(f.regions, m.Region) {
 			f.regions = append(f.regions, m.Region)
 		}
@@ -72,6 +82,7 @@ func factsOf(t nodes.Topology, h *history.History) *facts {
 			if !sealed[b] {
 				sealed[b] = true
 				open[b.Object] = append(open[b.Object], seal{b.Epoch, e.At})
+				f.stays = append(f.stays, stay{b.Object, regionOf[e.Node], e.At})
 			}
 		case p.Moved:
 			if !moved[b] {
@@ -81,6 +92,7 @@ func factsOf(t nodes.Topology, h *history.History) *facts {
 					from = seals[0].at
 				}
 				f.moves = append(f.moves, move{b.Object, b.Region, from, e.At})
+				f.stays = append(f.stays, stay{b.Object, b.Region, e.At})
 				open[b.Object] = slices.DeleteFunc(open[b.Object], func(s seal) bool { return s.epoch < b.Epoch })
 			}
 		}

@@ -171,8 +171,8 @@ func ordersDone(f *facts) history.Result {
 			continue
 		}
 		n++
-		if !slices.ContainsFunc(f.moves, func(m move) bool {
-			return m.object == in.Tenant+"/"+in.Object && m.region == in.To && m.to > op.Call && m.to < op.Return+movedIn
+		if !slices.ContainsFunc(f.stays, func(s stay) bool {
+			return s.object == in.Tenant+"/"+in.Object && s.region == in.To && s.at > op.Call && s.at < op.Return+movedIn
 		}) {
 			return history.Refuted([]int{i}, "%s had not brought the object to region %s within %s", describe(op), in.To, judging.Limit(movedIn))
 		}

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/nodes"
 	p "faultlab/nodes/edge"
+	"faultlab/nodes/replicated"
 )
 
 func TestARollbackMayTimeOutOnlyWhileMessagesAreLostOrDelayed(t *testing.T) {
@@ -22,6 +23,26 @@ func TestARollbackMayTimeOutOnlyWhileMessagesAreLostOrDelayed(t *testing.T) {
 		}
 		if r := ordersDone(factsOf(nodes.Topology{}, h)); (r.Verdict == history.Fail) != fails {
 			t.Errorf("under %s, E13 got the unexpected verdict %v: %s", kind, r.Verdict, r.Reason)
+		}
+	}
+}
+
+// The control nodes never record a region that the object leaves again at once.
+func TestMoveIsDoneOnceItsRegionMovesTheObjectOn(t *testing.T) {
+	for sender, fails := range map[string]bool{"b1": false, "c1": true} {
+		onward := sealedAt(10200*time.Millisecond, 1)
+		onward.Node = sender
+		h := &history.History{
+			Members: []history.Member{{ID: "b1", Region: "B"}, {ID: "c1", Region: "C"}},
+			Ops: []history.Op{{
+				Client: "c1", In: p.Move{Tenant: "t1", Object: "o1", To: "B"}, Out: replicated.NotYet{},
+				Call: 10 * time.Second, Return: 10001 * time.Millisecond,
+			}},
+			Events: []history.Event{sealedAt(10002*time.Millisecond, 0), onward, movedAt(10400*time.Millisecond, "A", 2)},
+			End:    30 * time.Second,
+		}
+		if r := ordersDone(factsOf(nodes.Topology{}, h)); (r.Verdict == history.Fail) != fails {
+			t.Errorf("%s moves the object on, and E13 is %v: %s", sender, r.Verdict, r.Reason)
 		}
 	}
 }
