@@ -15,14 +15,15 @@ const triesMost = 5 // maximum number of reruns of a call whose object changed i
 // objects that move to another region.
 type keeper struct {
 	*region
-	l      *replicated.Lead
-	pop    *pop
-	moving map[string]bool // objects for which an Adopt or a Settle is in flight
+	l       *replicated.Lead
+	pop     *pop
+	moving  map[string]bool   // objects for which an Adopt or a Settle is in flight
+	sealing map[string]string // by object: the destination of a Seal that is proposed but not yet applied
 }
 
 // Lead returns the leader-only logic of a region's group.
 func (s *region) Lead(_ nodes.Env, l *replicated.Lead) replicated.Leader {
-	s.lead = &keeper{region: s, l: l, pop: popOf(l.Node), moving: map[string]bool{}}
+	s.lead = &keeper{region: s, l: l, pop: popOf(l.Node), moving: map[string]bool{}, sealing: map[string]string{}}
 	s.lead.pop.led = true
 	return s.lead
 }
@@ -41,7 +42,10 @@ func (k *keeper) Asked(env nodes.Env, a replicated.Asker, request any) {
 			k.l.Answer(env, a, k.lives(object))
 		case b.To == k.name:
 			k.l.Answer(env, a, replicated.Done{})
+		case k.sealing[object] != "" && k.sealing[object] != b.To: // a second Seal would have no effect
+			k.l.Answer(env, a, Lives{})
 		default:
+			k.sealing[object] = b.To
 			k.l.Propose(env, replicated.Asker{}, Seal{object, b.To})
 			k.l.Answer(env, a, replicated.NotYet{Why: "it is leaving"})
 		}

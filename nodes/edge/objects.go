@@ -122,6 +122,9 @@ func (s *region) Do(env nodes.Env, request any) any {
 	case Act:
 		return s.act(env, b)
 	case Seal:
+		if s.lead != nil {
+			delete(s.lead.sealing, b.Object)
+		}
 		if s.lives(b.Object) == nil {
 			o := s.Objects[b.Object]
 			o.To = b.To
