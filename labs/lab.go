@@ -245,11 +245,12 @@ type Operation struct {
 
 // Defaults are a lab's values for options that the command line does not set.
 type Defaults struct {
-	Clients int           // total over all regions
-	Rate    int           // requests per second, over all clients
-	Most    int           // the highest rate that the design supports and lab run accepts; 0 if no limit is known
-	WarmUp  time.Duration // time before the safety phase, in which the cluster elects its leaders
-	Calm    time.Duration // length of the recovery phase
+	Clients   int           // total over all regions
+	Rate      int           // requests per second, over all clients
+	Most      int           // the highest rate that the design supports and lab run accepts; 0 if no limit is known
+	MostNodes int           // the highest --nodes that is tested and accepted; 0 if the lab has no limit of its own
+	WarmUp    time.Duration // time before the safety phase, in which the cluster elects its leaders
+	Calm      time.Duration // length of the recovery phase
 	// Over is how long a real-time run may take beyond Options.Time, whatever its nodes do. Starting an image's
 	// containers is not counted. If start-up, warm-up and recovery need more than Over, the fault phase is shortened;
 	// see Run.Shortened. The recovery phase ends early when a [Settler] says so, and is extended, within the limit, by

@@ -57,7 +57,7 @@ func Lab() labs.Lab {
 			"duplicate", "duplicate:late", "corrupt", "clog", "restart-all", "wipe", "disk", "ops", "ops:move", "membership", "upgrade",
 			"client-crash", "duplicate-submit",
 		},
-		Defaults: labs.Defaults{Clients: 18, Rate: 200, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
+		Defaults: labs.Defaults{Clients: 18, Rate: 200, MostNodes: 30, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
 		RandomKnobs:    true,
 		Retuning:       retuning(),

@@ -150,6 +150,9 @@ func (f *runFlags) options(lab labs.Lab) (labs.Options, error) {
 	if most := lab.Defaults.Most; most > 0 && f.Rate > most {
 		return o, usage.Errorf("--rate %d: %s supports at most %d requests per second", f.Rate, lab.Name, most)
 	}
+	if most := lab.Defaults.MostNodes; most > 0 && f.Nodes > most {
+		return o, usage.Errorf("--nodes %d: %s supports at most %d nodes", f.Nodes, lab.Name, most)
+	}
 	topology, err := lab.Topology(f.Nodes)
 	if err != nil {
 		return o, usage.Errorf("--nodes %d: %w", f.Nodes, err)
