@@ -56,7 +56,8 @@ var (
 		Text: "The possible leaders of the lock's group, of its region's groups and of the status groups have healthy " +
 			"links to each other, and no failover, flapping partition or rolling upgrade is in progress. Only such " +
 			"time counts towards the limit. While 12 fsyncs of a slow disk exceed the part of the limit that follows " +
-			"txn-resolve-timeout, they are added to the limit.",
+			"txn-resolve-timeout, they are added to the limit. On slow disks, a failover lasts until the election " +
+			"that the history shows.",
 	}
 	singleRange = history.Assumption{
 		Name: "single-range",

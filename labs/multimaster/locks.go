@@ -67,8 +67,12 @@ func (j *judge) locks(h *history.History) (result history.Result) {
 		}
 		groups[r] = g
 	}
-	// During a rolling upgrade, leaders change all the time.
-	steady := func(w history.Window) bool { return (len(w.Cuts) == 0 || w.Steady()) && w.Kind != "upgrade" }
+	withElections := *h
+	withElections.Windows = slices.Concat(h.Windows, j.slowElections(h))
+	steady := func(w history.Window) bool {
+		changesLeaders := w.Kind == electionKind || w.Kind == "upgrade"
+		return !changesLeaders && (len(w.Cuts) == 0 || w.Steady())
+	}
 	check := checker.Locks{Groups: groups, Bound: j.lock, Grace: j.failover, Steady: steady, View: func(e *history.Event) (checker.Lock, bool) {
 		switch b := e.Event.(type) {
 		case mm.Locked:
@@ -90,11 +94,11 @@ func (j *judge) locks(h *history.History) (result history.Result) {
 	if diskTime > j.release {
 		extended := check
 		extended.Bound += diskTime
-		result = extended.Check(h)
+		result = extended.Check(&withElections)
 		check.Steady = func(w history.Window) bool { return steady(w) && releaseFsyncs*w.FsyncDelay <= j.release }
 	}
 	if result.Verdict != history.Fail {
-		result = check.Check(h)
+		result = check.Check(&withElections)
 	}
 	for _, l := range j.lockTimes(h) { // in a pass, only faults explain a lock that exceeded the bound
 		tally.Case(canRelease, result.Verdict == history.Pass && l.to-l.from > j.lock)
