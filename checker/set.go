@@ -115,6 +115,9 @@ func rank(o history.Outcome) int {
 // name formats an operation for use in a verdict's reason.
 func name(op *history.Op) history.Phrase {
 	text := fmt.Sprintf("operation %d (client %s%s)", op.Index, op.Client, when(op.Call))
+	if op.Index < 0 { // it is from History.Admin
+		text = fmt.Sprintf("a request (client %s%s)", op.Client, when(op.Call))
+	}
 	return history.Phrase{Text: text, Times: []time.Duration{op.Call}}
 }
 

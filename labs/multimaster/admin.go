@@ -8,9 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
-	"faultlab/labs"
 	"faultlab/labs/internal/judging"
-	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"
@@ -27,11 +25,10 @@ func (j *judge) ordered(h *history.History) history.Result {
 	pending := map[string]*history.Op{} // the first attempt of each request that has not completed
 	recovered := h.Healed + judging.Recovery
 	done := history.Samples{What: "admin requests completed after the last fault", Minimum: 1}
-	found := j.slowMoves(h)
+	found := j.adminReplies(h).Or(j.slowMoves(h))
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		_, fence := op.In.(mm.Fence)
-		_, fenced := op.Out.(mm.Fenced)
 		ok := op.Outcome == history.OK
 		overdue := !ok && op.Phase == history.Recovery && op.Call > recovered && op.Return < h.End
 		switch {
@@ -40,9 +37,6 @@ func (j *judge) ordered(h *history.History) history.Result {
 				As(anomaly.Unfinished).
 				Late(op.Call, op.Return, (op.Return-op.Call)/2))
 			continue
-		case ok && fence != fenced:
-			return history.Refuted([]int{i}, "node %s answered %s with a reply of the wrong type", op.Node, describe(op)).
-				As(anomaly.WrongReply)
 		case !byOperator(op), impossible(op.In) && !ok:
 			continue
 		case impossible(op.In):
@@ -50,7 +44,7 @@ func (j *judge) ordered(h *history.History) history.Result {
 				"outdated or reused sequence number, but node %s acknowledged it", describe(op), op.Node).
 				As(anomaly.InvalidAccepted)
 		}
-		if no, refused := op.Out.(replicated.Refused); refused && !j.mayRefuse(h, op) {
+		if no, refused := op.Out.(replicated.Refused); refused && !concernsGroup(op.In) {
 			return history.Refuted([]int{i}, "%s is valid, but node %s refused it: %s", describe(op), op.Node, no.Why).
 				As(anomaly.FalseRejection)
 		}
@@ -63,7 +57,7 @@ func (j *judge) ordered(h *history.History) history.Result {
 		case ok:
 			delete(pending, name)
 			done.Add(h, op.Call)
-			if why := j.contradiction(h, op); why != "" {
+			if why := j.uncompacted(h, op); why != "" {
 				return history.Refuted([]int{i}, "%s was acknowledged, but %s", describe(op), why).As(anomaly.NoEffect)
 			}
 		case strings.HasPrefix(no.Why, raftlog.ErrorPrefix):
@@ -77,26 +71,6 @@ func (j *judge) ordered(h *history.History) history.Result {
 		}
 	}
 	return found.Or(history.Passed("%s completed after the last fault", judging.Count(done.Count, "admin request"))).Sampled(done)
-}
-
-// mayRefuse reports whether the members of a group may have made a valid request of the operator impossible.
-func (j *judge) mayRefuse(h *history.History, op *history.Op) bool {
-	var group string
-	var impossible func(voters []nodes.ID) bool
-	switch in := op.In.(type) {
-	case mm.Lead:
-		group, impossible = in.Group, func(voters []nodes.ID) bool { return !slices.Contains(voters, in.Node) }
-	case mm.Members:
-		stays := func(id nodes.ID) bool { return !slices.Contains(in.Out, id) }
-		group = in.Group
-		impossible = func(voters []nodes.ID) bool { return len(in.In) == 0 && !slices.ContainsFunc(voters, stays) }
-	default:
-		return false
-	}
-	return impossible(j.voters(group)) || slices.ContainsFunc(h.Events, func(e history.Event) bool {
-		s, is := e.Event.(raftlog.Seats)
-		return is && s.Group == group && impossible(s.Voters)
-	})
 }
 
 // slowMoves returns a violation for each range that had no owner for too long after the last fault.
@@ -120,39 +94,21 @@ func (j *judge) slowMoves(h *history.History) (found history.Result) {
 	return found
 }
 
-// contradiction returns a clause if the nodes' events contradict an acknowledged admin request, and "" otherwise.
-func (j *judge) contradiction(h *history.History, op *history.Op) string {
-	o := j.homes(h)
-	switch in := op.In.(type) {
-	case mm.MoveRange:
-		if g := o.at(in.Range, op.Return); g == nil || g.Name != in.To {
-			return "no node reported that the range moved to that group"
-		}
-	case mm.Split:
-		if !slices.ContainsFunc(o.list, func(t tenure) bool { return t.from == in.At && t.at <= op.Return }) {
-			return "no node reported a range that starts at that key"
-		}
-	case mm.Members:
-		voters := j.seated(until(h, op.Return), in.Group)
-		if slices.ContainsFunc(in.In, func(id nodes.ID) bool { return !slices.Contains(voters, id) }) ||
-			slices.ContainsFunc(in.Out, func(id nodes.ID) bool { return slices.Contains(voters, id) }) {
-			return "the voters were " + judging.List(voters)
-		}
-	case mm.Compact:
-		// The node keeps a tail that is shorter than a snapshot interval, and the entries that arrive until its next digest.
-		const inFlight = 100
-		limit := j.snapshotEntries + int(digestInterval(h)) + inFlight
-		for _, e := range h.Events[len(until(h, op.Return).Events):] {
-			if d, is := e.Event.(mm.Digest); is && e.Node == op.Node && d.Group == in.Group {
-				if d.Kept > limit {
-					return fmt.Sprintf("node %s still kept %d log entries; the limit is %d", op.Node, d.Kept, limit)
-				}
-				break
+// uncompacted returns a clause if a node's next digest contradicts an acknowledged compaction, and "" otherwise.
+func (j *judge) uncompacted(h *history.History, op *history.Op) string {
+	in, compacts := op.In.(mm.Compact)
+	if !compacts {
+		return ""
+	}
+	// The node keeps a tail that is shorter than a snapshot interval, and the entries that arrive until its next digest.
+	const inFlight = 100
+	limit := j.snapshotEntries + int(digestInterval(h)) + inFlight
+	for _, e := range h.Events[len(until(h, op.Return).Events):] {
+		if d, is := e.Event.(mm.Digest); is && e.Node == op.Node && d.Group == in.Group {
+			if d.Kept > limit {
+				return fmt.Sprintf("node %s still kept %d log entries; the limit is %d", op.Node, d.Kept, limit)
 			}
-		}
-	case mm.Lead:
-		if lead := labs.Leader(until(h, op.Return), labs.LeaderOf(in.Group)); !slices.Equal(lead, []nodes.ID{in.Node}) {
-			return fmt.Sprintf("node %s was not the last leader that the group elected", in.Node)
+			break
 		}
 	}
 	return ""
@@ -162,18 +118,6 @@ func (j *judge) contradiction(h *history.History, op *history.Op) string {
 func until(h *history.History, at time.Duration) *history.History {
 	n, _ := slices.BinarySearchFunc(h.Events, at+1, func(e history.Event, at time.Duration) int { return int(e.At - at) })
 	return &history.History{Events: h.Events[:n]}
-}
-
-// seated returns the voters of a group according to the latest membership change that any node reported, or else
-// its initial voters.
-func (j *judge) seated(h *history.History, group string) []nodes.ID {
-	last := raftlog.Seats{Voters: j.voters(group)}
-	for i := range h.Events {
-		if s, is := h.Events[i].Event.(raftlog.Seats); is && s.Group == group && s.Index >= last.Index {
-			last = s
-		}
-	}
-	return last.Voters
 }
 
 // ownerless describes the ranges that were sealed well before the end of a run, and whose move never finished.

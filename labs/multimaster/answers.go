@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/anomaly"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/multimaster"
 )
 
-// fits judges O25.
+// fits judges the part of O25 that is about transactions.
 func fits(h *history.History) history.Result {
 	replies := 0
 	for i := range h.Ops {
@@ -25,10 +26,14 @@ func fits(h *history.History) history.Result {
 				describe(op), judging.Count(len(ops), "step"), op.Node, judging.Count(len(out.Results), "result"))
 		}
 		for k, s := range ops {
+			if s.F == mm.Transfer && s.Value < 0 {
+				return history.Refuted([]int{i}, "%s transfers a negative amount, but node %s acknowledged it",
+					describe(op), op.Node).As(anomaly.InvalidAccepted)
+			}
 			r := &out.Results[k]
 			lists := slices.ContainsFunc(r.Rows, func(row mm.Row) bool { return len(row.List) > 0 })
-			unread := s.F != mm.Read && (r.List != nil || r.Int != 0)
-			if unread || lists || s.F != mm.Find && r.Rows != nil {
+			unread := s.F != mm.Read && (len(r.List) > 0 || r.Int != 0)
+			if unread || lists || s.F != mm.Find && len(r.Rows) > 0 {
 				return history.Refuted([]int{i}, "node %s replied to step %d (%q on key %s) of %s with data that the step does not read",
 					op.Node, k+1, s.F, s.Key, describe(op))
 			}

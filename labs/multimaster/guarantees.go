@@ -113,6 +113,12 @@ func (j *judge) safety() []labs.Guarantee {
 			Statement: "A predicate read (a search of keys by value) is linearizable: it returns exactly the matching " +
 				"rows, in order, with no phantoms.",
 			Checker: checker.Func(j.searches),
+		}, {
+			ID: "O25", Name: "answer-to-its-question", Class: labs.ClassSafety, Since: 3,
+			Statement: "The reply to a transaction has one result per step, and the result of a step that does not read " +
+				"is empty. An invalid request is not acknowledged. A final reply to an admin request is true at some " +
+				"time during the request, under faults too.",
+			Checker: alsoRefutedBy(checker.Func(fits), checker.Func(j.adminReplies)),
 		},
 	}
 }
@@ -234,10 +240,6 @@ func (j *judge) checks() []labs.Guarantee {
 			Assumptions: exempt.Assuming(hasOwner, uncongested),
 			Checker:     checker.Func(j.usual),
 		}, {
-			ID: "O25", Name: "answer-to-its-question", Class: labs.ClassSafety, Since: 3, Inside: true,
-			Statement: "The reply to a transaction has one result per step, and the result of a step that does not read is empty.",
-			Checker:   checker.Func(fits),
-		}, {
 			ID: "O27", Name: "all-answered", Class: labs.ClassLiveness, Since: 4, Timed: true,
 			Statement: recovered + "every request gets a reply within 1 s. Multi-range transactions are exempt, and " +
 				"so are transactions whose session has already used a higher sequence number.",
@@ -256,12 +258,13 @@ func (j *judge) cleansUp() labs.Guarantee {
 }
 
 // groupsCommit returns R4.
-func (j *judge) groupsCommit() labs.Guarantee {
-	var groups []replicated.Group
+func (j *judge) groupsCommit() labs.Guarantee { return standard.GroupsCommit(j.raftGroups()) }
+
+func (j *judge) raftGroups() (groups []replicated.Group) {
 	for _, g := range j.layout.Groups() {
-		groups = append(groups, replicated.Group{Name: g.Name})
+		groups = append(groups, replicated.Group{Name: g.Name, Voters: g.Voters, Spares: spares(j.topology, g)})
 	}
-	return standard.GroupsCommit(groups)
+	return groups
 }
 
 func (j *judge) totals() map[string]int64 {

@@ -212,7 +212,8 @@ func TestAdminOperationMustCompleteInTime(t *testing.T) {
 		{"a retry without an answer", []history.Op{done, did(10*second, second, program(operatorSession, 2), nil), did(13*second, second, program(operatorSession, 2), nil)}, nil, history.Fail},
 		{"no fence", []history.Op{done, did(12*second, second, mm.Fence{Range: "A1"}, mm.NotYet{})}, nil, history.Fail},
 	} {
-		h := &history.History{Ops: c.ops, Events: c.events}
+		elected := history.Event{Node: "a1", Event: raftlog.Leads{Group: "A1", Node: "a1", Term: 1}}
+		h := &history.History{Ops: c.ops, Events: append([]history.Event{elected}, c.events...)}
 		r := judged(t, "O17", h)
 		if r.Verdict != c.want {
 			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)

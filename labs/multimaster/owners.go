@@ -1,6 +1,7 @@
 package multimaster
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -239,6 +240,7 @@ func (j *judge) fences(h *history.History) history.Result {
 	if o.odd != "" {
 		return history.Refuted(nil, "%s", o.odd).As(anomaly.WrongEvent)
 	}
+	h = withAdminFences(h)
 	granted := 0
 	var epochs []checker.Epoch
 	r := checker.Epochs{Each: func(op *history.Op) []checker.Epoch {
@@ -257,11 +259,30 @@ func (j *judge) fences(h *history.History) history.Result {
 		}
 		return epochs
 	}}.Check(h)
+	r.Ops = slices.DeleteFunc(r.Ops, func(index int) bool { return index < 0 })
 	if earlier, fence := idleFence(h); fence != nil && r.Verdict != history.Fail {
-		return history.Refuted([]int{earlier.Index, fence.Index}, "%s did not raise the epoch: %s had already returned epoch %d",
+		return history.Refuted(judging.Cite(earlier, fence), "%s did not raise the epoch: %s had already returned epoch %d",
 			describe(fence), describe(earlier), fence.Out.(mm.Fenced).Epoch).As(anomaly.NoEffect)
 	}
 	return judging.Enough(r, granted, 3, "fences were granted")
+}
+
+// withAdminFences returns a history whose operations include the fences that the nemesis was granted; see
+// [judging.AllOps].
+func withAdminFences(h *history.History) *history.History {
+	fenced := func(op history.Op) bool { _, is := op.Out.(mm.Fenced); return is }
+	if !slices.ContainsFunc(h.Admin, fenced) {
+		return h
+	}
+	merged := *h
+	merged.Ops, merged.Admin = nil, nil
+	for op := range judging.AllOps(h) {
+		if op.Index >= 0 || fenced(*op) {
+			merged.Ops = append(merged.Ops, *op)
+		}
+	}
+	slices.SortStableFunc(merged.Ops, func(a, b history.Op) int { return cmp.Compare(a.Call, b.Call) })
+	return &merged
 }
 
 // idleFence returns a fence that returned the same epoch of a range as a fence that preceded it, or nil if there is none.

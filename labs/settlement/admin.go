@@ -116,17 +116,15 @@ func (f *facts) between(first, second *ledger.Entry) time.Duration {
 // invisibleAdmin finds an acknowledged admin request whose entry is wrong, or is missing from a later balance.
 func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
 	type done struct {
-		op    int
-		at    time.Duration
+		op    *history.Op
 		shard string
 		index uint64
 	}
 	var all []done
-	for i := range f.h.Ops {
-		op := &f.h.Ops[i]
+	for op := range judging.AllOps(f.h) {
 		add := func(shard string, e *ledger.Entry) {
 			if e != nil {
-				all = append(all, done{i, op.Return, shard, e.Index})
+				all = append(all, done{op, shard, e.Index})
 			}
 		}
 		switch out := op.Out.(type) {
@@ -168,9 +166,9 @@ func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
 		}
 		shard := ledger.Shard(out.Account)
 		for _, d := range all {
-			if d.at < op.Call && out.Size <= d.index && d.shard == shard {
+			if d.op.Return < op.Call && out.Size <= d.index && d.shard == shard {
 				return citing(byClient(op, "read a balance from before entry %d of shard %s, although that entry's admin request had "+
-					"completed at %s", d.index, d.shard, judging.Seconds(d.at)), &f.h.Ops[d.op]).
+					"completed at %s", d.index, d.shard, judging.Seconds(d.op.Return)), d.op).
 					As(anomaly.StaleRead), true
 			}
 		}

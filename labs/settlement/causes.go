@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/ledger"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
+	"faultlab/nodes"
 	s "faultlab/nodes/settlement"
 )
 
@@ -75,6 +76,10 @@ func (c *causes) explain(op *history.Op) bool {
 		})
 	case s.Flip:
 		return c.nothingToFlip(op, in)
+	case s.CloseWindow, s.Compact, s.Service: // a fault is a cause for not_yet, but not for a refusal
+		return op.ClientFault == nemesis.Manual
+	case s.TakeSnapshot, s.Scrub:
+		return !slices.Contains(c.judge.layout.ledger, nodes.ID(op.Node))
 	}
 	return c.recovering(op) || c.notOnReplica(op)
 }

@@ -91,8 +91,7 @@ func (f *facts) wrongOpening() (r history.Result, bad bool) {
 // uncompacted finds an acknowledged compaction that dropped too little, and a replica that ignores a compaction.
 func (f *facts) uncompacted() (r history.Result, bad bool) {
 	compactions := f.compactions()
-	for i := range f.h.Ops {
-		op := &f.h.Ops[i]
+	for op := range judging.AllOps(f.h) {
 		switch out := op.Out.(type) {
 		case s.Entries:
 			for _, e := range compactions[out.Shard] {

@@ -158,8 +158,7 @@ func (j *judge) windowed(f *facts) history.Result {
 	if r, bad := f.against(ledger.Window); bad {
 		return r
 	}
-	for i := range f.h.Ops {
-		op := &f.h.Ops[i]
+	for op := range judging.AllOps(f.h) {
 		out, ok := op.Out.(s.WindowClosed)
 		if !ok {
 			continue

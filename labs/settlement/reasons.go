@@ -18,7 +18,7 @@ import (
 // byClient returns a violation that op shows. The reason starts with the time of the reply and the client, which is the
 // subject of format.
 func byClient(op *history.Op, format string, args ...any) history.Result {
-	return history.Refuted([]int{op.Index}, "at %s, client %s %s", judging.Seconds(op.Return), op.Client, fmt.Sprintf(format, args...))
+	return history.Refuted(judging.Cite(op), "at %s, client %s %s", judging.Seconds(op.Return), op.Client, fmt.Sprintf(format, args...))
 }
 
 // byNode returns a violation that e shows. The reason starts with the time and the node, which is the subject of format.
@@ -30,7 +30,7 @@ func byNode(e *history.Event, format string, args ...any) history.Result {
 func citing(r history.Result, ops ...*history.Op) history.Result {
 	for _, op := range ops {
 		if op != nil {
-			r.Ops = append(r.Ops, op.Index)
+			r.Ops = append(r.Ops, judging.Cite(op)...)
 			r.Background = slices.DeleteFunc(r.Background, func(i int) bool { return i == op.Index })
 		}
 	}
