@@ -133,8 +133,20 @@ func (c *causes) irreversible(op *history.Op, in s.Reverse) bool {
 		return true
 	}
 	return slices.ContainsFunc(c.reversals[in.Payment], func(p *ledger.Payment) bool {
-		return nameOf(p) != n && (p.State() == "posted" || c.reportedAs(p, s.Voided, s.Expired, s.Parked) >= first)
+		return nameOf(p) != n && c.earliest(p.Accepted) <= op.Return && c.failedBy(p) >= first
 	})
+}
+
+// failedBy returns a time by which a payment had ended without being posted, according to its log entry or to a reply.
+func (c *causes) failedBy(p *ledger.Payment) time.Duration {
+	if p.State() == "posted" {
+		return never
+	}
+	reported := c.reportedAs(p, s.Voided, s.Expired, s.Parked)
+	if p.Decided == nil {
+		return reported
+	}
+	return min(reported, c.latest(p.Decided))
 }
 
 // nothingToFlip reports whether a replica may lack the entry, the block or the hash that it was to change.

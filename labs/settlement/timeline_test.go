@@ -178,3 +178,36 @@ func TestOnlyLaterReadsShowThatAdminWriteIsMissing(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyALiveReversalExplainsTheRefusalOfAnother(t *testing.T) {
+	const second = time.Second
+	reverse := func(at time.Duration, key string, out any) history.Op {
+		return roundTrip(at, s.Reverse{Client: "EU1/c1", Key: key, Payment: "EU1-0"}, out)
+	}
+	reversal := acceptance("EU1-2", "earlier", 0)
+	reversal.Reverses = "EU1-0"
+	for _, c := range []struct {
+		name, state string
+		refused     time.Duration // the other reversal is requested at 10 s, and a client sees its end at 20 s
+		explained   bool
+	}{
+		{"before the other is requested", "posted", 5 * second, false},
+		{"before the log shows the expiry", "expired", 15 * second, true},
+		{"after the log shows the expiry", "expired", 25 * second, false},
+		{"after the other is posted", "posted", 25 * second, true},
+	} {
+		ops := []history.Op{
+			reverse(c.refused, "refused", s.Refused{}),
+			roundTrip(second, s.Pay{Client: "EU1/c1", Key: "k"}, s.Paid{Payment: "EU1-0", State: s.Posted, Index: 1}),
+			reverse(10*second, "earlier", s.Paid{Payment: "EU1-2", State: s.Accepted, Index: 2}),
+			sawSize(20*second, "EU1", 4),
+		}
+		_, f := factsOf(t, ops,
+			acceptance("EU1-0", "k", 0), ledger.Entry{Shard: "EU1", Kind: "decided", Payment: "EU1-0", State: "posted"},
+			reversal, ledger.Entry{Shard: "EU1", Kind: "decided", Payment: "EU1-2", State: c.state})
+		f.h.End = time.Minute
+		if got := f.causes.explain(&ops[0]); got != c.explained {
+			t.Errorf("%s: the refusal is explained: %v", c.name, got)
+		}
+	}
+}
