@@ -46,7 +46,6 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	dashboards := claim("P15", "dashboards-converge", fmt.Sprintf("While no fault is active, "+
 		"a query's result appears on every node's dashboard within %s. The result is also there after recovery, "+
 		"unless a disk loss or power loss destroyed its only copy.", judging.Limit(spread)), dashboardsConverge)
-	dashboards.Tier = labs.TierImplementation
 	counts := claim("P3", "people-plus-noise", "A query returns the true number of people per histogram bucket, "+
 		"plus random noise of the scale that its ε requires. Each person counts once, "+
 		"despite retries and invalid reports.", peoplePlusNoise)
@@ -71,9 +70,10 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		claim("P9", "refused-with-cause", "A malformed request is rejected as invalid. "+
 			"A query that reuses the id of a different query is rejected as other_question. "+
 			"A valid request for a dashboard or for keys is never rejected.", refusedWithCause),
+		dashboards,
 	}, available(t, known), []labs.Guarantee{labs.SameStates("P8", "same-states"), windows},
 		standard.Raft(t, groups, standard.RaftIDs{Elections: "P11", Votes: "P12", Operations: "P13", KeepUp: "P14"}),
-		[]labs.Guarantee{dashboards, latencyBounds(t), standard.CleansUp("every Raft group has all its voters.",
+		[]labs.Guarantee{latencyBounds(t), standard.CleansUp("every Raft group has all its voters.",
 			standard.MissingVoters(groups)), standard.GroupsCommit(groups)})
 }
 

@@ -52,6 +52,10 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			ID: "N14", Name: "gets-are-answered", Checker: known.Judge(getsAreAnswered),
 			Statement: "While no fault is active, every read is answered, even if another client gives up waiting " +
 				"for the same object. The built-in nodes then mark no reply as stale.",
+		}, {
+			ID: "N15", Name: "publishes-around-cut", Timed: true, Exercised: labs.CutsRegion, Checker: known.Judge(publishesAroundCut),
+			Statement: fmt.Sprintf("While one region is cut off, no publish succeeds inside it. "+
+				"Publishes elsewhere succeed within %s, unless messages are delayed.", judging.Limit(publishWithin(t))),
 		},
 	}
 	checks := []labs.Guarantee{
@@ -68,10 +72,6 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		labs.SameStates("N7", "same-states"),
 		{ID: "N8", Name: "prompt-in-calm", Timed: true, Checker: known.Judge(latency), Statement: latencyStatement()},
 		{
-			ID: "N15", Name: "publishes-around-cut", Timed: true, Exercised: labs.CutsRegion, Checker: known.Judge(publishesAroundCut),
-			Statement: fmt.Sprintf("While one region is cut off, no publish succeeds inside it. "+
-				"Publishes elsewhere succeed within %s, unless messages are delayed.", judging.Limit(publishWithin(t))),
-		}, {
 			ID: "N16", Name: "no-herd", Inside: true, Checker: known.Judge(noHerd),
 			Statement: fmt.Sprintf("Recovery causes no thundering herd. After the last fault, "+
 				"the number of times that the origin serves the same chunk within %s is at most the number of "+

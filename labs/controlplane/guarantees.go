@@ -137,7 +137,7 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	}
 	raft := standard.Raft(t, p.Groups(t), standard.RaftIDs{Elections: "H13", Votes: "H14", Operations: "H15", KeepUp: "H16"})
 	raft[2] = unlessHeldBack(raft[2], known)
-	raft[2].Tier = labs.TierAdvisory
+	raft[2].Inside = true // only the events show which drains were held back
 	cleansUp := standard.CleansUp("every controller is a Raft voter, and superseded placement plans are deleted.",
 		standard.MissingVoters(p.Groups(t)), func(h *history.History) []string { return known.In(h).keptPlans() })
 	return slices.Concat(all[:3], raft, all[3:], latency(t, known),

@@ -73,6 +73,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 				return judging.Cuts.Has(f.Kind) && len(f.Links) <= 2 || labs.DownsOne(nemesis.Schedule{f}) == ""
 			}),
 		},
+		noWritesInCut(t),
 	}
 	checks := []labs.Guarantee{
 		labs.SameStates("E8", "same-states"),
@@ -89,7 +90,6 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 				"p99 latency of other tenants.",
 				judging.Limit(slowerMost)),
 		},
-		noWritesInCut(t),
 	}
 	groups := p.Groups(t)
 	checks = append(checks,

@@ -38,7 +38,7 @@ func TestPointsThatCannotBeEarnedGetAWarning(t *testing.T) {
 		about, lab, builds, task string
 		want, cause              string // the ids, and a part of the first cause
 	}{
-		{"internal events", "multi-master", pythonBuild, "nemesis: none, points: {O2: 1, O8: 1, O14: 1, O25: 1, A1: 1, R1: 1}", "O8 O25 A1 R1", "internal events"},
+		{"internal events", "multi-master", pythonBuild, "nemesis: none, points: {O2: 1, O8: 1, O14: 1, O16: 1, A1: 1, R1: 1}", "O8 O16 A1 R1", "internal events"},
 		{"no points", "multi-master", wasmBuild, "nemesis: none, points: {O2: 1, O8: 0}", "", ""},
 		{"time limits on real time", "multi-master", pythonBuild, "nemesis: none, points: {O27: 1}", "O27", "only in the simulator"},
 		{"time limits in the simulator", "multi-master", wasmBuild, "nemesis: none, points: {O27: 1}", "", ""},

@@ -100,12 +100,11 @@ func staleFor(h *history.History, limit time.Duration, lacks func(*history.Op) s
 	return r.Late(first.Call, last.Call, span(longest)-limit)
 }
 
-// courseCheck returns the check of a rule that the course has, but Maelstrom's specification does not. Because of its
-// tier, it decides the verdict of a third-party node only in a grade, or if --check selects it.
+// courseCheck returns the check of a rule that the course has, but Maelstrom's specification does not. The command
+// "lab test" omits it.
 func courseCheck(id, name, statement string, check checker.Func) labs.Guarantee {
 	return labs.Guarantee{
-		ID: id, Name: name, Statement: statement, Checker: check, Under: under,
-		Tier: labs.TierImplementation, Liveness: true,
+		ID: id, Name: name, Statement: statement, Checker: check, Under: under, Liveness: true,
 	}
 }
 

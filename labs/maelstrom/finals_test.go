@@ -112,23 +112,10 @@ func TestFinalReadsWaitForTheRecoveryTime(t *testing.T) {
 			if j.Verdict != want {
 				t.Errorf("n0 hides data until %s, and %s is %s: %s", until, c.id, j.Verdict, j.Reason)
 			}
+			if tier := (labs.Options{Program: []string{"node"}}).Tier(j.Guarantee); tier != labs.TierGuarantee {
+				t.Errorf("%s does not count for a third-party node", c.id)
+			}
 			t.Log(j.Reason)
-		}
-	}
-}
-
-func TestRulesOfTheCourseDecideOnlyIfSelected(t *testing.T) {
-	for _, g := range Kafka().Promises(nodes.Topology{Members: []nodes.Member{{ID: "n0"}}}, labs.Demands{}) {
-		if g.ID != "K4" && g.ID != "R2" {
-			continue
-		}
-		o := labs.Options{Program: []string{"node"}}
-		if o.Tier(g) != labs.TierAdvisory {
-			t.Errorf("%s decides a run by default", g.ID)
-		}
-		o.Check = []string{labs.CheckAll}
-		if o.Tier(g) == labs.TierAdvisory {
-			t.Errorf("%s does not decide a run with all checks", g.ID)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func (j *judge) adminReplies(h *history.History) history.Result {
 			found = found.Or(j.falseReply(h, op))
 		}
 	}
-	return found
+	return found.Or(idleFence(withAdminFences(h)))
 }
 
 // groupRequest implements [judging.GroupReplies.Request].

@@ -260,9 +260,8 @@ func (j *judge) fences(h *history.History) history.Result {
 		return epochs
 	}}.Check(h)
 	r.Ops = slices.DeleteFunc(r.Ops, func(index int) bool { return index < 0 })
-	if earlier, fence := idleFence(h); fence != nil && r.Verdict != history.Fail {
-		return history.Refuted(judging.Cite(earlier, fence), "%s did not raise the epoch: %s had already returned epoch %d",
-			describe(fence), describe(earlier), fence.Out.(mm.Fenced).Epoch).As(anomaly.NoEffect)
+	if idle := idleFence(h); idle.Verdict == history.Fail {
+		return r.Or(idle)
 	}
 	return judging.Enough(r, granted, 3, "fences were granted")
 }
@@ -285,8 +284,8 @@ func withAdminFences(h *history.History) *history.History {
 	return &merged
 }
 
-// idleFence returns a fence that returned the same epoch of a range as a fence that preceded it, or nil if there is none.
-func idleFence(h *history.History) (earlier, fence *history.Op) {
+// idleFence returns a violation if a fence returned the same epoch of a range as a fence that preceded it.
+func idleFence(h *history.History) (none history.Result) {
 	first := map[mm.Fenced]*history.Op{} // by reply: the fence that got it first
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -295,10 +294,11 @@ func idleFence(h *history.History) (earlier, fence *history.Op) {
 		case first[reply] == nil || op.Return < first[reply].Return:
 			first[reply] = op
 		case first[reply].Before(op):
-			return first[reply], op
+			return history.Refuted(judging.Cite(first[reply], op), "%s did not raise the epoch: %s had already returned epoch %d",
+				describe(op), describe(first[reply]), reply.Epoch).As(anomaly.NoEffect)
 		}
 	}
-	return nil, nil
+	return none
 }
 
 // moves judges O12, key by key.

@@ -61,6 +61,9 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			ID: "S15", Name: "fallback-has-no-variant", Since: trueRejections, Checker: known.Judge(variantsUseTheirModels),
 			Statement: "A recommendation counts towards an A/B variant only if that variant's model produced it. " +
 				"Popular items that are shown as a fallback never count in an experiment.",
+		}, {
+			ID: "S16", Name: "no-promotion-inside-cut", Exercised: labs.CutsRegion, Checker: checker.Func(noPromotionInCut),
+			Statement: "A region that is cut off never acknowledges a request to promote a model.",
 		},
 	}
 	checks := []labs.Guarantee{
@@ -70,9 +73,6 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Statement: fmt.Sprintf("While no fault is active, a training job starts within %s of the end of the "+
 				"previous job, and is not reassigned to another node.",
 				judging.Limit(r.JobEvery+soon)),
-		}, {
-			ID: "S16", Name: "no-promotion-inside-cut", Exercised: labs.CutsRegion, Checker: checker.Func(noPromotionInCut),
-			Statement: "A region that is cut off never acknowledges a request to promote a model.",
 		}, {
 			ID: "S17", Name: "jobs-read-recent-events", Inside: true, Checker: known.Judge(jobsReadRecentEvents),
 			Statement: fmt.Sprintf("While no fault is active, a training job reads every event that was acknowledged "+

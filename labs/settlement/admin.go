@@ -50,7 +50,7 @@ func (j *judge) operated(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("all %d admin requests of the final phase completed, and no settlement window stayed open too "+
-		"long", len(requests))
+		"long", len(requests)).Summarized("all %d final requests completed", len(requests))
 	return late.Or(judging.Enough(r, len(requests), 5, "admin requests were made in the final phase"))
 }
 

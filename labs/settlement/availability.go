@@ -42,14 +42,10 @@ func (j *judge) available() []labs.Guarantee {
 	progress := j.progress().Guarantee()
 	progress.Since = progressEdition
 
-	check := func(g labs.Guarantee) labs.Guarantee {
-		g.Tier = labs.TierImplementation
-		return g
-	}
 	return []labs.Guarantee{
 		j.posting(oneDown), j.posting(j.withoutCloud()), j.insideCutCloud().Guarantee(),
-		check(j.readsInsideCutCloud().Guarantee()), check(j.completing(j.withoutFX())), j.completing(j.withoutCompliance()),
-		check(j.posting(j.whileClosing())), progress, recovers, cleansUp, standard.GroupsCommit(groups),
+		j.readsInsideCutCloud().Guarantee(), j.completing(j.withoutFX()), j.completing(j.withoutCompliance()),
+		j.posting(j.whileClosing()), progress, recovers, cleansUp, standard.GroupsCommit(groups),
 	}
 }
 

@@ -42,7 +42,7 @@ func TestDurabilityIsJudgedWithoutEvents(t *testing.T) {
 // TestEveryKnownBugIsCaught shows the other half: without events, the guarantees still fail.
 func TestEveryGuaranteePassesWithoutEvents(t *testing.T) {
 	passed := map[string]bool{}
-	for _, nemesis := range []string{"kill", "partition:zone:for=12s", "ops:compliance-down"} {
+	for _, nemesis := range []string{"kill", "partition:zone:for=12s", "ops:compliance-down", "ops:fx-down"} {
 		run := trial.Do(t, labs.Options{Seed: 1, Nemesis: []string{nemesis}})
 		h := withoutEvents(run.History)
 		for _, j := range run.Judged {

@@ -63,7 +63,7 @@ func (j *judge) validArePosted(f *facts) (result history.Result) {
 		return r
 	}
 	r := history.Passed("%d payments were posted after the last heal, including cross-shard payments, currency "+
-		"exchanges and reversals; no valid payment failed", total)
+		"exchanges and reversals; no valid payment failed", total).Summarized("%d posted after the last heal", total)
 	r.Evidence = map[string]any{"posted": total}
 	return r
 }
