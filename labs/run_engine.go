@@ -341,14 +341,16 @@ func (e *engine) sampleTraffic(now time.Duration) {
 	}
 }
 
-// sampleDisks records the size of each node's files, if the lab needs it.
+// sampleDisks records the size of each node's files, if the lab or [Run.skippedPowerLoss] needs it. For the
+// latter, the size of some files suffices.
 func (e *engine) sampleDisks(now time.Duration) {
 	c, measures := e.cluster.(diskMeasurer)
-	if !measures || !e.lab.MeasuresDisks {
+	untested := e.run.Traits().Stdio && e.run.skipsPowerLoss()
+	if !measures || !e.lab.MeasuresDisks && !untested {
 		return
 	}
 	for _, id := range e.run.Topology.IDs() {
-		if bytes, ok := c.DiskSize(id); ok {
+		if bytes, ok := c.DiskSize(id); ok || untested && bytes > 0 {
 			e.h.Disks = append(e.h.Disks, history.DiskSize{At: now, Node: string(id), Bytes: bytes})
 		}
 	}

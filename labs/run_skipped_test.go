@@ -1,6 +1,10 @@
 package labs
 
-import "testing"
+import (
+	"testing"
+
+	"faultlab/nodes"
+)
 
 func TestSkippedPowerLossOfAnImageLeavesTheRunUnknown(t *testing.T) {
 	for _, c := range []struct {
@@ -17,3 +21,23 @@ func TestSkippedPowerLossOfAnImageLeavesTheRunUnknown(t *testing.T) {
 		}
 	}
 }
+
+func TestSkippedPowerLossOfAProcessIsUnknownOnlyIfItWroteFiles(t *testing.T) {
+	for _, bytes := range []int64{0, 5} {
+		o := Options{Program: []string{"node"}, On: "process"}
+		e := newEngine(Lab{}, o, nodes.Topology{Members: []nodes.Member{{ID: "n0"}}})
+		e.cluster, e.run.Skipped = sizedCluster{bytes: bytes}, []string{"power-loss: not for processes"}
+		e.sampleDisks(0)
+		if why := e.run.skippedPowerLoss(Lab{}); (why != "") != (bytes > 0) {
+			t.Errorf("with %d bytes of files, the reason is %q", bytes, why)
+		}
+	}
+}
+
+// A sizedCluster only reports the size of each node's files.
+type sizedCluster struct {
+	Cluster
+	bytes int64
+}
+
+func (c sizedCluster) DiskSize(nodes.ID) (int64, bool) { return c.bytes, true }
