@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
+	"faultlab/nodes/raftlog"
 	s "faultlab/nodes/settlement"
 )
 
@@ -208,6 +209,28 @@ func TestOnlyALiveReversalExplainsTheRefusalOfAnother(t *testing.T) {
 		f.h.End = time.Minute
 		if got := f.causes.explain(&ops[0]); got != c.explained {
 			t.Errorf("%s: the refusal is explained: %v", c.name, got)
+		}
+	}
+}
+
+func TestFalseReplyToTheNemesisViolatesL18(t *testing.T) {
+	for name, c := range map[string]struct {
+		in, out any
+		fails   bool
+	}{
+		"the leader leads":     {s.Lead{Shard: "EU1", Node: "l1"}, s.Done{}, false},
+		"another node leads":   {s.Lead{Shard: "EU1", Node: "l2"}, s.Done{}, true},
+		"a voter cannot lead":  {s.Lead{Shard: "EU1", Node: "l2"}, s.Refused{}, true},
+		"a close is deferred":  {s.CloseWindow{Region: "EU"}, s.NotYet{}, false},
+		"a close is refused":   {s.CloseWindow{Region: "EU"}, s.Refused{}, true},
+		"another region's sum": {s.CloseWindow{Region: "EU"}, s.WindowClosed{Region: "US"}, true},
+	} {
+		j, f := factsOf(t, nil)
+		f.h.Events = []history.Event{{Node: "l1", Event: raftlog.Leads{Group: "EU1", Node: "l1", Term: 1}}}
+		f.h.Admin = []history.Op{{In: c.in, Out: c.out, Outcome: outcome(c.in, c.out), Call: time.Second, Return: time.Second}}
+		f.h.Healed, f.h.End = time.Minute, time.Minute
+		if r := j.answersFit(f); (r.Verdict == history.Fail) != c.fails || len(r.Ops) > 0 {
+			t.Errorf("%s: L18 is %v: %s; it cites %v", name, r.Verdict, r.Reason, r.Ops)
 		}
 	}
 }
