@@ -23,6 +23,8 @@ type Durable struct {
 	// Spares is the allowed loss window: an append acknowledged at most this long before a crash (a kill, a restart or a
 	// power loss) may be lost. 0: a crash may lose nothing.
 	Spares time.Duration
+	// Gone, if not nil, selects the keys whose replicas are all lost. They need no read after their last append.
+	Gone func(key string) bool
 }
 
 // spared reports whether an append that was acknowledged at the given time may be lost.
@@ -97,7 +99,7 @@ func (c Durable) Check(h *history.History) history.Result {
 				first = lost
 			}
 		}
-		if open {
+		if open && (c.Gone == nil || !c.Gone(k.name)) {
 			unread = append(unread, k.name)
 		}
 	}

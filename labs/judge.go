@@ -92,21 +92,10 @@ func (j *judgment) whySkipped(g Guarantee) string {
 	if run.unfinished && !g.holdsOnPrefixes() || run.Stopped && g.WholeRun {
 		return "this check needs a run that has ended normally"
 	}
-	if g.WholeRun && run.lostNodes() {
-		return noRecovery
+	if g.WholeRun && run.lostNodes() && !g.readsSurvivors() {
+		return needsAllNodes
 	}
 	return ""
-}
-
-const noRecovery = "a run that loses nodes permanently has no recovery phase and no final reads"
-
-// lacksRecovery reports whether the run ended without a recovery phase and final reads.
-func (run *Run) lacksRecovery() bool { return run.Stopped || run.lostNodes() }
-
-// lostNodes reports whether the run has a fault with nemesis.Fault.Permanent that took effect.
-func (run *Run) lostNodes() bool {
-	permanent := func(w history.Window) bool { return w.Kind != nemesis.Custom && len(w.Permanent) > 0 }
-	return slices.ContainsFunc(run.History.Windows, permanent)
 }
 
 // check returns the result of a guarantee that is not skipped.
@@ -206,10 +195,18 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 			r = history.Refuted(nil, "%s: %s", blame, why).As("unreadable")
 		}
 	}()
+	lost := run.lostNodes()
+	if lost {
+		h = run.viewAfterLoss(g, h)
+	}
 	r = run.confirmed(g, h)
-	if r.Chance && r.Verdict == history.Undetermined {
+	disputed := r.Porcupine != nil && r.Porcupine.Disagreement != ""
+	switch open := r.Verdict == history.Undetermined && !r.Doubt && !disputed; {
+	case open && lost && !g.AfterLoss && !(g.Required && g.Safety()):
+		r.Verdict, r.Chance, r.Reason, r.Ops, r.Inapplicable = history.NotJudged, false, needsAllNodes, nil, true
+	case r.Chance && r.Verdict == history.Undetermined:
 		r = run.applyChanceRule(g, r)
-	} else if r.Verdict == history.NotJudged {
+	case r.Verdict == history.NotJudged && !lost:
 		r = run.checkPrevented(g, r)
 	}
 	// A partial load lacks samples and final reads by design.
@@ -217,13 +214,8 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 		r.Verdict, r.Chance = history.NotJudged, false
 	}
 	// So does an interrupted run, which is unknown as a whole. A checker's reason would blame the system for the gap.
-	disputed := r.Porcupine != nil && r.Porcupine.Disagreement != ""
-	if r.Verdict == history.Undetermined && run.lacksRecovery() && !r.Doubt && !disputed {
+	if r.Verdict == history.Undetermined && run.Stopped && !r.Doubt && !disputed {
 		r.Verdict, r.Chance, r.Reason, r.Ops = history.NotJudged, false, "the run was interrupted", nil
-		if !run.Stopped {
-			r.Reason = noRecovery
-			r.Inapplicable = true
-		}
 	}
 	return r, ""
 }

@@ -96,6 +96,7 @@ func (j *judgment) judgeCompletion() {
 		j.inconclusive(run.missedConflicts())
 		j.inconclusive(run.incomplete())
 		j.inconclusive(run.skippedPowerLoss(j.lab))
+		j.inconclusive(run.unreadAfterLoss())
 		if j.lab.Untested != nil {
 			j.inconclusive(j.lab.Untested(run))
 		}

@@ -317,6 +317,9 @@ type Guarantee struct {
 	// WholeRun means that the checker may fail a correct system whose history ends before recovery and the final reads.
 	// The guarantee is not judged on such a history, whether the run continued or was interrupted.
 	WholeRun bool
+	// AfterLoss means that the checker judges the survivors of a permanent loss: their recovery, or their data. Any other
+	// safety guarantee sees the loss as a fault that is never healed, and the remaining checks see only the fault phase.
+	AfterLoss bool
 	// IgnoresLateReplies exempts the guarantee from Lab.ChecksLateReplies, because it compares a client's requests with
 	// the replies that the client really received.
 	IgnoresLateReplies bool

@@ -139,7 +139,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 		return err
 	}
 	e.run.Schedule = faults
-	e.run.abandoned = slices.ContainsFunc(faults, abandons)
+	e.run.withoutActions = slices.ContainsFunc(faults, abandons)
 	if len(e.run.Schedule) == 0 && lab.requestsFaults(o) {
 		e.run.Skipped = append(e.run.Skipped, noFaults)
 	}

@@ -66,18 +66,18 @@ func (run *Run) ActionKinds() (kinds []string) {
 	return slices.Compact(kinds)
 }
 
-// Omits reports whether a request is an action that Options.Actions or [nemesis.Abandons] leaves out. If the workload
-// returns such a request, that counts as having none. A workload that would wait for the request to succeed must
-// therefore skip it.
+// Omits reports whether a request is an action that Options.Actions, [nemesis.Abandons] or a permanent loss leaves out.
+// If the workload returns such a request, that counts as having none. A workload that would wait for the request to succeed
+// must therefore skip it.
 func (c *Client) Omits(request any) bool {
 	if c.run == nil || c.run.actionOf == nil {
 		return false
 	}
-	if !c.run.abandoned && c.run.Options.hasAllActions() {
+	if !c.run.withoutActions && c.run.Options.hasAllActions() {
 		return false
 	}
 	kind, _ := c.run.actionOf(request)
-	return kind != "" && (c.run.abandoned || !slices.Contains(c.run.Options.Actions, kind))
+	return kind != "" && (c.run.withoutActions || !slices.Contains(c.run.Options.Actions, kind))
 }
 
 func abandons(f nemesis.Fault) bool { return f.Operator == nemesis.Abandons }

@@ -209,10 +209,14 @@ func (c *client) send(r Request, b *behavior) {
 	if r.Deadline <= 0 {
 		r.Deadline = defaultTimeout
 	}
+	region := c.Region
+	if len(e.lost) > 0 && !c.manual {
+		r.To, region = e.avoidLost(r.To, region)
+	}
 	now := e.cluster.Now()
 	c.busy, c.index, c.request, c.tries, c.deadline = true, len(e.h.Ops), r, 0, now+r.Deadline
 	e.h.Ops = append(e.h.Ops, history.Op{
-		Index: c.index, Client: c.Identity, Region: c.Region, In: r.Body, Call: now, Outcome: history.Unknown, Phase: e.phase,
+		Index: c.index, Client: c.Identity, Region: region, In: r.Body, Call: now, Outcome: history.Unknown, Phase: e.phase,
 	})
 	c.adopt(b)
 	if e.recorder != nil {

@@ -36,7 +36,8 @@ type engine struct {
 	lastAdminOps    map[string]*adminOp // the last requested admin operation, by name and group
 	pendingAdminOps map[string]*adminOp // the admin operations that are still pending
 	healing         bool                // the fault phase is over
-	lostNodes       bool                // some nodes never return, so the run ends with its fault phase
+	lostNodes       bool                // some nodes never return
+	lost            []nodes.ID          // those nodes, from the recovery phase on
 	adminFollowUps  []*adminFollowUp
 	steps           *steps      // nil unless the schedule has step-triggered faults
 	helm            *Helm       // nil unless the run is steered
@@ -151,8 +152,8 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	if e.helm != nil {
 		p = p.shortenedBy(p.safety - e.helm.release())
 	}
-	if e.lostNodes { // the window of the loss must cover the last requests
-		if err := e.stopLoad(ctx, end); err != nil {
+	if e.lostNodes {
+		if err := e.awaitReplies(ctx, end); err != nil {
 			return err
 		}
 	}
@@ -184,6 +185,9 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		w.Healed(e.h.Healed)
 	}
 	e.reportRemovals()
+	if e.lostNodes {
+		e.leaveLostNodes()
+	}
 	if job := e.job.healRequester(); job != nil {
 		job.Healed()
 	}
@@ -198,7 +202,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	if err := e.stopLoad(ctx, end); err != nil {
 		return err
 	}
-	if ctx.Err() == nil && !e.tooManyCrashes() && e.o.load.Recovery == 0 && !e.lostNodes {
+	if ctx.Err() == nil && !e.tooManyCrashes() && e.o.load.Recovery == 0 {
 		e.phase = history.Final
 		e.reporter.enter("final reads", 0)
 		e.loadEnd = e.cluster.Now()
@@ -224,6 +228,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	}
 	e.h.End = e.cluster.Now()
 	faults.recordAftermath(e.h)
+	prolongLosses(e.h)
 	e.recordLateReplies()
 	e.sampleDisks(e.h.End)
 	e.recordLeaders()
@@ -264,13 +269,18 @@ func (e *engine) sendAfter(d time.Duration, send func()) {
 // stopLoad makes the clients stop sending requests, and waits for the operations in progress.
 func (e *engine) stopLoad(ctx context.Context, end time.Duration) error {
 	e.loading = false
+	return e.drain(ctx, e.untilLastDeadline(), end)
+}
+
+// untilLastDeadline returns how long the operations in progress may still take.
+func (e *engine) untilLastDeadline() time.Duration {
 	last := e.cluster.Now() + defaultTimeout
 	for _, c := range e.clients {
 		if c.busy {
 			last = max(last, c.deadline)
 		}
 	}
-	return e.drain(ctx, last-e.cluster.Now(), end)
+	return last - e.cluster.Now()
 }
 
 // runUntil runs the cluster until its clock reaches the parameter to. It returns early if ctx ends, if too many nodes
@@ -291,9 +301,6 @@ func (e *engine) runUntil(ctx context.Context, to, end time.Duration) error {
 // runRecovery runs the cluster to the end of the recovery phase, or until the workload reports that the phase has
 // lasted long enough; see [Settler]. A repair postpones the end of the run in p.
 func (e *engine) runRecovery(ctx context.Context, p *phases, end time.Duration) error {
-	if e.lostNodes {
-		return nil
-	}
 	if e.lab.Defaults.Staggered {
 		return e.runIdleRecovery(ctx, p.rest, end)
 	}

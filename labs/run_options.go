@@ -193,8 +193,9 @@ type Run struct {
 	Readable func(reply any) any                                               // see Lab.Readable
 	KindOf   func(nodes.Topology) func(*history.Op) string                     // see Lab.KindOf
 
-	actionOf  func(request any) (kind, text string) // see Lab.ActionOf
-	abandoned bool                                  // see nemesis.Abandons; false in a run that was loaded
+	actionOf       func(request any) (kind, text string) // see Lab.ActionOf
+	withoutActions bool                                  // see Client.Omits; false in a run that was loaded
+	lossViews      lossViews                             // of the history that was checked last
 
 	turns      []turn         // nil unless the run is an attempt of [Minimize]
 	sites      sites.Table    // nil unless the nodes are Linux programs in the simulator

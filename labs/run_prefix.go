@@ -41,6 +41,7 @@ func (e *engine) snapshot() snapshot {
 	if e.phase == history.WarmUp || e.phase == history.Safety || e.overtime.active {
 		h.Healed, h.Windows = now, e.windowsSoFar()
 	}
+	prolongLosses(&h)
 	run.History, run.Stopped, run.made = &h, true, true
 	run.Reached, run.Broken = maps.Clone(run.Reached), nil
 	run.Struck, run.Taken, run.Skipped = slices.Clone(run.Struck), slices.Clone(run.Taken), slices.Clip(run.Skipped)

@@ -93,7 +93,7 @@ type Fault struct {
 	// one, the operator retries until shortly after For, and then undoes the operation.
 	Operator string `json:"operator,omitempty"`
 	// Permanent means that killed nodes never return, and that wiped nodes count as lost even after they have booted. The
-	// run then has no recovery phase and no final reads.
+	// recovery phase and the final reads then use the other nodes.
 	Permanent bool `json:"permanent,omitempty"`
 
 	// Thin reduces the load while the fault is active, except around the start and the end of any fault.

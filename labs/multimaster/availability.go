@@ -105,6 +105,7 @@ func (j *judge) recovery() labs.Guarantee {
 		Pairs: j.pairs, Expect: j.allPairs(j.topology), Each: keysOf,
 	}
 	g := r.Guarantee()
+	g.AfterLoss = true
 	g.Checker = derived.Checker{From: g.Checker, Func: func(h *history.History) history.Result {
 		r.Requests.Served = j.answered(h)
 		return j.withLoadNote(h, r.Check(h))

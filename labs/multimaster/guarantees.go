@@ -75,10 +75,10 @@ func (j *judge) safety() []labs.Guarantee {
 			Statement: "Every reader sees either all writes of a transaction or none of them.",
 			Checker:   alsoRefutedBy(checker.Atomic{Of: j.lists}, explainedBank(totals)),
 		}, {
-			ID: "O5", Name: "durable-ack", Class: labs.ClassSafety,
+			ID: "O5", Name: "durable-ack", Class: labs.ClassSafety, AfterLoss: true,
 			Statement: "An acknowledged write survives crashes and power loss on all nodes, and disk loss or " +
 				"corruption on a minority of each Raft group.",
-			Checker: checker.Durable{Of: j.lists},
+			Checker: checker.Func(j.durable),
 		}, {
 			ID: "O6", Name: "outcomes-stick", Class: labs.ClassSafety,
 			Statement: "The outcome of a transaction never changes: an aborted transaction is never visible, " +

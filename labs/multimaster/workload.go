@@ -106,6 +106,7 @@ type workload struct {
 	healed, now time.Duration // when the recovery phase started, and when the last operation returned
 	operator    operator
 	rush        rush
+	lost        []nodes.ID // permanently
 }
 
 // A debt holds the keys that one client still has to read.
@@ -514,7 +515,7 @@ func (w *workload) settle(d *debt) []mm.Op {
 	for range d.pieces {
 		r := d.pieces[d.turn%len(d.pieces)]
 		d.turn++
-		if keys := d.byPiece[r]; len(keys) > 0 {
+		if keys := d.byPiece[r]; len(keys) > 0 && !w.gone(r) {
 			n := min(readMost, len(keys))
 			d.byPiece[r] = keys[n:]
 			d.total -= n
@@ -552,6 +553,7 @@ func (w *workload) final(c *labs.Client, d *debt) (labs.Request, bool) {
 	if ops := w.settle(d); ops != nil {
 		return w.request(c, ops), true
 	}
+	d.banks = slices.DeleteFunc(d.banks, func(accounts []string) bool { return slices.ContainsFunc(accounts, w.gone) })
 	if len(d.banks) > 0 {
 		keys := d.banks[0]
 		d.banks = d.banks[1:]

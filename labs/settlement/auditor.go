@@ -2,6 +2,7 @@ package settlement
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -24,6 +25,7 @@ type reading struct {
 	heads   map[string][]s.Head // seen, by shard
 	under   map[nodes.ID]string // by auditor: the shard that it is reading
 	open    map[string]bool     // undecided payments, and prepared parts
+	stuck   bool                // a service is lost, so some payments stay undecided until they expire
 	turn    int
 	grew    time.Duration // when a reply last showed that any log may have grown
 	calls   map[nodes.ID]int
@@ -80,7 +82,7 @@ func (r *reading) next(c *labs.Client, phase history.Phase, busy bool) (any, []n
 	for range r.shards {
 		r.turn++
 		shard := r.shards[r.turn%len(r.shards)]
-		if final && r.ends[shard] >= endings && r.size[shard] >= r.longest[shard] && !busy && len(r.open) == 0 {
+		if final && r.ends[shard] >= endings && r.size[shard] >= r.longest[shard] && !busy && !r.awaitsPayments() {
 			continue
 		}
 		taken := false
@@ -95,6 +97,18 @@ func (r *reading) next(c *labs.Client, phase history.Phase, busy bool) (any, []n
 	}
 	return nil, nil
 }
+
+// awaitsPayments reports whether the auditors must wait for a payment to end.
+func (r *reading) awaitsPayments() bool {
+	for name := range r.open {
+		if !r.stuck || strings.Contains(name, partOf) {
+			return true
+		}
+	}
+	return false
+}
+
+const partOf = " in " // separates a payment from the shard of one of its parts
 
 // done advances the position past the entries that op read.
 func (r *reading) done(op *history.Op) {
@@ -157,7 +171,7 @@ func (r *reading) note(data []byte, now time.Duration) {
 	if err != nil {
 		return // the checkers report it
 	}
-	part := e.Payment + " in " + e.Shard
+	part := e.Payment + partOf + e.Shard
 	switch e.Kind {
 	case "accepted":
 		r.open[e.Payment] = true

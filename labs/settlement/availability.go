@@ -34,7 +34,11 @@ func (j *judge) available() []labs.Guarantee {
 	}
 	recovers := recovery.Guarantee()
 	recovers.Statement += j.mustPost()
+	recovers.AfterLoss = true
 	recovers.Checker = j.facts.Judge(func(f *facts) history.Result {
+		if j.layout.hasService(judging.LostNodes(f.h)) {
+			return judging.NotAfterLoss("a service")
+		}
 		r := recovery
 		r.Requests = j.countingWork(f, r.Requests)
 		return r.Check(f.h)

@@ -25,7 +25,7 @@ func (p *payer) finish(w *workload, c *labs.Client) (any, []nodes.ID) {
 	}
 	if p.asked == 1 {
 		p.list(w, c)
-		p.last = slices.DeleteFunc(p.last, func(step any) bool { return omitted(c, step) })
+		p.last = slices.DeleteFunc(p.last, func(step any) bool { return omitted(c, step) || w.needsLostNode(step) })
 	}
 	if p.owed == nil {
 		if len(p.last) == 0 {

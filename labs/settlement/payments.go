@@ -215,6 +215,9 @@ func (j *judge) gated(f *facts) history.Result {
 
 // finished judges L13.
 func (j *judge) finished(f *facts) history.Result {
+	if j.layout.hasService(judging.LostNodes(f.h)) { // its payments wait until they expire
+		return judging.NotAfterLoss("a service")
+	}
 	for _, shard := range f.book.Shards {
 		if len(f.book.Logs[shard].Entries) == 0 {
 			return history.Doubted("the auditors read no entry of shard %s", shard)

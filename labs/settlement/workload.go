@@ -55,6 +55,7 @@ type workload struct {
 	foreign   bool
 	read      *reading
 	finishing map[nodes.ID]bool // non-auditors that still have final requests
+	lost      []nodes.ID        // permanently
 	begun     bool              // the final phase has started
 
 	now          time.Duration // when the last operation returned

@@ -45,6 +45,9 @@ func (r Recovery) Guarantee() labs.Guarantee {
 
 // Check judges the requests that were made after the last heal, and the outages between faults.
 func (r Recovery) Check(h *history.History) (result history.Result) {
+	if len(judging.LostRegions(h)) > 0 {
+		return judging.NotAfterLoss("a region")
+	}
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
 	all := r.checkAll(h)
