@@ -10,9 +10,7 @@ import (
 const noDirectory = "a quorum of the directory " + Directory + " has not answered"
 
 // readDirectory is a linearizable read of the directory. The reply is Regimes.
-type readDirectory struct {
-	Patient bool `json:"patient,omitempty"` // the directory's leader is broadcasting, so a late reply is likely
-}
+type readDirectory struct{}
 
 // A settled carries the final reply to a Split or Merge to a gateway, with the generation in which that reply holds.
 type settled struct {
@@ -39,8 +37,7 @@ func (n *node) confirming(env nodes.Env, client nodes.ID, home string) finalRepl
 		read      bool
 		send      func(nodes.Env)
 	)
-	request := readDirectory{Patient: env.Now().Sub(n.told) < 2*tellTicks*tick}
-	n.groups.Ask(env, Directory, request, func(env nodes.Env, answer any) {
+	n.askDirectory(env, readDirectory{}, 0, func(env nodes.Env, answer any) {
 		if d, ok := answer.(Regimes); ok {
 			n.learn(env, d)
 			committed = &d

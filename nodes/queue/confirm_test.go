@@ -78,9 +78,13 @@ func TestSendToFrozenGroupNamesTheFreeze(t *testing.T) {
 }
 
 // await sends a request to the first node of a region, and waits up to 5 s for the reply.
-func (w *world) await(region string, request any) (reply any) {
+func (w *world) await(region string, request any) any {
+	return w.awaitFor(region, 5*time.Second, request)
+}
+
+func (w *world) awaitFor(region string, wait time.Duration, request any) (reply any) {
 	ended := false
-	w.c.Call(client(region), w.top.In(region)[0], request, 5*time.Second, func(b any, _ bool) { reply, ended = b, true })
+	w.c.Call(client(region), w.top.In(region)[0], request, wait, func(b any, _ bool) { reply, ended = b, true })
 	for !ended {
 		w.run(10 * time.Millisecond)
 	}

@@ -20,8 +20,8 @@ type refusal struct {
 }
 
 // current reports whether the promotion is still sending its refusal.
-func (r refusal) current(now time.Time) bool {
-	return r.why != "" && now.Sub(r.at).Abs() <= pongTicks*tick
+func (r refusal) current(now time.Time, l lag) bool {
+	return r.why != "" && now.Sub(r.at).Abs() <= time.Duration(pongTicks+l.message())*tick
 }
 
 // measureOthers measures the mirrors of the other regions, while the serving region is silent.

@@ -94,7 +94,7 @@ func (l *leader) isFrozen(home string) bool {
 // revokeFreezes asks the directory to revoke the freezes that were not renewed.
 func (l *leader) revokeFreezes(env nodes.Env) {
 	for _, home := range l.m.still() {
-		if l.ticks >= l.frozen[home] {
+		if l.ticks-l.n.slowest(env).lease() >= l.frozen[home] {
 			l.frozen[home] = l.ticks + thawTicks
 			l.revoke(env, revoke{home, l.m.regime(home).Generation, l.Name, l.m.index})
 		}

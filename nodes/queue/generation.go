@@ -97,7 +97,7 @@ func (l *leader) ifIssued(env nodes.Env, a replicated.Asker, c claim, serve func
 		return
 	}
 	l.group.Keep(a)
-	l.n.groups.Ask(env, coordinator, question, func(env nodes.Env, answer any) {
+	l.n.ask(env, coordinator, question, func(env nodes.Env, answer any) {
 		if answer == (Done{}) && l.group.Leads() {
 			serve(env)
 			return

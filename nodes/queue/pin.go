@@ -58,8 +58,9 @@ func (w *Wanted) secured() []Cursor {
 
 // revokeSurveys asks the directory to revoke the surveys of abandoned promotions, and then removes their pins.
 func (l *leader) revokeSurveys(env nodes.Env) {
+	wait := inTicks(l.m.tuning.PromotionTimeout) + l.n.slowest(env).lease()
 	for _, r := range l.m.regimes {
-		if r.pin.Last == 0 || l.ticks < l.surveyed[r.Home]+inTicks(l.m.tuning.PromotionTimeout) {
+		if r.pin.Last == 0 || l.ticks < l.surveyed[r.Home]+wait {
 			continue
 		}
 		l.revoke(env, revoke{r.Home, r.Generation, l.Name, r.pin.Last})
@@ -68,7 +69,7 @@ func (l *leader) revokeSurveys(env nodes.Env) {
 
 // revoke sends a revocation to the directory, and proposes it in this group once the directory has logged it.
 func (l *leader) revoke(env nodes.Env, c revoke) {
-	l.n.groups.Ask(env, Directory, c, func(env nodes.Env, answer any) {
+	l.n.ask(env, Directory, c, func(env nodes.Env, answer any) {
 		if _, done := answer.(Done); done && l.m.lead == l {
 			l.offer(env, &c)
 		}

@@ -8,6 +8,7 @@
 //   - node.go: the part of a member outside its groups
 //   - validate.go: invalid requests, and limits
 //   - route.go and atlas.go: find the group for a request
+//   - timeouts.go: the allowance for slow disks
 //   - leader.go: the leader of a group
 //   - machine.go, shard.go, lines.go and producers.go: the replicated state
 //   - retention.go, quota.go and holders.go: the limits of its size

@@ -33,11 +33,19 @@ type promotionPing struct {
 	Known  bool      `json:"known,omitempty"`  // the sender has measured Behind
 
 	Refusal string `json:"refusal,omitempty"` // see move.refusal
+	Lag     lag    `json:"lag,omitempty"`     // see move.lag
 }
 
 // promotionPong is the reply to promotionPing.
 type promotionPong struct {
 	Home string `json:"home"`
+	Lag  lag    `json:"lag,omitempty"` // of the sender's own disk
+}
+
+// A pong is a node's last answer to a ping.
+type pong struct {
+	at  int // the move's tick
+	lag lag
 }
 
 // ping sends a ping if one is due, and stops the serving region's silence from counting if this node is isolated.
@@ -49,7 +57,7 @@ func (n *node) ping(env nodes.Env, m *move) {
 		return
 	}
 	for _, id := range env.Topology().IDs() {
-		env.Send(id, promotionPing{candidacy{m.home, m.generation, n.region}, m.behind, m.compared, m.refusal})
+		env.Send(id, promotionPing{candidacy{m.home, m.generation, n.region}, m.behind, m.compared, m.refusal, m.lag})
 	}
 }
 
@@ -63,7 +71,10 @@ func (n *node) answerPing(env nodes.Env, from nodes.ID, c promotionPing) {
 			n.refusals[c.For] = refusal{c.Refusal, env.Now()}
 		}
 	}
-	env.Send(from, promotionPong{c.For.Home})
+	if c.Lag >= n.pinged.current(env.Now()) {
+		n.pinged = lagReport{c.Lag, env.Now()}
+	}
+	env.Send(from, promotionPong{c.For.Home, ownLag(env)})
 }
 
 // notePong records a node's answer to a ping.
@@ -72,11 +83,23 @@ func (n *node) notePong(from nodes.Member, p promotionPong) {
 		if m.home != p.Home {
 			continue
 		}
-		m.answered[from.ID] = m.ticks
+		m.answered[from.ID] = pong{m.ticks, p.Lag}
 		if from.Region == n.serving(m.home) {
 			m.heard = m.ticks
 		}
 	}
+}
+
+// slowest returns the highest lag of this node and of the nodes that have just answered a ping.
+func (m *move) slowest(env nodes.Env) lag {
+	own := ownLag(env)
+	highest := own
+	for _, p := range m.answered {
+		if m.ticks-p.at <= pongTicks+max(own, p.lag).roundTrip() {
+			highest = max(highest, p.lag)
+		}
+	}
+	return highest
 }
 
 // noteReply records that a mirror's origin has answered the pull of the time asked. A reply that took longer than the retry
@@ -91,14 +114,14 @@ func (l *leader) noteReply(env nodes.Env, p *pull, asked uint64) {
 
 // unreachable reports whether the serving region has been silent for the takeover-timeout.
 func (n *node) unreachable(m *move) bool {
-	return m.ticks-m.heard > inTicks(n.layout.tuning.TakeoverTimeout)
+	return m.ticks-m.heard > inTicks(n.layout.tuning.TakeoverTimeout)+m.lag.roundTrip()
 }
 
 // reachesDirectory reports whether a majority of the directory's voters has just answered a ping.
 func (n *node) reachesDirectory(m *move) bool {
 	voters, reached := n.layout.Group(Directory).Voters, 0
 	for _, id := range voters {
-		if at, answered := m.answered[id]; answered && m.ticks-at <= pongTicks {
+		if p, answered := m.answered[id]; answered && m.ticks-p.at <= pongTicks+m.lag.roundTrip() {
 			reached++
 		}
 	}

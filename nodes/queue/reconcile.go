@@ -171,7 +171,7 @@ func (l *leader) narrow(env nodes.Env, c *comparison) {
 		q.Places = append(q.Places, Cursor{d.shard, at})
 	}
 	l.comparing[c.Home] = c
-	l.n.groups.Ask(env, name(c.Region, l.Number), q, func(env nodes.Env, answer any) {
+	l.n.ask(env, name(c.Region, l.Number), q, func(env nodes.Env, answer any) {
 		switch s, ok := answer.(Sums); {
 		case l.m.lead != l:
 		case !ok, len(q.Fetch) > 0 && len(s.Fetched) == 0: // an origin of an earlier release ignores Fetch

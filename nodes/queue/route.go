@@ -10,18 +10,14 @@ import (
 )
 
 // patience returns a node's retry timeout and total timeout for a request. A poll gets longer ones, because it may wait for
-// records. A result of 0 selects the default.
+// records. A result of 0 selects the default. node.ask adds the time that slow disks need.
 func patience(request any) (silence, whole time.Duration) {
 	if _, is := request.(confirmPassed); is {
 		return 0, confirmTicks * tick
 	}
-	switch b := request.(type) {
-	case gauge, Freeze, probeDirectory, revoke, RemoveRegion: // a failover must also end over a slow link
+	switch request.(type) {
+	case gauge, Freeze, Survey, Takeover, probeDirectory, revoke: // a failover must also end over a slow link
 		return 0, slowTicks * tick
-	case readDirectory:
-		if b.Patient {
-			return 0, slowTicks * tick
-		}
 	}
 	if _, is := request.(Commit); is { // to reject an unknown shard, a gateway may have to find four remote leaders
 		return 0, (giveUpTicks + farTicks) * tick
@@ -111,7 +107,7 @@ func (n *node) accept(env nodes.Env, from nodes.ID, body any) {
 
 // manage routes an admin request about a group.
 func (n *node) manage(env nodes.Env, from nodes.ID, group string, body any) {
-	n.groups.Ask(env, group, body, func(env nodes.Env, answer any) { n.tell(env, from, body, answer) })
+	n.ask(env, group, body, func(env nodes.Env, answer any) { n.tell(env, from, body, answer) })
 }
 
 // tell forwards an answer to the client. If there is no answer it reports that, unless the request may have had an effect that
@@ -273,7 +269,7 @@ func (n *node) askEach(env nodes.Env, groups []string, body any, then func(env n
 		then(env, nil)
 	}
 	for i, group := range groups {
-		n.groups.Ask(env, group, body, func(env nodes.Env, answer any) {
+		n.ask(env, group, body, func(env nodes.Env, answer any) {
 			answers[i] = answer
 			if waiting--; waiting == 0 {
 				then(env, answers)

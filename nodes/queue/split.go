@@ -364,7 +364,7 @@ func (l *leader) errand(env nodes.Env, about string, number int, body any, then 
 		return
 	}
 	l.errands[about] = math.MaxInt
-	l.n.groups.Ask(env, name(l.Region, number), body, func(env nodes.Env, answer any) {
+	l.n.ask(env, name(l.Region, number), body, func(env nodes.Env, answer any) {
 		l.errands[about] = l.ticks + inTicks(l.m.tuning.ShardRetry)
 		if answer != nil && l.m.lead == l {
 			then(env, l, answer)
