@@ -19,7 +19,7 @@ func guarantees(t *testing.T, lab labs.Lab) []labs.Guarantee {
 }
 
 func TestGuaranteesAreFew(t *testing.T) {
-	const mostGuarantees = 27 // a run prints one line for each guarantee
+	const mostGuarantees = 30 // a run prints one line for each guarantee
 	for _, lab := range designs.Labs() {
 		t.Run(lab.Name, func(t *testing.T) {
 			n := 0

@@ -15,13 +15,13 @@ import (
 // fits judges Q18: each reply matches its request.
 func (j *judge) fits(h *history.History) history.Result {
 	answers, listed := 0, map[string]int{} // by keyspace: the last operation whose reply announced more effects
-	for i := range h.Ops {
-		op := &h.Ops[i]
+	for op := range judging.AllOps(h) {
+		i := op.Index
 		if _, failed := op.Out.(wire.Error); failed || op.Out == nil {
 			continue
 		}
 		if why := misfit(op); why != "" {
-			r := refute(h, []int{i}, "%s", why)
+			r := refuteOp(op, nil, "%s", why)
 			if op.Outcome == history.OK && isInvalid(op.In) {
 				r = r.As(anomaly.InvalidAccepted)
 			}

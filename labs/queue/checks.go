@@ -40,27 +40,6 @@ func statement(format string, args ...any) string {
 func (j *judge) replyChecks() []labs.Guarantee {
 	return []labs.Guarantee{
 		{
-			ID: "Q3", Name: "dense-monotone-seq",
-			Statement: "The offsets of a shard are 1, 2, 3 and so on. A poll or read returns the records that follow the " +
-				"requested offset, in order and without a gap.",
-			Checker: checker.All{
-				judging.Naming(anomaly.WrongReply, j.dense),
-				j.without("", "polls returned %s without skipping or repeating any", "polled in sequence",
-					checker.PollBackIn, checker.PollSkipIn),
-			},
-		}, {
-			ID: "Q16", Name: "refused-with-cause", Since: 1, WholeRun: true, // a later reply may show the generation
-			Statement: "A send is rejected only if its producer has already used a higher sequence number. A poll is " +
-				"rejected only if its consumer group has a newer generation. A built-in node rejects a valid admin " +
-				"request only for a documented cause.",
-			Checker: checker.Func(j.caused),
-		}, {
-			ID: "Q18", Name: "answer-to-its-question", Since: 1,
-			Statement: "Every reply has the type that its request expects, and covers the requested keyspace, shard and " +
-				"offsets. An invalid request never succeeds, and neither does a send that reuses a sequence number " +
-				"for another value.",
-			Checker: judging.Naming(anomaly.WrongReply, j.fits),
-		}, {
 			ID: "Q23", Name: "shared-evenly", Since: 2, Inside: true,
 			Statement: statement("In each generation of a consumer group, each shard is assigned to one consumer. The "+
 				"numbers of shards per consumer differ by at most 1. Without faults or leader changes, a consumer "+
@@ -72,21 +51,12 @@ func (j *judge) replyChecks() []labs.Guarantee {
 				"quota is full.", j.DedupWindow),
 			Checker: checker.Func(j.recalled),
 		}, {
-			ID: "Q33", Name: "undone-is-undone", Since: 3,
-			Statement: "If a send went to one gateway only, and that gateway reported it as not applied, it is never applied later.",
-			Checker:   checker.Func(j.undone),
-		}, {
 			ID: "Q41", Name: "cursors-are-current", Class: labs.ClassLiveness,
 			Statement: statement("Without faults, a consumer group's committed offsets are at most %s stale, both in "+
 				"the reply to a joining consumer and in other regions' mirrors.",
 				j.cursorAge()),
 			Assumptions: exempt.Assuming(noPromotion, faultFree, intactMirror),
 			Checker:     checker.Func(j.resumed),
-		}, {
-			ID: "Q42", Name: "deliveries-are-counted",
-			Statement: "Without faults, the idempotent sink never reports the first delivery of a record as a " +
-				"duplicate.",
-			Checker: checker.Func(j.counted),
 		},
 	}
 }
@@ -100,37 +70,6 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 				"A mirror understates its lag by no more than the recent error of its region's clocks.", j.healthy, j.lagBound),
 			Assumptions: exempt.Assuming(faultFree, noPromotion, intactMirror),
 			Checker:     checker.Func(j.lag),
-		}, {
-			ID: "Q13", Name: "fenced-promotion",
-			Statement: "All nodes agree on each failover of a keyspace to another region. A node that knows of a " +
-				"failover acknowledges no more writes for the old region. The old region reports every acknowledged " +
-				"record that the failover left out of the log.",
-			Checker: checker.Func(j.fenced),
-		}, {
-			ID: "Q26", Name: "planned-promotion", Since: 2, Inside: true,
-			Statement: "A planned failover to another region loses no acknowledged record if one node of the old region " +
-				"stays reachable, however far the new region is behind. If the new region has all records up to the " +
-				"previous failover, it continues the shards which that failover created. If a failover request " +
-				"gets done, the region serves the keyspace. The failovers, serving regions, mirrors and left-out " +
-				"offsets that replies name are real.",
-			Checker: checker.All{
-				judging.Naming(anomaly.LossyFailover, j.planned), judging.Naming(anomaly.LossyFailover, j.promotionsDone),
-				judging.Naming(anomaly.WrongReply, j.generationsAreTrue), judging.Naming(anomaly.WrongReply, j.tailsAreTrue),
-			},
-		}, {
-			ID: "Q44", Name: "losses-are-reported", Since: 7, Inside: true,
-			Statement: "If a failover request gets done, no acknowledged record was left out unless lossy is set. " +
-				"A report counts every failover that preceded its request.",
-			Checker: checker.Func(j.lossesAreReported),
-		}, {
-			ID: "Q45", Name: "loss-needs-force", Since: 8, Inside: true,
-			Statement: "A failover leaves out no acknowledged record unless a request forced it.",
-			Checker:   checker.Func(j.lossesAreForced),
-		}, {
-			ID: "Q35", Name: "sends-stay-whole", Since: 4,
-			Statement: "The records of one send stay together: neither a shard's mirror nor a shard truncated by a " +
-				"failover ends in the middle of a send.",
-			Checker: checker.Func(j.torn),
 		}, {
 			ID: "Q37", Name: "takeover-waits", Class: labs.ClassLiveness, Since: 4, Timed: true, Inside: true,
 			Statement: statement("Even with force, a promote request waits for the old region's records: if the "+

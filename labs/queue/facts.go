@@ -97,6 +97,7 @@ type facts struct {
 	shards     map[q.Shard]string
 	reports    map[string]map[string][]report // by keyspace and region, in the order of time
 	arrivals   map[string][]arrival           // by keyspace
+	inferred   bool                           // the nodes emit no events; see inferred.go
 	expired    bool                           // sent.expired is set for some record
 	longest    time.Duration                  // the longest latency of a send
 
@@ -182,7 +183,8 @@ func newFacts(h *history.History, b *bounds) *facts {
 	f.reach = sync.OnceValue(func() standard.Reachability { return standard.Progress{Settle: b.failover}.Reachability(h) })
 	f.flips = sync.OnceValue(f.findFlips)
 	f.returns = sync.OnceValue(func() []int { return inOrderOfReturn(h) })
-	if len(f.h.Events) == 0 {
+	f.inferred = len(h.Events) == 0
+	if f.inferred {
 		f.infer()
 	}
 	f.events()

@@ -16,7 +16,8 @@ import (
 // guarantees returns the queue's guarantees and implementation checks, in the order of their ids.
 func guarantees(t nodes.Topology) []labs.Guarantee {
 	j := newJudge(t)
-	numbered := slices.Concat(ofClass(labs.ClassSafety, j.safety()), j.checks())
+	safety := slices.Concat(j.safety(), j.replyGuarantees(), j.failoverGuarantees())
+	numbered := slices.Concat(ofClass(labs.ClassSafety, safety), j.checks())
 	slices.SortFunc(numbered, func(a, b labs.Guarantee) int {
 		return cmp.Or(cmp.Compare(len(a.ID), len(b.ID)), cmp.Compare(a.ID, b.ID))
 	})
@@ -126,6 +127,89 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "Q15", Name: "effective-once",
 			Statement: "Each acknowledged record takes effect exactly once at the idempotent sink, however often it is delivered.",
 			Checker:   checker.Func(j.once),
+		},
+	}
+}
+
+// replyGuarantees returns the guarantees about single replies.
+func (j *judge) replyGuarantees() []labs.Guarantee {
+	return []labs.Guarantee{
+		{
+			ID: "Q3", Name: "dense-monotone-seq",
+			Statement: "The offsets of a shard are 1, 2, 3 and so on. A poll or read returns the records that follow the " +
+				"requested offset, in order and without a gap.",
+			Checker: checker.All{
+				judging.Naming(anomaly.WrongReply, j.dense),
+				j.without("", "polls returned %s without skipping or repeating any", "polled in sequence",
+					checker.PollBackIn, checker.PollSkipIn),
+			},
+		}, {
+			ID: "Q16", Name: "refused-with-cause", Since: 1, WholeRun: true, // a later reply may show the generation
+			Statement: "A send is rejected only if its producer has already used a higher sequence number. A poll is " +
+				"rejected only if its consumer group has a newer generation. A built-in node rejects a valid admin " +
+				"request only for a documented cause.",
+			Checker: checker.Func(j.caused),
+		}, {
+			ID: "Q18", Name: "answer-to-its-question", Since: 1,
+			Statement: "Every reply has the type that its request expects, and covers the requested keyspace, shard and " +
+				"offsets. An invalid request never succeeds, and neither does a send that reuses a sequence number " +
+				"for another value.",
+			Checker: judging.Naming(anomaly.WrongReply, j.fits),
+		}, {
+			ID: "Q33", Name: "undone-is-undone", Since: 3,
+			Statement: "If a send went to one gateway only, and that gateway reported it as not applied, it is never applied later.",
+			Checker:   checker.Func(j.undone),
+		}, {
+			ID: "Q42", Name: "deliveries-are-counted",
+			Statement: "Without faults, the idempotent sink never reports the first delivery of a record as a " +
+				"duplicate.",
+			Checker: checker.Func(j.counted),
+		}, {
+			ID: "Q46", Name: "admin-replies-are-true", Since: 8, WholeRun: true,
+			Statement: "A final reply to a split, a merge or a transfer of leadership was true at some time during " +
+				"its request, whatever the faults.",
+			Checker: checker.All{
+				judging.Naming(anomaly.NoEffect, j.boundariesAreTrue),
+				checker.Func(judging.GroupReplies{Groups: j.groups, Request: asHandOver}.Check),
+			},
+		},
+	}
+}
+
+// failoverGuarantees returns the guarantees about promotions.
+func (j *judge) failoverGuarantees() []labs.Guarantee {
+	return []labs.Guarantee{
+		{
+			ID: "Q13", Name: "fenced-promotion",
+			Statement: "All nodes agree on each failover of a keyspace to another region. A node that knows of a " +
+				"failover acknowledges no more writes for the old region. The old region reports every acknowledged " +
+				"record that the failover left out of the log.",
+			Checker: checker.Func(j.fenced),
+		}, {
+			ID: "Q26", Name: "planned-promotion", Since: 2,
+			Statement: "A planned failover to another region loses no acknowledged record if one node of the old region " +
+				"stays reachable, however far the new region is behind. If the new region has all records up to the " +
+				"previous failover, it continues the shards which that failover created. If a failover request " +
+				"gets done, the region serves the keyspace. The failovers, serving regions, mirrors and left-out " +
+				"offsets that replies name are real.",
+			Checker: checker.All{
+				judging.Naming(anomaly.LossyFailover, j.planned), judging.Naming(anomaly.LossyFailover, j.promotionsDone),
+				judging.Naming(anomaly.WrongReply, j.generationsAreTrue), judging.Naming(anomaly.WrongReply, j.tailsAreTrue),
+			},
+		}, {
+			ID: "Q35", Name: "sends-stay-whole", Since: 4,
+			Statement: "The records of one send stay together: neither a shard's mirror nor a shard truncated by a " +
+				"failover ends in the middle of a send.",
+			Checker: checker.Func(j.torn),
+		}, {
+			ID: "Q44", Name: "losses-are-reported", Since: 7,
+			Statement: "If a failover request gets done, no acknowledged record was left out unless lossy is set. " +
+				"A report counts every failover that preceded its request.",
+			Checker: checker.Func(j.lossesAreReported),
+		}, {
+			ID: "Q45", Name: "loss-needs-force", Since: 8,
+			Statement: "A failover leaves out no acknowledged record unless a request forced it.",
+			Checker:   checker.Func(j.lossesAreForced),
 		},
 	}
 }

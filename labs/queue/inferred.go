@@ -79,6 +79,28 @@ func (f *facts) sawLineage(home string, d q.Described) {
 	}
 }
 
+// mayHaveServed is servingDuring for inferred promotions. The generation during op is at least the one that clients had seen,
+// and at most that of a later report. A generation whose region is unknown counts.
+func (f *facts) mayHaveServed(in q.Promote, op *history.Op) (all []keyspaceGeneration) {
+	least, most := f.generation(in.Home, op.Call), f.generation(in.Home, history.Endless)+1
+	for _, reports := range f.reports[in.Home] {
+		for _, r := range reports {
+			if f.h.Ops[r.op].Call > op.Return {
+				most = min(most, r.out.Generation)
+			}
+		}
+	}
+	for g := least; g <= max(least, most) && g <= least+maxUnseen; g++ {
+		if region := f.servedIn(in.Home, g); region == in.To || region == "" {
+			all = append(all, keyspaceGeneration{in.Home, g})
+		}
+	}
+	return all
+}
+
+// maxUnseen limits a loop over generations, because a faulty node may report any number.
+const maxUnseen = 1000
+
 func sameSeal(a, b q.State) bool { return a.Shard == b.Shard && a.Sealed == b.Sealed }
 
 // sawSeals notes the sealed shards of a description that a split or merge has continued. It finds children by their ranges

@@ -1,5 +1,5 @@
 // Package queue is the lab of the cross-region FIFO queue in nodes/queue: its topology, its workload, and its guarantees and
-// implementation checks Q1 to Q45, A1 to A7 and R1 to R3. REFERENCE.md lists them.
+// implementation checks Q1 to Q46, A1 to A7 and R1 to R3. REFERENCE.md lists them.
 package queue
 
 import (

@@ -146,5 +146,6 @@ func (j *judge) counted(h *history.History) history.Result {
 		}
 	}
 	return history.Passed("the sink received %s and, while no fault was active, mistook no first delivery for a "+
-		"duplicate", judging.Count(len(delivered), "record"))
+		"duplicate", judging.Count(len(delivered), "record")).
+		Summarized("%s delivered", judging.Count(len(delivered), "record"))
 }

@@ -73,7 +73,7 @@ func protocol() []labs.Endpoint {
 			Check:   checkEffects,
 		},
 		standard.Endpoint("Returns the region's tail: the records that it acknowledged and that a failover left out.\n\n"+
-			"Without a failover the tail is empty. A report changes nothing.", q.Report{Home: "A"},
+			"Without a failover the tail is empty. A report changes nothing, and counts every failover that preceded it.", q.Report{Home: "A"},
 			q.Reported{Generation: 1, Tail: []q.Tail{{Shard: shard, Records: records}}}),
 		standard.Operation("Sends the region's tail again, with the original producers and numbers.", q.Resend{Home: "A"}),
 		standard.Endpoint("Compares the region's mirrors of a keyspace with the serving region, and repairs them.",
@@ -86,7 +86,7 @@ func protocol() []labs.Endpoint {
 		standard.Operation("Makes a region serve a keyspace (`--nemesis ops:promote`).\n\n"+
 			"While a node of the serving region answers, the reply is `not_yet` until all records are copied. Sends stop only for the last\n"+
 			"of them. If the serving region is unreachable, the reply is `refused`. With `force`, the shards then end where the new\n"+
-			"region's mirrors end. `ops:promote` always sets `force`.\n\n"+
+			"region's mirrors end. `ops:promote` always sets `force`. Despite a refusal, a later request may succeed.\n\n"+
 			"In `not_yet`, the optional integer `behind` counts the records that remain to be copied. In `done`, `\"lossy\":true`\n"+
 			"means that acknowledged records may have been left out.", q.Promote{Home: "A", To: "B"}),
 		standard.Operation("Permanently stops keeping records for a lost region. Runs send it only to built-in nodes.\n\n"+

@@ -75,5 +75,6 @@ func (j *judge) torn(h *history.History) history.Result {
 		}
 	}
 	return history.Passed("in %s, no mirror held only part of the records of a send",
-		judging.Count(looked, "observation"))
+		judging.Count(looked, "observation")).
+		Summarized("%s of whole sends", judging.Count(looked, "observation"))
 }

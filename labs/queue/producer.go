@@ -148,21 +148,21 @@ func (p *producer) nthLast(n int) *issued {
 	return nil
 }
 
-// unusual occasionally returns a request that only the lab's own nodes get, and otherwise nil.
+// unusual occasionally returns a special request, and otherwise nil. Third-party nodes get only the lonely send.
 func (w *workload) unusual(c *labs.Client) any {
 	single := func(producer string, number uint64, value string) q.Send {
 		k := key(c.Region, c.Rand.IntN(keys))
 		return q.Send{Home: c.Region, Key: k, Producer: producer, Number: number, Values: []string{value}}
 	}
 	switch r := c.Rand; {
-	case w.foreign:
-	case r.IntN(100) == 0:
+	case !w.foreign && r.IntN(100) == 0:
 		return nextInvalid(w, c)
-	case w.phase == history.Recovery && r.IntN(12) == 0:
+	case !w.foreign && w.phase == history.Recovery && r.IntN(12) == 0:
 		return w.wakeDormant(c.Region)
 	case w.phase != history.Safety:
 	case r.IntN(12) == 0:
 		return single(string(c.ID)+" "+lonely, c.Number+1, lonely)
+	case w.foreign:
 	case r.IntN(40) == 0:
 		return w.glimpse(c)
 	case r.IntN(40) == 0:

@@ -23,8 +23,8 @@ func (j *judge) planned(h *history.History) history.Result {
 	for _, home := range j.regions {
 		list := f.promotions[home]
 		for i, p := range list {
-			recovered := p.at > h.Healed+max(j.failover, j.PromotionTimeout)
-			if recovered && !j.seized(h, p) || j.reachable(h, home, i) {
+			recovered := !f.inferred && p.at > h.Healed+max(j.failover, j.PromotionTimeout)
+			if recovered && !j.seized(h, p) || p.ends != nil && j.reachable(h, home, i) {
 				lossless[home] = append(lossless[home], p)
 			}
 			if i == 0 || list[i-1].Generation+1 != p.Generation || len(list[i-1].Declared) == 0 {
@@ -63,15 +63,16 @@ func (j *judge) planned(h *history.History) history.Result {
 					"got offset %d of shard %s, but the planned failover to region %s at %s left that record out, "+
 						"although the old region was reachable",
 					last, out.Shard, p.Region, p.at)
-				lost = lost.Or(f.afterFailover(r, out.Shard).Late(p.at-j.TakeoverTimeout-j.failover, p.at, gatewayWait))
+				lost = lost.Or(f.afterFailover(r, out.Shard).Late(p.earliest-j.TakeoverTimeout-j.failover, p.at, gatewayWait))
 			}
 		}
 	}
 	if followed+sent == 0 {
-		return judging.Missing(h, "no keyspace had a planned failover from a reachable region, and none failed over twice")
+		return f.unexercised("no keyspace had a planned failover from a reachable region, and none failed over twice")
 	}
 	return lost.Or(history.Passed("%s continued the shards of the previous failover, and planned failovers kept %s",
-		judging.Count(followed, "failover"), judging.Count(sent, "send")))
+		judging.Count(followed, "failover"), judging.Count(sent, "send")).
+		Summarized("%s kept by planned failovers", judging.Count(sent, "send")))
 }
 
 // promotionsDone judges, for Q26, the reply Done to a promotion. The region must have served the keyspace at some time during
@@ -88,11 +89,10 @@ func (j *judge) promotionsDone(h *history.History) history.Result {
 			}
 		}
 	}
-	for i := range h.Ops {
-		op := &h.Ops[i]
+	for op := range judging.AllOps(h) {
 		if in, _, done := donePromotion(op); done && f.servingDuring(in, op) == nil {
 			region, _ := f.served(in.Home, op.Call)
-			return refute(h, []int{i}, "to move keyspace %s to region %s got done, but region %s served it",
+			return refuteOp(op, nil, "to move keyspace %s to region %s got done, but region %s served it",
 				in.Home, in.To, region).As(anomaly.NoEffect)
 		}
 	}
@@ -121,13 +121,12 @@ func (j *judge) lossesAreReported(h *history.History) history.Result {
 	f := j.facts(h)
 	leftOut, replies := f.leftOut(), 0
 	kept := func(g keyspaceGeneration) bool { _, lost := leftOut[g]; return !lost }
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		if out, is := op.Out.(q.Reported); is {
+	for op := range judging.AllOps(h) {
+		if out, is := op.Out.(q.Reported); is && op.Outcome == history.OK {
 			replies++
 			home := op.In.(q.Report).Home
 			if least := f.generation(home, op.Call); out.Generation < least {
-				return refute(h, []int{i}, "shows %s of keyspace %s, but there had been %d",
+				return refuteOp(op, nil, "shows %s of keyspace %s, but there had been %d",
 					judging.Count(out.Generation, "failover"), home, least).As(anomaly.WrongReply)
 			}
 		}
@@ -138,14 +137,15 @@ func (j *judge) lossesAreReported(h *history.History) history.Result {
 		replies++
 		if serving := f.servingDuring(in, op); serving != nil && !out.Lossy && !slices.ContainsFunc(serving, kept) {
 			send := leftOut[serving[0]]
-			return refute(h, []int{send, i}, "to move keyspace %s to region %s got done without lossy, but left out %s",
+			return refuteOp(op, []int{send}, "to move keyspace %s to region %s got done without lossy, but left out %s",
 				in.Home, in.To, cite(&h.Ops[send])).As(anomaly.LossyFailover)
 		}
 	}
 	if replies == 0 {
 		return judging.Missing(h, "no failover request got done, and no report was requested")
 	}
-	return history.Passed("%s to failover and report requests hid no failover or loss", judging.Count(replies, "reply"))
+	return history.Passed("%s to failover and report requests hid no failover or loss", judging.Count(replies, "reply")).
+		Summarized("%s hid no loss", judging.Count(replies, "reply"))
 }
 
 // lossesAreForced judges Q45. A promotion that left out an acknowledged record must have had a request with Force.
@@ -155,9 +155,7 @@ func (j *judge) lossesAreForced(h *history.History) history.Result {
 	for _, home := range j.regions {
 		for _, p := range f.promotions[home] {
 			promotions++
-			forces := func(r request) bool {
-				return r.force && r.may(home, p.Region) && r.from < p.at && p.earliest < f.expiry(r.until)
-			}
+			forces := func(r request) bool { return r.force && r.may(home, p.Region) && f.inTimeFor(r, p) }
 			send, lost := leftOut[keyspaceGeneration{home, p.Generation}]
 			if lost && !slices.ContainsFunc(f.promotionRequests(), forces) {
 				r := refute(h, []int{send}, "was acknowledged, but the failover to region %s at %s left it out, "+
@@ -167,15 +165,19 @@ func (j *judge) lossesAreForced(h *history.History) history.Result {
 		}
 	}
 	if promotions == 0 {
-		return judging.Missing(h, "no keyspace had a failover")
+		return f.unexercised("no keyspace had a failover")
 	}
-	return history.Passed("%s left out no acknowledged record without force", judging.Count(promotions, "failover"))
+	return history.Passed("%s left out no acknowledged record without force", judging.Count(promotions, "failover")).
+		Summarized("%s, no unforced loss", judging.Count(promotions, "failover"))
 }
 
 // generationsAreTrue judges, for Q26, the number of promotions and the serving region in replies. A description may
 // predate a promotion, because a region answers it alone.
 func (j *judge) generationsAreTrue(h *history.History) history.Result {
 	f := j.facts(h)
+	if f.inferred {
+		return history.Skipped("the failovers are known only from the replies")
+	}
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		var home string
@@ -221,7 +223,8 @@ func (j *judge) tailsAreTrue(h *history.History) history.Result {
 		for _, t := range out.Tail {
 			for k, r := range t.Records {
 				at, record := place{t.Shard, r.Seq}, name(r.Producer, r.Number)
-				if !served[t.Shard] || f.canonical(t.Shard, r.Seq) || r.Seq != t.Records[0].Seq+uint64(k) {
+				kept := !f.inferred && (!served[t.Shard] || f.canonical(t.Shard, r.Seq))
+				if kept || r.Seq != t.Records[0].Seq+uint64(k) {
 					return refute(h, []int{i}, "lists record %s at %s, but no failover left it out there", record, at)
 				}
 				n := f.names[id{r.Producer, r.Number}]
@@ -258,6 +261,9 @@ type keyspaceGeneration struct {
 // servingDuring returns the generations in which the requested region served the keyspace during an operation. Nodes report
 // a promotion after it has committed, and a gateway reports it before it replies.
 func (f *facts) servingDuring(in q.Promote, op *history.Op) (all []keyspaceGeneration) {
+	if f.inferred {
+		return f.mayHaveServed(in, op)
+	}
 	if region, _ := f.served(in.Home, op.Call); region == in.To {
 		all = append(all, keyspaceGeneration{in.Home, f.generation(in.Home, op.Call)})
 	}
@@ -295,10 +301,8 @@ func (f *facts) leftOut() map[keyspaceGeneration]int {
 // answer every node of the new region from the first request on.
 func (j *judge) reachable(h *history.History, home string, i int) bool {
 	f := j.facts(h)
-	p, old := f.promotions[home][i], home
-	if i > 0 {
-		old = f.promotions[home][i-1].Region
-	}
+	p := f.promotions[home][i]
+	old := f.servedIn(home, p.Generation-1)
 	asked, now := j.firstRequest(h, home, i)
 	return asked >= 0 && !now && j.inTouch(h, old, p.Region, period{asked, p.at})
 }

@@ -149,6 +149,12 @@ func typeName(body any) string {
 	return strings.ToLower(b.String())
 }
 
+// refuteOp is like refute for an operation from [judging.AllOps]. others are further operations that show the failure.
+func refuteOp(op *history.Op, others []int, format string, args ...any) history.Result {
+	ops := slices.Compact(slices.Sorted(slices.Values(append(others, judging.Cite(op)...))))
+	return history.Refuted(ops, "%s "+format, append([]any{cite(op)}, args...)...)
+}
+
 // refute returns a failure whose reason starts with the last of the operations that show it. It prints durations in seconds.
 func refute(h *history.History, ops []int, format string, args ...any) history.Result {
 	for i, a := range args {

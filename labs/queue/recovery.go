@@ -26,14 +26,16 @@ func (j *judge) recovery() []labs.Guarantee {
 		"shard that accepts sends.",
 		func(h *history.History) []string { return labs.Vacant(h, standard.Voters(j.groups)) }, j.unowned)
 	cleansUp.ID = "R3"
+	recovers := standard.Recovery{
+		Kind: kindOf,
+		Requests: standard.Requests{
+			Name: "requests", Of: standard.Matching(daily), Served: worked, Writes: writeKinds, Exempt: exempt.Rules{j.withoutWork()},
+		},
+		Pairs: sendPairs, Expect: allPairs(j.topology), Each: keyOf, Unfinished: j.undrained,
+	}.Guarantee()
+	recovers.AfterLoss = true
 	return []labs.Guarantee{
-		standard.Recovery{
-			Kind: kindOf,
-			Requests: standard.Requests{
-				Name: "requests", Of: standard.Matching(daily), Served: worked, Writes: writeKinds, Exempt: exempt.Rules{j.withoutWork()},
-			},
-			Pairs: sendPairs, Expect: allPairs(j.topology), Each: keyOf, Unfinished: j.undrained,
-		}.Guarantee(),
+		recovers,
 		{
 			ID: "R2", Name: "takes-over", Class: labs.ClassLiveness, Tier: labs.TierImplementation,
 			Statement: statement("Within %s of a failover, sends succeed again from every region that can reach the "+

@@ -46,8 +46,8 @@ func (j *judge) caused(h *history.History) history.Result {
 	asked := map[string]uint64{} // by producer: the highest number that it has sent
 	newest := newestGenerations(h)
 	refused := 0
-	for i := range h.Ops { // in the order of calls
-		op := &h.Ops[i]
+	for op := range judging.AllOps(h) { // the sends are in the order of their calls
+		i := op.Index
 		no, is := op.Out.(q.Refused)
 		if is {
 			refused++
@@ -77,7 +77,7 @@ func (j *judge) caused(h *history.History) history.Result {
 			builtIn := len(h.Events) > 0 && op.ClientFault != nemesis.Manual
 			if builtIn && judging.Refused(op) && !isInvalid(in) && !j.mayRefuse(h, op) {
 				failure, _ := op.Out.(wire.Error)
-				r := refute(h, []int{i}, "is valid, but was rejected: %s", cmp.Or(no.Why, failure.Text))
+				r := refuteOp(op, nil, "is valid, but was rejected: %s", cmp.Or(no.Why, failure.Text))
 				if p, promotes := in.(q.Promote); promotes && !p.Force { // a starved region may not answer in time
 					r = r.Late(op.Call-j.TakeoverTimeout-j.failover, op.Return, gatewayWait)
 				}
@@ -86,7 +86,8 @@ func (j *judge) caused(h *history.History) history.Result {
 		}
 	}
 	return history.Passed("%s of a send or poll had a valid cause: an outdated sequence number or consumer generation",
-		judging.Count(refused, "refusal"))
+		judging.Count(refused, "refusal")).
+		Summarized("%s with a cause", judging.Count(refused, "refusal"))
 }
 
 // mayRefuse reports whether the history allows the refusal of a valid request, other than a send or a poll.
@@ -184,11 +185,9 @@ func (j *judge) undone(h *history.History) history.Result {
 				name(in.Producer, in.Number), no.Why), f.firstShowing(id{in.Producer, in.Number}))
 		}
 	}
-	if said == 0 {
-		return history.Skipped("no send that was tried only once was reported as not applied")
-	}
 	return history.Passed("gateways reported %s as not applied, and no such send was applied later",
-		judging.Count(said, "send"))
+		judging.Count(said, "send")).
+		Summarized("%s reported as not applied", judging.Count(said, "send"))
 }
 
 // says judges Q36, using invalid requests and reads that go to a single gateway.

@@ -131,7 +131,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 		promotions += len(list)
 	}
 	if promotions == 0 {
-		return judging.Missing(h, "no keyspace failed over to another region")
+		return f.unexercised("no keyspace failed over to another region")
 	}
 	tails := map[string]map[id]bool{}
 	beyond := 0
@@ -174,7 +174,8 @@ func (j *judge) fenced(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("nodes agree on %s, and the old regions reported %s left out of the log",
-		judging.Count(promotions, "region failover"), judging.Count(beyond, "acknowledged record"))
+		judging.Count(promotions, "region failover"), judging.Count(beyond, "acknowledged record")).
+		Summarized("%s agreed on", judging.Count(promotions, "failover"))
 	r.Evidence = map[string]any{"promotions": promotions, "tail": beyond}
 	return r
 }

@@ -59,7 +59,8 @@ func (f *facts) findUnstable() (merged []period) {
 	return merged
 }
 
-// A request is a request for a promotion. home is "" if the nemesis sent it, because the keyspace is then unknown.
+// A request is a request for a promotion. home is "" if only a fault window shows it, in a saved run without
+// History.Admin.
 type request struct {
 	home, to    string
 	from, until time.Duration
@@ -70,17 +71,14 @@ type request struct {
 
 // requests returns all requests for promotions, in time order.
 func requests(h *history.History) (all []request) {
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		switch in := op.In.(type) {
-		case q.Promote:
-			all = append(all, request{in.Home, in.To, op.Call, op.Return, in.Force, false, i})
-		case q.PromoteNow:
-			all = append(all, request{in.Home, in.To, op.Call, op.Return, true, true, i})
+	for op := range judging.AllOps(h) {
+		if in, is := promotionIn(op); is && !isInvalid(op.In) {
+			_, now := op.In.(q.PromoteNow)
+			all = append(all, request{in.Home, in.To, op.Call, op.Return, in.Force, now, op.Index})
 		}
 	}
 	for _, w := range h.Windows {
-		if promotes(w) && len(w.Nodes) > 0 {
+		if promotes(w) && len(w.Nodes) > 0 && len(h.Admin) == 0 {
 			all = append(all, request{"", labs.RegionOf(w.Nodes[0]), w.Start, w.End, true, false, -1},
 				request{"", "", w.End, h.End, true, false, -1})
 		}
@@ -94,17 +92,33 @@ func (r *request) may(home, to string) bool {
 	return (r.home == "" || r.home == home) && (r.to == to || r.to == "" && to == home)
 }
 
+// inTimeFor reports whether a request was neither too early nor too late to cause a promotion. Clients may notice a
+// promotion at any later time, so no request is too early for an inferred one.
+func (f *facts) inTimeFor(r request, p promotion) bool {
+	return r.from < p.at && (f.inferred || p.at < f.expiry(r.until))
+}
+
+// unexercised returns the result of a guarantee that found no promotion to judge. That is no lack of samples if none was
+// requested: only a fault makes a third-party node promote.
+func (f *facts) unexercised(format string, args ...any) history.Result {
+	if len(f.promotionRequests())+len(f.promotions) == 0 {
+		return history.Passed("no failover was requested, and none happened").
+			Summarized("0 failovers")
+	}
+	return judging.Missing(f.h, format, args...)
+}
+
 // firstRequest returns the time of the first request that may have caused a keyspace's promotion with index i, or -1.
 // now reports whether one such request was a PromoteNow.
 func (j *judge) firstRequest(h *history.History, home string, i int) (asked time.Duration, now bool) {
 	f := j.facts(h)
 	p, begin := f.promotions[home][i], time.Duration(0)
 	if i > 0 {
-		begin = f.promotions[home][i-1].at
+		begin = f.promotions[home][i-1].earliest
 	}
 	asked = -1
 	for _, r := range f.promotionRequests() {
-		if r.may(home, p.Region) && r.from < p.at && r.until > begin && p.at < f.expiry(r.until) {
+		if r.may(home, p.Region) && r.until > begin && f.inTimeFor(r, p) {
 			if at := max(r.from, begin); asked < 0 || at < asked {
 				asked = at
 			}
@@ -154,9 +168,8 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 	}
 	// The upper limit. A promotion must not wait indefinitely for a region that cannot answer.
 	for i, r := range all {
-		// Only a client's valid Promote counts. The keyspace of a request by the nemesis is
-		// unknown, and a request for the home region gives the keyspace back.
-		if r.op < 0 || r.now || r.to == r.home || isInvalid(h.Ops[r.op].In) {
+		// Only a client's valid Promote counts. A request for the home region gives the keyspace back.
+		if r.op < 0 || r.now || r.to == r.home {
 			continue
 		}
 		served, _ := f.served(r.home, r.from)

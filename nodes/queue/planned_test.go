@@ -279,7 +279,8 @@ func TestPromotionFromUnreachableRegionIsRefusedUnlessForced(t *testing.T) {
 		if strings.Contains(no.Why, "region B has") {
 			t.Errorf("the reason is %q", no.Why)
 		}
-		if f.run(10 * time.Second); len(f.promoted) > 0 {
+		f.run(10 * time.Second)
+		if len(f.promoted) > 0 {
 			t.Fatalf("a refused promotion completed: %v", f.promoted)
 		}
 		until[Done](f.world, gateway, 5*time.Second, Promote{Home: "A", To: "C", Force: true})
@@ -294,7 +295,8 @@ func TestRefusedPromotionDoesNotResume(t *testing.T) {
 	heal := f.cut("A")
 	until[Refused](f.world, "C", 5*time.Second, Promote{Home: "A", To: "C"})
 	must(t, heal(t.Context()))
-	if f.run(5 * time.Second); len(f.promoted) > 0 {
+	f.run(5 * time.Second)
+	if len(f.promoted) > 0 {
 		t.Fatalf("the promotion completed: %v", f.promoted)
 	}
 	f.finish()
