@@ -86,8 +86,8 @@ func TestRaftAndGatewayChecksJudgeSmallHistories(t *testing.T) {
 		{"Q43", "a log is not cut", history.Fail, func(d *day) { d.digests(0, 2001) }},
 		{"Q33", "what is not done now is not done", history.Pass, func(d *day) { d.alone(lonely, q.NotNow{Why: "so"}, false) }},
 		{"Q33", "it is", history.Fail, func(d *day) { d.alone(lonely, q.NotNow{Why: "so"}, true) }},
-		{"Q33", "others were asked too", history.Pass, func(d *day) { d.alone("v", q.NotNow{Why: "so"}, true) }},
-		{"Q33", "nothing was said", history.Pass, func(d *day) { d.alone(lonely, nil, true) }},
+		{"Q33", "others were asked too", history.NotJudged, func(d *day) { d.alone("v", q.NotNow{Why: "so"}, true) }},
+		{"Q33", "nothing was said", history.NotJudged, func(d *day) { d.alone(lonely, nil, true) }},
 		{"Q34", "another one leads soon", history.Pass, func(d *day) { d.replaced(1100 * time.Millisecond) }},
 		{"Q34", "another one leads late", history.Fail, func(d *day) { d.replaced(1300 * time.Millisecond) }},
 		{"Q34", "a second fault delays the elections", history.Pass, func(d *day) {

@@ -185,6 +185,9 @@ func (j *judge) undone(h *history.History) history.Result {
 				name(in.Producer, in.Number), no.Why), f.firstShowing(id{in.Producer, in.Number}))
 		}
 	}
+	if said == 0 { // a gateway need never give that reply
+		return judging.Inapplicable("no send that was tried only once was reported as not applied")
+	}
 	return history.Passed("gateways reported %s as not applied, and no such send was applied later",
 		judging.Count(said, "send")).
 		Summarized("%s reported as not applied", judging.Count(said, "send"))

@@ -102,8 +102,7 @@ func (f *facts) inTimeFor(r request, p promotion) bool {
 // requested: only a fault makes a third-party node promote.
 func (f *facts) unexercised(format string, args ...any) history.Result {
 	if len(f.promotionRequests())+len(f.promotions) == 0 {
-		return history.Passed("no failover was requested, and none happened").
-			Summarized("0 failovers")
+		return judging.Inapplicable("no failover was requested, and none happened")
 	}
 	return judging.Missing(f.h, format, args...)
 }

@@ -39,7 +39,5 @@ func LostRegions(h *history.History) (regions []string) {
 
 // NotAfterLoss returns the result of a guarantee that makes no claim once a part of the system is lost, such as "a region".
 func NotAfterLoss(part string) history.Result {
-	r := history.Skipped("the guarantee does not apply after the permanent loss of %s", part)
-	r.Inapplicable = true
-	return r
+	return Inapplicable("the guarantee does not apply after the permanent loss of %s", part)
 }

@@ -50,6 +50,13 @@ func Missing(h *history.History, format string, args ...any) history.Result {
 	return history.Scarce(format, args...)
 }
 
+// Inapplicable returns the result of a guarantee that makes no claim about a run; see [history.Result.Inapplicable].
+func Inapplicable(format string, args ...any) history.Result {
+	r := history.Skipped(format, args...)
+	r.Inapplicable = true
+	return r
+}
+
 // Supplementary wraps the check of a rare request type within a [checker.All] whose other checks decide whether the run had
 // enough samples. The check can fail the guarantee, but its own lack of samples has no effect.
 func Supplementary(c checker.Checker) checker.Checker {
