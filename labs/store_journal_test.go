@@ -70,10 +70,14 @@ func counting(repeatAt uint64) labs.Lab {
 // some of its end, as after a power loss.
 func killed(t *testing.T, dir string, random *rand.Rand) string {
 	to := t.TempDir()
-	for _, name := range []string{"run.json", "history.jsonl", "events.jsonl"} {
+	names := []string{"run.json", "history.jsonl", "events.jsonl"}
+	if _, err := os.Stat(filepath.Join(dir, labs.AdminFile)); err == nil {
+		names = append(names, labs.AdminFile)
+	}
+	for _, name := range names {
 		text := read(t, dir, name)
 		switch {
-		case name == "run.json":
+		case name == "run.json", name == labs.AdminFile: // these are replaced atomically
 		case random.IntN(4) == 0:
 			text = text[:len(text)-random.IntN(len(text)/8+1)]
 		default:
