@@ -26,6 +26,9 @@ type Endpoint struct {
 	// Check, if not nil, validates a well-typed reply against further rules, such as "one result per step". It returns
 	// the violated rule as an error, or nil.
 	Check func(request, reply any) error
+
+	// Planned, if not nil, has the type of Request. It supplies the fields that a plan's request in JSON omits.
+	Planned any
 }
 
 // An ErrorReply says when a node replies with an error code.

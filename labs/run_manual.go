@@ -1,7 +1,9 @@
 package labs
 
 import (
+	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -54,9 +56,9 @@ func (e *engine) requestByHand(to nodes.ID, text string) (why string) {
 
 func isJSON(request string) bool { return strings.HasPrefix(request, "{") }
 
-// sendJSON is [engine.requestByHand] for a message body of the lab's Protocol. A new client sends the body unchanged.
+// sendJSON is [engine.requestByHand] for a message body of the lab's Protocol. A new client sends the body.
 func (e *engine) sendJSON(to nodes.Member, text string) (why string) {
-	body, err := e.lab.protocol().ParseRequest(e.lab.codec(), []byte(text))
+	body, err := e.lab.plannedRequest([]byte(text))
 	if err != nil {
 		return err.Error()
 	}
@@ -67,6 +69,23 @@ func (e *engine) sendJSON(to nodes.Member, text string) (why string) {
 	c.proceed()
 	e.h.Ops[c.index].ClientFault = nemesis.Manual
 	return ""
+}
+
+// plannedRequest decodes a plan's request in JSON; see [Endpoint.Planned].
+func (lab Lab) plannedRequest(text []byte) (any, error) {
+	body, err := lab.protocol().ParseRequest(lab.codec(), text)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range lab.Protocol {
+		if t := reflect.TypeOf(body); t == reflect.TypeOf(e.Planned) {
+			request := reflect.New(t)
+			request.Elem().Set(reflect.ValueOf(e.Planned))
+			err := json.Unmarshal(text, request.Interface())
+			return request.Elem().Interface(), err
+		}
+	}
+	return body, nil
 }
 
 func (e *engine) manualRequest(c *client, words []string) (r Request, err error) {

@@ -83,12 +83,7 @@ func protocol() []labs.Endpoint {
 			q.Split{Range: "A/0000-3fff"}),
 		standard.Operation("Merges the open shards that meet between two ranges, if there are two (`--nemesis ops:merge`, `ops:split`).",
 			q.Merge{Left: "A/0000-1fff", Right: "A/2000-3fff"}),
-		standard.Operation("Makes a region serve a keyspace (`--nemesis ops:promote`).\n\n"+
-			"While a node of the serving region answers, the reply is `not_yet` until all records are copied. Sends stop only for the last\n"+
-			"of them. If the serving region is unreachable, the reply is `refused`. With `force`, the shards then end where the new\n"+
-			"region's mirrors end. `ops:promote` always sets `force`. Despite a refusal, a later request may succeed.\n\n"+
-			"In `not_yet`, the optional integer `behind` counts the records that remain to be copied. In `done`, `\"lossy\":true`\n"+
-			"means that acknowledged records may have been left out.", q.Promote{Home: "A", To: "B"}),
+		promoteEndpoint(),
 		standard.Operation("Permanently stops keeping records for a lost region. Runs send it only to built-in nodes.\n\n"+
 			"It is refused while the region serves a keyspace. A removed region is never promoted.", q.RemoveRegion{Region: "A"}),
 		standard.Operation("Makes all members of a group take a snapshot (`--nemesis ops:snapshot`).", q.SnapshotNow{Group: "A1"}),
@@ -102,4 +97,16 @@ func checkEffects(_, reply any) error {
 		return fmt.Errorf(`the field "counts" of effected must have one element for each name: %d, not %d`, len(out.Names), len(out.Counts))
 	}
 	return nil
+}
+
+func promoteEndpoint() labs.Endpoint {
+	e := standard.Operation("Makes a region serve a keyspace (`--nemesis ops:promote`).\n\n"+
+		"While a node of the serving region answers, the reply is `not_yet` until all records are copied. Sends stop only for the last\n"+
+		"of them. If the serving region is unreachable, the reply is `refused`. With `force`, the shards then end where the new\n"+
+		"region's mirrors end. Despite a refusal, a later request may succeed. `ops:promote` sets `force`, and so does a request\n"+
+		"of a plan or the playground that omits the field.\n\n"+
+		"In `not_yet`, the optional integer `behind` counts the records that remain to be copied. In `done`, `\"lossy\":true`\n"+
+		"means that acknowledged records may have been left out.", q.Promote{Home: "A", To: "B"})
+	e.Planned = q.Promote{Force: true} // a plan injects faults
+	return e
 }

@@ -9,5 +9,5 @@ faults:
   - {kind: manual, form: request, at: 100ms, nodes: [b1], request: '{"type":"lead","group":"D","node":"c1"}'}
   - {kind: partition, form: one-way, at: 1s, for: 5s, links: [a1>b1, a1>b2, a1>b3, a2>b1, a2>b2, a2>b3, a3>b1, a3>b2, a3>b3]}
   - {kind: slow, types: [relay.takeover, relay.revoke], quality: {delay: 17s}, at: 1s, for: 23s}
-  - {kind: manual, form: request, at: 3s, nodes: [b2], request: '{"type":"promote","home":"A","to":"B","force":true}'}
-seeds_suffice: 20 of 20 runs hit the bug when every promotion was forced, as this one is
+  - {kind: manual, form: request, at: 3s, nodes: [b2], request: '{"type":"promote","home":"A","to":"B"}'}
+measured: {hits: 20, runs: 20, plan: 575fd901}
