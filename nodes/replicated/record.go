@@ -40,12 +40,12 @@ type recorder struct {
 // record. A disk without a record gets the given values.
 func (n *Node) readRecord(env nodes.Env, groups []Group) {
 	r := &n.record
-	var damage error
-	if env.Boot() != nodes.New {
-		// A damaged log may still return an earlier record, whose facts remain true.
-		var data []byte
-		data, _, _, damage = env.Disk().Log(nodelog.Name).Read()
-		r.stored = json.Unmarshal(data, &r.nodeRecord) == nil
+	// A damaged log may still return an earlier record, whose facts remain true.
+	data, _, _, damage := env.Disk().Log(nodelog.Name).Read()
+	r.stored = json.Unmarshal(data, &r.nodeRecord) == nil
+	unstarted := func(g Group) bool { return !slices.Contains(r.Started, g.Name) }
+	if env.Boot() == nodes.New && len(r.Started) > 0 && !slices.ContainsFunc(groups, unstarted) {
+		refuse("this node's disk shows that the cluster has run before; start the node without --new-cluster")
 	}
 	r.dirty = damage != nil || r.Foundings == nil
 	if r.Foundings == nil {

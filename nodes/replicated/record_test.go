@@ -134,3 +134,13 @@ func TestDelayedCallDoesNotIsolateANodeWhoseKnobWasCorrected(t *testing.T) {
 	c.stop("a2")
 	c.mustAdd("a3", "A/x")
 }
+
+func TestNodeWithoutAGroupRefusesANewClusterOnceAllGroupsHaveStarted(t *testing.T) {
+	c := operate(t, 1, oneGroup(3), topology(2, 3))
+	c.startNew(c.topology.IDs()...)
+	c.mustAdd("a1", "A/x")
+	c.run(time.Second)
+	c.stop("b1")
+	c.startNew("b1")
+	c.mustRefuse("without --new-cluster", "b1")
+}

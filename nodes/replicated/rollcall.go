@@ -14,11 +14,15 @@ import (
 // A member with an empty log cannot tell a new cluster from the loss of its disk. In the second case it has forgotten its
 // votes and acknowledgements, so it must not use its old Raft id. The member therefore ignores its group until the roll
 // call has decided:
-//   - If any node knew that the group had started before that node first heard of this boot, the member rejoins as a
+//   - If any node knew that the group had started before that node first heard of the caller's attempt, the member rejoins as a
 //     learner. So does a member that merely starts late, because a peer cannot rule out that a predecessor took part.
-//   - If all nodes have answered and none knew that, the member founds the group.
+//   - If all nodes have answered one attempt and none knew that, the member founds the group.
 //   - Otherwise the member waits without a limit. Any silent node may hold the group's data, because the voters may have
 //     changed. Only the boot [nodes.New], with which an operator declares a new cluster, skips the wait.
+//
+// Once a waiting node has heard from all nodes, it starts a new attempt, and does so again whenever it hears of another boot.
+// All boots that answer one attempt were therefore running when it began, and none of them knew of the group at that moment.
+// Answers from different times would not show that, because the disks may have been replaced one after another.
 //
 // A group has started once a member has left the initial term, which takes a majority of founders. A member that rejoins
 // therefore never takes away a vote that the first election needs. Every node stores which groups have started, also
@@ -38,6 +42,7 @@ const (
 // A rollCall asks a node what it knows about the cluster.
 type rollCall struct {
 	Boot    uint64           `json:"boot,string"`       // a random number that identifies the caller's boot
+	Attempt int              `json:"attempt,omitempty"` // counts the new attempts of that boot
 	Started []string         `json:"started,omitempty"` // the groups that the sender knows to have started
 	Fixed   map[string]int64 `json:"fixed,omitempty"`   // the sender's fixed knobs
 	Stored  bool             `json:"stored,omitempty"`  // the sender's disk has recorded them
@@ -48,25 +53,28 @@ type rollCall struct {
 
 // A rollAnswer is the reply to a [rollCall].
 type rollAnswer struct {
-	Call   uint64   `json:"call,string"`      // the Boot of the call
-	Sender rollCall `json:"sender"`           // what the sender's own call would say
-	Before []string `json:"before,omitempty"` // the groups that it knew to have started when it first heard of that boot
+	Call    uint64   `json:"call,string"`       // the Boot of the call
+	Attempt int      `json:"attempt,omitempty"` // of the call
+	Sender  rollCall `json:"sender"`            // what the sender's own call would say
+	Before  []string `json:"before,omitempty"`  // the groups that it knew to have started when it first heard of that attempt
 }
 
 // A roll holds the state of the roll call.
 type roll struct {
 	boot      uint64 // a random number that identifies this boot
+	attempt   int
 	rounds    int
-	answered  map[nodes.ID]bool     // the nodes of this cluster that have answered
+	answered  map[nodes.ID]bool     // the nodes of this cluster that have answered this attempt
 	callers   map[nodes.ID]caller   // the last boot of each node that this node has heard of
 	strangers map[nodes.ID]stranger // the nodes whose last call did not fit this cluster
 	reported  []nodes.ID            // the silent nodes that the log has named last
 }
 
-// A caller records which groups were known to have started when this node first heard of another node's boot.
+// A caller records which groups were known to have started when this node first heard of another node's attempt.
 type caller struct {
-	boot   uint64
-	before []string
+	boot    uint64
+	attempt int
+	before  []string
 }
 
 func newRoll() roll {
@@ -85,8 +93,8 @@ func (n *Node) startRoll(env nodes.Env) {
 	n.callRoll(env)
 }
 
-// announce calls all nodes, when this node has become the first leader of a group. Other nodes thus know of the group about as
-// early as its clients do.
+// announce calls all nodes at once. The first leader of a group does that, so that other nodes know of the group about as early
+// as its clients do.
 func (n *Node) announce(env nodes.Env) {
 	call := n.ownCall(env)
 	for _, id := range env.Topology().IDs() {
@@ -149,7 +157,7 @@ func (n *Node) callRoll(env nodes.Env) {
 func (n *Node) ownCall(env nodes.Env) rollCall {
 	n.saveRecord(env)
 	call := rollCall{
-		Boot: n.roll.boot, Started: n.record.Started, Stored: n.record.stored, List: n.record.listChecksum(),
+		Boot: n.roll.boot, Attempt: n.roll.attempt, Started: n.record.Started, Stored: n.record.stored, List: n.record.listChecksum(),
 		Fixed: map[string]int64{}, Foundings: map[string]founding.Identity{},
 	}
 	for _, p := range n.places {
@@ -186,17 +194,24 @@ func (n *Node) receiveRoll(env nodes.Env, m nodes.Message) bool {
 // answerRoll handles another node's call.
 func (n *Node) answerRoll(env nodes.Env, from nodes.ID, call rollCall) {
 	own := n.ownCall(env)
-	n.noteBoot(from, call.Boot)
-	env.Send(from, rollAnswer{Call: call.Boot, Sender: own, Before: n.roll.callers[from].before})
+	n.noteCaller(env, from, call)
+	env.Send(from, rollAnswer{Call: call.Boot, Attempt: call.Attempt, Sender: own, Before: n.roll.callers[from].before})
 	n.hearRoll(env, from, call)
 	n.saveRecord(env)
 }
 
-// noteBoot records a boot of another node, unless it is already known. If the calls of two boots are reordered, a boot
-// counts as later than it was. Its members then rejoin, which is always safe.
-func (n *Node) noteBoot(from nodes.ID, boot uint64) {
-	if n.roll.callers[from].boot != boot {
-		n.roll.callers[from] = caller{boot, n.record.Started}
+// noteCaller records an attempt of another node, unless it is already known. If calls are reordered, an attempt counts as
+// later than it was. Its members then rejoin, which is always safe.
+func (n *Node) noteCaller(env nodes.Env, from nodes.ID, call rollCall) {
+	last, known := n.roll.callers[from]
+	newBoot := !known || last.boot != call.Boot
+	if newBoot || last.attempt < call.Attempt {
+		n.roll.callers[from] = caller{call.Boot, call.Attempt, n.record.Started}
+	}
+	if newBoot && len(n.roll.callers) == len(n.nodes)-1 && n.waiting() {
+		n.roll.attempt++
+		clear(n.roll.answered)
+		n.announce(env)
 	}
 }
 
@@ -206,9 +221,11 @@ func (n *Node) rollAnswered(env nodes.Env, from nodes.ID, a rollAnswer) {
 		return // it describes the cluster before an earlier boot
 	}
 	n.saveRecord(env)
-	n.noteBoot(from, a.Sender.Boot) // the sender's own call may arrive after this node has founded a group
+	n.noteCaller(env, from, a.Sender) // the sender's own call may arrive after this node has founded a group
 	if n.hearRoll(env, from, a.Sender) {
-		n.roll.answered[from] = true
+		if a.Attempt == n.roll.attempt {
+			n.roll.answered[from] = true
+		}
 		if 2*(1+len(n.roll.answered)) > len(n.nodes) {
 			n.record.bindList()
 		}
@@ -246,7 +263,7 @@ func (n *Node) rejoin(env nodes.Env, witness nodes.ID, started []string) {
 	}
 }
 
-// found makes the waiting members found their groups, once all nodes have answered.
+// found makes the waiting members found their groups, once all nodes have answered this attempt.
 func (n *Node) found(env nodes.Env) {
 	if len(n.roll.answered) < len(n.nodes)-1 {
 		return

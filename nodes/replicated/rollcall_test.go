@@ -228,3 +228,39 @@ func TestWaitingNodesStartOnceTheClusterIsDeclaredNew(t *testing.T) {
 	c.stop("a1")
 	c.mustAdd("c1", "A/x")
 }
+
+// Each new disk answers the former members before it learns of the group.
+func TestAnswersFromReplacedDisksDoNotFoundAGroupAgain(t *testing.T) {
+	c := operate(t, 1, system(func(d *replicated.Design) {
+		d.Groups = func(t nodes.Topology) []replicated.Group {
+			return []replicated.Group{{Name: "A", Voters: t.IDs()[:3], Spares: t.IDs()[3:]}}
+		}
+	}), topology(1, 5))
+	former, voters := []nodes.ID{"a1", "a2"}, []nodes.ID{"a3", "a4", "a5"}
+	c.start(c.topology.IDs()...)
+	c.mustAdd("a1", "A/x")
+	if _, ok := request[replicated.Done](c, "a3", replicated.Reseat{Group: "A", In: voters[1:], Out: former}, 10*time.Second); !ok {
+		t.Fatal("the members did not change")
+	}
+	c.wipe(former...)
+	heals := map[nodes.ID]func(){}
+	for _, id := range voters {
+		heals[id] = c.cut([]nodes.ID{id}, former)
+	}
+	c.start(former...)
+	for _, id := range voters {
+		c.wipe(id)
+		heals[id]()
+		rejoin := c.cut([]nodes.ID{id}, voters)
+		c.start(id)
+		c.run(time.Second)
+		heals[id] = c.cut([]nodes.ID{id}, former)
+		rejoin()
+		c.run(10 * time.Second)
+	}
+	c.mustNotServe("a1", "A/x")
+	for _, id := range voters {
+		heals[id]()
+	}
+	c.mustKeep("a1", "A/x")
+}
