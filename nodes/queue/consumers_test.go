@@ -92,6 +92,14 @@ func TestShardsKeepTheirRecordsForAGroupThatHasLeft(t *testing.T) {
 	}
 }
 
+func TestFirstCommitMakesAllShardsKnowTheGroup(t *testing.T) {
+	w := newWorld(t, "", 1)
+	expect[Committed](w, "A", Commit{Home: "A", Group: "g", Shard: First("A")[0]})
+	if !w.retainsFor("g") {
+		t.Error("a shard does not know the group")
+	}
+}
+
 func TestFirstPollWaitsUntilAllShardsKnowTheGroup(t *testing.T) {
 	f := &failover{world: newWorld(t, "", 1)}
 	until[Done](f.world, "A", 3*time.Second, Lead{"A1", "a1"})

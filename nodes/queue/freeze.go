@@ -16,7 +16,7 @@ const (
 	thawTicks   = 5  // between two such requests
 )
 
-// Freeze asks a group to reject sends to a keyspace, and to report where its shards end.
+// Freeze asks a group to reject sends and new consumer groups of a keyspace, and to report where its shards end.
 type Freeze struct {
 	Home       string `json:"home"`
 	Generation uint64 `json:"generation"`
@@ -27,7 +27,8 @@ type Freeze struct {
 type Frozen struct {
 	Generation uint64   `json:"generation"`
 	Shards     []Cursor `json:"shards,omitempty"`
-	Index      uint64   `json:"index,omitempty"` // of the freeze in the group's log
+	Groups     []Cursor `json:"groups,omitempty"` // see groupCounts
+	Index      uint64   `json:"index,omitempty"`  // of the freeze in the group's log
 }
 
 // A freeze is a Freeze in the log. It reports where the shards end after all earlier proposals have been applied.
@@ -53,7 +54,7 @@ func (c *freeze) apply(_ nodes.Env, m *machine) any {
 		l.frozen[c.Home] = l.ticks + freezeTicks
 	}
 	a := Frozen{Generation: c.Generation}
-	a.Shards, a.Index = m.endsOf(c.Home), m.index
+	a.Shards, a.Groups, a.Index = m.endsOf(c.Home), m.groupCounts(c.Home), m.index
 	return a
 }
 

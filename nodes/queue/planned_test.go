@@ -310,3 +310,33 @@ func TestUnforcedRequestDoesNotProlongAForcedPromotion(t *testing.T) {
 	f.cut("A")
 	f.request(5 * time.Second)
 }
+
+// A new consumer group joins every 20 ms until the promotion has completed.
+func TestPlannedPromotionKeepsEveryGroupThatHasJoined(t *testing.T) {
+	f := &failover{world: newWorld(t, "", 1)}
+	var joined []string
+	for i := 0; len(f.promoted) == 0; i++ {
+		if i == 1000 {
+			t.Fatal("the promotion did not complete")
+		}
+		group := fmt.Sprint("g", i)
+		f.c.Call(client("A"), "a1", Join{"A", group, "m"}, time.Second, func(answer any, _ bool) {
+			if _, is := answer.(Assigned); is {
+				joined = append(joined, group)
+			}
+		})
+		f.c.Call(client("C"), "c2", Promote{Home: "A", To: "C"}, time.Second, func(any, bool) {})
+		f.run(20 * time.Millisecond)
+	}
+	f.run(3 * time.Second)
+	if len(joined) == 0 {
+		t.Fatal("no group has joined")
+	}
+	for _, s := range until[Described](f.world, "C", 3*time.Second, Describe{"A"}).Shards {
+		for _, group := range joined {
+			if !slices.ContainsFunc(s.Cursors, func(c Reading) bool { return c.Group == group }) {
+				t.Fatalf("shard %v has forgotten the group %s", s.Shard, group)
+			}
+		}
+	}
+}

@@ -11,30 +11,47 @@ import (
 
 // This file makes a consumer group known to the shards of its keyspace, so that they keep the records that it has not read.
 //
-// A group gets a reserved cursor in each shard before its first join or poll is answered. No request or timeout removes a
-// cursor.
+// A group gets a reserved cursor in each shard before its first join, poll or commit is answered. No request or timeout
+// removes a cursor.
 
 // welcome proposes the cursors that a consumer group lacks, and replies to q. The reply waits for the reserve, because a
-// change of leader may lose a proposal.
+// change of leader may lose a proposal. A frozen keyspace accepts no new group, because the promotion would not wait for it.
 func (l *leader) welcome(env nodes.Env, a replicated.Asker, q Progress) {
-	lacks := func(s *shard) bool { _, has := s.groups.find(q.Consumers); return !has }
-	if slices.ContainsFunc(l.m.served(q.Home, q.Generation), lacks) {
+	lacks := func(s *shard) bool { return !s.knows(q.Consumers) }
+	switch {
+	case !slices.ContainsFunc(l.m.served(q.Home, q.Generation), lacks):
+		l.group.Answer(env, a, l.m.progress(q))
+	case l.isFrozen(q.Home):
+		l.group.Answer(env, a, NotNow{Why: "the keyspace is being promoted"})
+	default:
 		l.group.Propose(env, a, &reserve{q.Home, q.Generation, q.Consumers})
-		return
 	}
-	l.group.Answer(env, a, l.m.progress(q))
 }
 
-// introduce proposes a consumer group's first claim of a shard, once all groups of the region have welcomed it. A consumer
-// may poll without a join.
-func (l *leader) introduce(env nodes.Env, c *claim) {
-	home := c.Shard.Home()
-	l.n.askAll(env, l.Region, Progress{home, l.m.regime(home).Generation, c.Group}, func(env nodes.Env, answers []any) {
+// introduce asks all groups of the region to welcome a consumer group, which may poll or commit without a join. It tells done
+// whether they all did, and this member still leads.
+func (l *leader) introduce(env nodes.Env, home, group string, done func(env nodes.Env, welcomed bool)) {
+	l.n.askAll(env, l.Region, Progress{home, l.m.regime(home).Generation, group}, func(env nodes.Env, answers []any) {
 		unheard := func(answer any) bool { _, ok := answer.(Progressed); return !ok }
-		if l.m.lead == l && !slices.ContainsFunc(answers, unheard) {
-			l.offer(env, c)
-		}
+		done(env, l.m.lead == l && !slices.ContainsFunc(answers, unheard))
 	})
+}
+
+// knows reports whether a consumer group has a cursor in the shard, which may be a reserved one.
+func (s *shard) knows(group string) bool {
+	_, has := s.groups.find(group)
+	return has
+}
+
+// groupCounts returns the number of consumer groups in each shard of a keyspace. No group is ever removed, so a mirror with the
+// same number has them all.
+func (m *machine) groupCounts(home string) (all []Cursor) {
+	for _, s := range m.list {
+		if s.home == home && len(s.groups) > 0 {
+			all = append(all, Cursor{Shard: s.Shard, Seq: uint64(len(s.groups))})
+		}
+	}
+	return all
 }
 
 // A reserve gives a consumer group a reserved cursor in each shard of a keyspace in which it has no cursor.
@@ -54,7 +71,7 @@ func (c *reserve) pack(p *pack.Pack) {
 
 func (c *reserve) apply(_ nodes.Env, m *machine) any {
 	for _, s := range m.served(c.Home, c.Generation) {
-		if _, has := s.groups.find(c.Group); has {
+		if s.knows(c.Group) {
 			continue
 		}
 		s.groups.put(&cursor{Group: strings.Clone(c.Group), Reserved: true})
