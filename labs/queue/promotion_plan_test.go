@@ -14,7 +14,8 @@ import (
 
 func TestAPlanForcesItsPromotionUnlessItSaysOtherwise(t *testing.T) {
 	for field, forced := range map[string]bool{``: true, `,"force":true`: true, `,"force":false`: false} {
-		plan, err := nemesis.ReadPlan(strings.NewReader(`faults:
+		plan, err := nemesis.ReadPlan(strings.NewReader(`format: 1
+faults:
   - {kind: manual, form: request, at: 1s, nodes: [b2], request: '{"type":"promote","home":"A","to":"B"` + field + `}'}`))
 		if err != nil {
 			t.Fatal(err)
