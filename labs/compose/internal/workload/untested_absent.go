@@ -16,13 +16,17 @@ func errorHidesLoss(h *history.History) string {
 	absent := map[string]bool{}        // the errors of keys that no client had written, before the first fault
 	tried := map[int64]bool{}          // by key: a write has started
 	written := map[int64]*history.Op{} // by key: the first acknowledged write
-	serving := map[string]bool{}       // by node: it has acknowledged a write, so it is up and is no mere follower
+	serving := map[string]bool{}       // by node: it acknowledges a write in the warm-up, so it is no mere follower
+	for i := range h.Ops {
+		if _, writes := writtenKey(&h.Ops[i]); writes && served(&h.Ops[i]) && h.Ops[i].Phase == history.WarmUp {
+			serving[h.Ops[i].Node] = true
+		}
+	}
 	why := ""
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if key, writes := writtenKey(op); writes {
 			tried[key] = true
-			serving[op.Node] = serving[op.Node] || served(op)
 			if served(op) && written[key] == nil {
 				written[key] = op
 			}
