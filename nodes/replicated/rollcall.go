@@ -118,7 +118,7 @@ func (n *Node) reportWait(env nodes.Env) {
 		}
 	}
 	env.Logf("this node has no log of %v, and waits for the nodes %v, which may have the data; start them, "+
-		"or restart the waiting nodes with --new-cluster if the cluster has never run", groups, silent)
+		"or, if the cluster has never run, stop all waiting nodes and then start them with --new-cluster", groups, silent)
 }
 
 // waiting reports whether a member waits for the roll call.
