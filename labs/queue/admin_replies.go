@@ -48,6 +48,9 @@ func (j *judge) boundariesAreTrue(h *history.History) history.Result {
 			}
 		}
 	}
+	if replies == 0 {
+		return judging.Inapplicable("no split or merge got done")
+	}
 	return history.Passed("%s to splits and merges held", judging.Count(replies, "final reply")).
 		Summarized("%s to splits and merges", judging.Count(replies, "reply"))
 }

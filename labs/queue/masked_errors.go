@@ -145,6 +145,9 @@ func (j *judge) counted(h *history.History) history.Result {
 				judging.Count(fresh, "new record"), out.Fresh)
 		}
 	}
+	if len(delivered) == 0 {
+		return judging.Missing(h, "no record was delivered to the sink")
+	}
 	return history.Passed("the sink received %s and, while no fault was active, mistook no first delivery for a "+
 		"duplicate", judging.Count(len(delivered), "record")).
 		Summarized("%s delivered", judging.Count(len(delivered), "record"))

@@ -74,6 +74,9 @@ func (j *judge) torn(h *history.History) history.Result {
 			}
 		}
 	}
+	if looked == 0 {
+		return judging.Inapplicable("no reply showed where a mirror ends")
+	}
 	return history.Passed("in %s, no mirror held only part of the records of a send",
 		judging.Count(looked, "observation")).
 		Summarized("%s of whole sends", judging.Count(looked, "observation"))

@@ -104,6 +104,9 @@ func (c GroupReplies) Check(h *history.History) (found history.Result) {
 		}
 		found = found.Or(r)
 	}
+	if judged == 0 {
+		return Inapplicable("no request about leaders or members got a final reply")
+	}
 	return found.Or(history.Passed("%s about leaders and members held", Count(judged, "final reply")))
 }
 
