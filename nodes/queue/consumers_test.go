@@ -69,21 +69,24 @@ func TestShardIsReadableAfterItsParentsUntilFullyRead(t *testing.T) {
 
 // retainsFor reports whether every shard of keyspace A keeps its records for a consumer group.
 func (w *world) retainsFor(group string) bool {
-	return !slices.ContainsFunc(until[Described](w, "A", 3*time.Second, Describe{"A"}).Shards, func(s State) bool {
+	shards := until[Described](w, "A", 3*time.Second, Describe{"A"}).Shards
+	return len(shards) > 0 && !slices.ContainsFunc(shards, func(s State) bool {
 		return len(s.Cursors) == 0 || s.Cursors[0].Group != group
 	})
 }
 
 func TestShardsKeepTheirRecordsForAGroupThatHasLeft(t *testing.T) {
 	for name, next := range map[string]any{
-		"at once": Describe{"A"}, "after a split": Split{"A/0000-3fff"}, "after a promotion": Promote{Home: "A", To: "B"},
+		"at once": nil, "after a split": Split{"A/0000-3fff"}, "after a promotion": Promote{Home: "A", To: "B"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, "", 1)
 			expect[Assigned](w, "A", Join{"A", "g", "m"})
 			expect[Assigned](w, "A", Leave{"A", "g", "m"})
 			w.run(2 * time.Second)
-			w.ask("B", time.Second, next)
+			if next != nil {
+				until[Done](w, "B", 10*time.Second, next)
+			}
 			w.run(5 * time.Second)
 			if !w.retainsFor("g") {
 				t.Error("a shard has forgotten the group")
@@ -92,15 +95,14 @@ func TestShardsKeepTheirRecordsForAGroupThatHasLeft(t *testing.T) {
 	}
 }
 
-func TestFirstCommitMakesAllShardsKnowTheGroup(t *testing.T) {
-	w := newWorld(t, "", 1)
-	expect[Committed](w, "A", Commit{Home: "A", Group: "g", Shard: First("A")[0]})
-	if !w.retainsFor("g") {
-		t.Error("a shard does not know the group")
-	}
+func TestFirstPollOrCommitWaitsUntilAllShardsKnowTheGroup(t *testing.T) {
+	shard := First("A")[0]
+	t.Run("poll", func(t *testing.T) { waitsForAllShards[Records](t, Poll{Group: "g", Shard: shard}) })
+	t.Run("commit", func(t *testing.T) { waitsForAllShards[Committed](t, Commit{Group: "g", Shard: shard}) })
 }
 
-func TestFirstPollWaitsUntilAllShardsKnowTheGroup(t *testing.T) {
+// waitsForAllShards repeats a request of the new group g while the other shards cannot learn of that group.
+func waitsForAllShards[Success any](t *testing.T, request any) {
 	f := &failover{world: newWorld(t, "", 1)}
 	until[Done](f.world, "A", 3*time.Second, Lead{"A1", "a1"})
 	release, err := f.c.DegradeSelected(t.Context(), links(f.top.In("A"), f.top.In("A")), nodes.Quality{Cut: true},
@@ -109,14 +111,13 @@ func TestFirstPollWaitsUntilAllShardsKnowTheGroup(t *testing.T) {
 			return is && r.Sort() == "progress"
 		})
 	must(t, err)
-	poll := Poll{Group: "g", Shard: First("A")[0]}
 	for range 3 {
-		if answer, is := f.ask("A", time.Second, poll).(Records); is {
-			t.Fatalf("the poll got %v, although some shards do not know the group", answer)
+		if answer, is := f.ask("A", time.Second, request).(Success); is {
+			t.Fatalf("the request got %v, although some shards do not know the group", answer)
 		}
 	}
 	must(t, release(t.Context()))
-	until[Records](f.world, "A", 3*time.Second, poll)
+	until[Success](f.world, "A", 3*time.Second, request)
 	if !f.retainsFor("g") {
 		t.Error("a shard does not know the group")
 	}

@@ -95,8 +95,8 @@ func (l *leader) isFrozen(home string) bool {
 // revokeFreezes asks the directory to revoke the freezes that were not renewed.
 func (l *leader) revokeFreezes(env nodes.Env) {
 	for _, home := range l.m.still() {
-		if l.ticks-l.n.slowest(env).lease() >= l.frozen[home] {
-			l.frozen[home] = l.ticks + thawTicks
+		if now := l.ticks - l.n.slowest(env).lease(); now >= l.frozen[home] {
+			l.frozen[home] = now + thawTicks
 			l.revoke(env, revoke{home, l.m.regime(home).Generation, l.Name, l.m.index})
 		}
 	}
