@@ -80,8 +80,9 @@ func (f *facts) placed(views map[int][]linear.Op) map[int][]linear.Op {
 			object := keyOf(v.In)
 			id, direct := idOf(op)
 			change, known := changes[call{object, id, !direct || j > 0}]
+			_, reads := v.In.(linear.Value)
 			switch {
-			case known:
+			case known && (!reads || v.Outcome == history.OK): // a read without a result shows nothing
 				logs[object] = append(logs[object], one{change, v})
 			case v.Outcome == history.Unknown:
 				v.Outcome = history.Failed

@@ -28,6 +28,10 @@ func TestCallsAreOrderedByObjectLog(t *testing.T) {
 	if lost := placed[2][0]; lost.Outcome != history.Failed {
 		t.Errorf("call that is in no log: got %+v, want the outcome Failed", lost)
 	}
+	f.h.Ops[3].In = p.Call{Tenant: objectsOf, Object: "o1", ID: "c4:1", Method: "read"}
+	if unanswered := f.placed(f.views())[3][0]; unanswered.Outcome != history.Failed {
+		t.Errorf("logged read without a result: got %+v, want the outcome Failed", unanswered)
+	}
 	f.h.Ops[1].Call = 55 // now starts after the end of the call that follows it in the log
 	if placed = f.placed(f.views()); placed[0][0].Return != 50 {
 		t.Errorf("log that contradicts real time: got %+v, want the call unchanged", placed[0])
