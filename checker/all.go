@@ -31,6 +31,7 @@ func (all All) Check(h *history.History) history.Result {
 		r.Doubt = r.Doubt || one.Doubt && worst == history.Undetermined
 		r.Inapplicable = r.Inapplicable || one.Inapplicable && worst == history.NotJudged
 		violations = violations.Or(one)
+		r.Shares = append(r.Shares, one.Shares...)
 		if one.Verdict != history.NotJudged || worst == history.NotJudged {
 			r = r.Sampled(one.Samples...)
 		}

@@ -49,6 +49,10 @@ type Availability struct {
 	// Per groups operations, for example by the range that they use. Gaps are measured in each group separately. nil: one
 	// group.
 	Per func(op *history.Op) string
+	// Failover names the service that an operation needs, as a plural noun phrase: "writes to group A". No outage of a
+	// service may then last longer than Settle. Without Failover, an outage that outlasts Settle by less than Gap only
+	// lowers the served share.
+	Failover func(op *history.Op) string
 
 	PerMille int           // the required share of served operations; 0: 990
 	Gap      time.Duration // 0: 2 s
@@ -239,12 +243,16 @@ func (a Availability) judge(h *history.History, list []span, intervals []interva
 	asked, served := 0, 0
 	var rest interval // the intervals that are too short to be judged alone
 	var worst gap
+	var slow history.Result // of the failovers
 	judged := 0
 	for i := range intervals {
 		in := &intervals[i]
 		asked, served = asked+len(in.asked), served+in.served
 		if g := a.gap(h, in); g.length > worst.length {
 			worst = g
+		}
+		if a.Failover != nil {
+			slow = slow.Or(a.failedOver(h, list[in.first].faults, in))
 		}
 		if len(in.asked) < a.AtLeast {
 			rest.asked, rest.served = append(rest.asked, in.asked...), rest.served+in.served
@@ -276,7 +284,7 @@ func (a Availability) judge(h *history.History, list []span, intervals []interva
 			return r
 		}
 	}
-	if r := a.written(list, intervals); r.Verdict == history.Fail {
+	if r := slow.Or(a.written(list, intervals)); r.Verdict == history.Fail {
 		r.Evidence = evidence
 		return r
 	}
@@ -290,6 +298,9 @@ func (a Availability) judge(h *history.History, list []span, intervals []interva
 		r.Ops = a.unserved(rest.asked)
 	}
 	r.Evidence = evidence
+	if !a.Counted {
+		r.Shares = []history.Share{{What: a.class() + " were served", Good: served, Total: asked, PerMille: a.PerMille}}
+	}
 	return r
 }
 

@@ -54,6 +54,10 @@ func (c Latency) check(h *history.History) history.Result {
 	evidence := map[string]any{"operations": len(slow), "in_calm": len(calm)}
 	result := func(r history.Result) history.Result {
 		r.Evidence = evidence
+		if c.Bound > 0 {
+			what := fmt.Sprintf("%s took at most %s", class, millis(c.Bound))
+			r.Shares = []history.Share{{What: what, Good: c.within(slow, c.Bound), Total: len(slow), PerMille: c.PerMille}}
+		}
 		return r
 	}
 	if len(slow) < c.AtLeast {
@@ -100,8 +104,12 @@ func (c Latency) gather(h *history.History, a Availability) []*history.Op {
 
 // exceeds reports whether too many operations took longer than limit. ops is sorted, the fastest first.
 func (c Latency) exceeds(ops []*history.Op, limit time.Duration) bool {
-	inTime := sort.Search(len(ops), func(i int) bool { return c.Took(ops[i]) > limit })
-	return BelowShare(inTime, len(ops), c.PerMille)
+	return BelowShare(c.within(ops, limit), len(ops), c.PerMille)
+}
+
+// within returns the number of operations that took at most limit. ops is sorted, the fastest first.
+func (c Latency) within(ops []*history.Op, limit time.Duration) int {
+	return sort.Search(len(ops), func(i int) bool { return c.Took(ops[i]) > limit })
 }
 
 // at returns the operation at the checked percentile.

@@ -176,6 +176,7 @@ func (c Recovery) check(h *history.History) history.Result {
 		r.Ops = append(r.Ops, written.Ops...)
 	}
 	r.Evidence = map[string]any{"asked": total, "served": served, "pairs": len(pairs), "back_ms": max(0, whole-h.Healed).Milliseconds()}
+	r.Shares = []history.Share{{What: c.Class + " after recovery were served", Good: served, Total: total, PerMille: c.PerMille}}
 	return r
 }
 

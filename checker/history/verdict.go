@@ -63,6 +63,9 @@ type Result struct {
 
 	// Samples counts the cases that the checker examined; see [Result.Sampled].
 	Samples []Samples `json:"samples,omitempty"`
+	// Shares lists the proportions that the checker tested. One run has too few cases to show that a proportion is slightly
+	// too low, so a grade tests the sum of several runs. Shares are not saved.
+	Shares []Share `json:"-"`
 	// Exempt counts the cases that the checker left out, by the name of the [Assumption] that did not hold for them.
 	Exempt map[string]int `json:"exempt,omitempty"`
 	// Inapplicable means that a result is NotJudged because the run's faults or options cannot exercise the guarantee. A
@@ -84,6 +87,13 @@ type Result struct {
 	Picture func(io.Writer) error `json:"-"` // writes a view of the failure as a page of its own; nil if there is none
 
 	Brief bool `json:"-"` // some Evidence was left out, as History.Brief allows
+}
+
+// A Share is an observed proportion, Good of Total, for which a guarantee requires at least PerMille per 1,000.
+type Share struct {
+	What        string // follows "87 of 100" in a reason: "requests were served"
+	Good, Total int
+	PerMille    int
 }
 
 // An Assumption is a condition of a guarantee. A case for which it does not hold is exempt from the guarantee.

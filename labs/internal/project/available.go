@@ -45,7 +45,8 @@ func (s Stage) available() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "A1", Name: "available", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("Starting %s after a crash or partition begins, %s of %s are served. "+
-			"That share also applies to each type of request. A request counts only if its client can reach its node, "+
+			"That share also applies to each type of request. No outage of reads or of writes lasts longer than %[1]s. "+
+			"A request counts only if its client can reach its node, "+
 			"and that node can reach a majority of each replica group that the request needs.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
 		Exercised: labs.Lacks("no crash or steady partition of this run lasts at least "+judging.Limit(shortestOutage),
@@ -66,6 +67,7 @@ func (s Stage) available() labs.Guarantee {
 			// with fewer samples than it needs to pass.
 			few := a
 			few.AtLeast = 6
+			few.Failover = func(op *history.Op) string { return s.service(op, needs(op)) }
 			if r := few.Check(h); r.Verdict == history.Fail {
 				return r
 			}
@@ -73,17 +75,31 @@ func (s Stage) available() labs.Guarantee {
 			if result.Verdict == history.Fail {
 				return result
 			}
-			if r, found := s.unavailableType(a, h); found {
-				return r
+			types := s.availableTypes(a, h)
+			if types.Verdict == history.Fail {
+				return types
 			}
+			result.Shares = append(result.Shares, types.Shares...)
 			return result
 		}},
 	}
 }
 
-// unavailableType looks for a type of request whose served share is significantly too low, during one fault or during
-// all of them together. Four requests can show that. A type with too few requests does not prevent a pass.
-func (s Stage) unavailableType(all checker.Availability, h *history.History) (_ history.Result, found bool) {
+// service names the requests whose outage A1 measures together: the reads or the writes that need the same groups.
+func (s Stage) service(op *history.Op, groups []string) string {
+	kind := "writes"
+	if s.Writes != nil && len(s.Writes(op)) == 0 {
+		kind = "reads"
+	}
+	if len(s.Cluster) == 1 {
+		return kind
+	}
+	return kind + " that need group " + strings.Join(slices.Sorted(slices.Values(groups)), " and group ")
+}
+
+// availableTypes fails if the served share of a type of request is significantly too low, during one fault or during
+// all of them together. Four requests can show that. Otherwise the result has only the share of each type.
+func (s Stage) availableTypes(all checker.Availability, h *history.History) (types history.Result) {
 	excused := func(*history.Op) bool { return false }
 	if s.Pending != nil {
 		excused = s.Pending(h)
@@ -108,10 +124,11 @@ func (s Stage) unavailableType(all checker.Availability, h *history.History) (_ 
 			r = a.Check(h)
 		}
 		if r.Verdict == history.Fail {
-			return r, true
+			return r
 		}
+		types.Shares = append(types.Shares, r.Shares...)
 	}
-	return history.Result{}, false
+	return types
 }
 
 // isUnsteady reports whether a fault does anything else than keep nodes down or links cut for its whole duration.

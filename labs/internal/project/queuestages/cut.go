@@ -71,7 +71,36 @@ func (x *index) survivesCut() history.Result {
 			return result.Or(r)
 		}
 	}
+	if r := x.takesOver(sends); r.Verdict == history.Fail {
+		return result.Or(r)
+	}
 	return result
+}
+
+// takesOver judges the time of a takeover, which the share of all local sends would show only if it were much too long.
+// It considers the requests that reach the new region after takeoverMost, and before its first success.
+func (x *index) takesOver(a checker.Availability) history.Result {
+	if x.promote == nil {
+		return history.Skipped("no keyspace was promoted")
+	}
+	atNewRegion := func(op *history.Op) bool {
+		send, isSend := op.In.(msg.Send)
+		return isPromote(op) || isSend && x.promoting(send.Shard) && x.groupAt(op) != homeOf(send.Shard)
+	}
+	done := x.h.End
+	for i := range x.h.Ops {
+		if op := &x.h.Ops[i]; op.Call >= x.promote.Call && atNewRegion(op) && a.Served(op) {
+			done = min(done, op.Return)
+		}
+	}
+	a.Class = fmt.Sprintf("requests for the promoted keyspace, from %s after the promotion request,", judging.Limit(takeoverMost))
+	a.Of = func(op *history.Op, f checker.Faults) bool {
+		overdue := x.promote.Call+takeoverMost < op.Call && op.Call < done
+		return overdue && atNewRegion(op) && !project.ClientIsCutOff(f, op)
+	}
+	a.Served = func(op *history.Op) bool { return op.Return <= done && served(op) }
+	a.PerMille, a.Counted, a.AtLeast = 1000, true, 1
+	return a.Check(x.h)
 }
 
 // takingOver returns a test for the promote requests of the time that a region has for its takeover. The operator

@@ -213,16 +213,24 @@ func TestALockMustNotOutliveACrashedMember(t *testing.T) {
 		name     string
 		down     []string
 		from     time.Duration
+		served   bool // the keys are served once after the crash
 		timeouts int
 		want     history.Verdict
 	}{
-		{"the key stays locked", []string{"n2"}, faultGrace, stuckAfter, history.Fail},
-		{"the lock is released", []string{"n2"}, faultGrace, stuckAfter - 1, history.Pass},
-		{"the crash is recent", []string{"n2"}, 0, stuckAfter, history.Pass},
-		{"a group has no majority", []string{"n4", "n5"}, faultGrace, stuckAfter, history.Pass},
+		{"a later lock stays", []string{"n2"}, faultGrace, true, stuckAfter, history.Fail},
+		{"a later lock is released", []string{"n2"}, faultGrace, true, stuckAfter - 1, history.Pass},
+		{"the lock of the crash stays", []string{"n2"}, faultGrace, false, stuckSinceCrash, history.Fail},
+		{"the lock of the crash is released", []string{"n2"}, faultGrace, false, stuckSinceCrash - 1, history.Pass},
+		{"the crash is recent", []string{"n2"}, 0, false, stuckAfter, history.Pass},
+		{"a group has no majority", []string{"n4", "n5"}, faultGrace, false, stuckAfter, history.Pass},
 	} {
+		const crash = time.Second
 		s := &script{phase: history.Safety}
-		s.Windows, s.End = []history.Window{{Kind: "kill", End: time.Minute, Down: test.down, Took: true}}, test.from
+		s.Windows = []history.Window{{Kind: "kill", Start: crash, End: time.Minute, Down: test.down, Took: true}}
+		s.End = crash + test.from
+		if test.served {
+			s.call(numbered(98, read("A/1"), read("B/1")), committed(nil, nil))
+		}
 		for n := range test.timeouts {
 			s.call(numbered(n, read("A/1"), read("A/1"), read("B/1")), nil)
 		}

@@ -18,8 +18,9 @@ const (
 	moveGrace  = 500 * time.Millisecond // after a move is acknowledged, for the new owner's members to learn of it
 	faultGrace = 4 * time.Second        // for a group to get over the start or the end of a fault
 
-	stuckAfter = 10 // unserved transactions in a row, after which their key counts as locked
-	finalTries = 5  // the same, in the final phase
+	stuckAfter      = 10 // unserved transactions in a row, after which their key counts as locked
+	stuckSinceCrash = 3  // the same, for a key that has not been served since a node crashed
+	finalTries      = 5  // the same, in the final phase
 	// Transactions that start within burstWidth count as one. The fault client:conflict sends such bursts, and a store
 	// may abort all but one transaction of a burst.
 	burstWidth = 10 * time.Millisecond
@@ -108,9 +109,10 @@ func noLockLeft(cluster project.Cluster) labs.Guarantee {
 	return labs.Guarantee{
 		ID: "S6", Name: "no-lock-left", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("No key stays locked. Without faults, and from %s after a crash that leaves "+
-			"both groups a majority, no key has %d unserved transactions in a row. Those that start within %s count as one. "+
+			"both groups a majority, no key has %d unserved transactions in a row, or %d if it has not been served since the crash. "+
+			"Those that start within %s count as one. "+
 			"After the recovery phase, every key accepts an append within %d tries.",
-			judging.Limit(faultGrace), stuckAfter, judging.Limit(burstWidth), finalTries),
+			judging.Limit(faultGrace), stuckAfter, stuckSinceCrash, judging.Limit(burstWidth), finalTries),
 		Checker: checker.Func(func(h *history.History) history.Result {
 			if r := checkReleased(cluster, h); r.Verdict == history.Fail {
 				return r
@@ -125,6 +127,7 @@ func noLockLeft(cluster project.Cluster) labs.Guarantee {
 func checkReleased(cluster project.Cluster, h *history.History) history.Result {
 	p := placementOf(h)
 	unserved := map[string][]int{} // by key: the judged operations since the last one that was served
+	lastServed := map[string]time.Duration{}
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		groups := p.needs(op)
@@ -134,13 +137,15 @@ func checkReleased(cluster project.Cluster, h *history.History) history.Result {
 		for _, step := range op.In.(Txn).Ops {
 			ops := unserved[step.Key]
 			if served(op) {
-				ops = nil
+				ops, lastServed[step.Key] = nil, op.Call
 			} else if len(ops) == 0 || op.Call >= h.Ops[ops[len(ops)-1]].Call+burstWidth {
 				ops = append(ops, op.Index)
 			}
-			if unserved[step.Key] = ops; len(ops) == stuckAfter {
+			unserved[step.Key] = ops
+			sinceCrash := func(w history.Window) bool { return lastServed[step.Key] < w.Start }
+			if len(ops) == stuckAfter || len(ops) >= stuckSinceCrash && slices.ContainsFunc(faultsNear(h, op), sinceCrash) {
 				return history.Refuted(ops, "%d transactions in a row on %s were not served, the last at %s, although both groups had a majority; a transaction may still hold a lock there",
-					stuckAfter, step.Key, judging.Seconds(op.Call))
+					len(ops), step.Key, judging.Seconds(op.Call))
 			}
 		}
 	}
@@ -221,8 +226,13 @@ func checkLocal(cluster project.Cluster, h *history.History) history.Result {
 			slow[s] = append(slow[s], op.Index)
 		}
 	}
+	var shares []history.Share
 	for _, s := range sites {
-		if good := asked[s] - len(slow[s]); checker.BelowShare(good, asked[s], localPerMille) {
+		good := asked[s] - len(slow[s])
+		what := fmt.Sprintf("local transactions on range %s in group %s were served in less than %s",
+			s.name, s.group, judging.Limit(project.RoundTrip))
+		shares = append(shares, history.Share{What: what, Good: good, Total: asked[s], PerMille: localPerMille})
+		if checker.BelowShare(good, asked[s], localPerMille) {
 			return history.Refuted(slow[s][:min(5, len(slow[s]))],
 				"while group %s owned range %s, its nodes served only %d of %d local transactions on that range in less than %s; %s are required",
 				s.group, s.name, good, asked[s], judging.Limit(project.RoundTrip), judging.Percent(localPerMille))
@@ -231,7 +241,9 @@ func checkLocal(cluster project.Cluster, h *history.History) history.Result {
 	if n := asked[site{movable, "B"}]; n < localLeast {
 		return judging.Missing(h, "too few local transactions on range %s while group B owned it (%d; the minimum is %d)", movable, n, localLeast)
 	}
-	return history.Passed("%d of %d local transactions were served in less than %s", fast, total, judging.Limit(project.RoundTrip))
+	r := history.Passed("%d of %d local transactions were served in less than %s", fast, total, judging.Limit(project.RoundTrip))
+	r.Shares = shares
+	return r
 }
 
 // faultsNear returns the faults that overlap an operation, or that ended less than faultGrace before it.

@@ -208,6 +208,21 @@ rules:
           if homeOf(r.Shard) != c.Group {
             if _, err := Ask[Body](c, g.other(), Body{"type": "fetch"}, wait); err != nil { return nil, err }
           }
+  takes-over-in-time:
+    about: A region takes over only 3.5 s after the first promote request.
+    edits:
+      - {file: main.go, from: "go pull(c, replica, g)", to: "go pull(c, replica, g)\ndue := make(chan struct{})\nvar once sync.Once"}
+      - {file: main.go, from: 'import "time"', to: 'import ("sync"; "time")'}
+      - file: main.go
+        from: 'Handle(c, "promote", func(_ string, r Keyspace) (Body, error) {'
+        to: |-
+          Handle(c, "soon", func(string, Body) (Body, error) {
+            once.Do(func() { time.AfterFunc(3500*time.Millisecond, func() { close(due) }) })
+            return nil, nil
+          })
+          Handle(c, "promote", func(_ string, r Keyspace) (Body, error) {
+          for _, member := range c.Groups[c.Group] { c.Send(member, Body{"type": "soon"}) }
+          select { case <-due: case <-time.After(wait / 2): return nil, &Error{Timeout, "not yet"} };
   local-in-old-home:
     about: A home stops serving sends if the other region has not replied for 3 s, in case it was promoted.
     edits:

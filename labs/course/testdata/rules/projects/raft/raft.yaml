@@ -27,7 +27,7 @@ rules:
     edits: [{file: consensus.go, from: "n.send(to, b)", to: "for range 20 {\nn.send(to, b)\n}"}]
   few-bytes: {of: raft/2-replication, wrong: resends-the-log}
   recovers:
-    about: A follower waits 6 s for its leader before it starts an election.
+    about: A follower waits 5.5 s for its leader before it starts an election.
     of: raft/1-election
     edits:
-      - {file: consensus.go, from: "\tn.resetTimer()\n\treturn true", to: "n.timer = 60 + rand.Intn(5)\nreturn true"}
+      - {file: consensus.go, from: "\tn.resetTimer()\n\treturn true", to: "n.timer = 55 + rand.Intn(5)\nreturn true"}
