@@ -67,10 +67,10 @@ func (p page) Search() string {
 	return strings.TrimSuffix(string(render("projects/kit/search.yaml", p)), "\n")
 }
 
-// SearchWithoutOutages is like Search, but Go's search lacks the variant with long outages. A variant gets at least
+// SearchWithoutOutages is like Search, but the search lacks the variant with long outages. A variant gets at least
 // three runs, and those of this one cost most and find least. The stage has a task with one such run instead.
 func (p page) SearchWithoutOutages() string {
-	p.NoOutages = p.Go
+	p.NoOutages = true
 	return p.Search()
 }
 

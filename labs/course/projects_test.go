@@ -305,12 +305,6 @@ func TestProjects(t *testing.T) {
 		return err != nil
 	})
 	for _, s := range withPython {
-		run(s, "fallback", func(t *testing.T, turn int) {
-			rotation.SkipUnlessDue(t, turn, rotation.Cycle)
-			wantFullPoints(t, s.grader(t, "python"), pythonProgram(t, s.solution("python")))
-		})
-	}
-	for _, s := range withPython {
 		solution(s, "python", "python", simulatedPython)
 	}
 	for _, s := range stages {

@@ -13,6 +13,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
+	"faultlab/nodes"
 )
 
 // A candidacy is a node's attempt to lead a term.
@@ -162,6 +163,18 @@ func stableLeader() labs.Guarantee {
 			return history.Passed("the leader was stable while no fault was active")
 		}),
 	}
+}
+
+// reportedLeader is the stages' labs.Lab.Resolve. It returns the node that reported itself as the leader of the highest
+// term.
+func reportedLeader(h *history.History, _ string) (leader []nodes.ID) {
+	term := 0
+	for _, r := range reports[State](h) {
+		if s := r.body; s.Leader == s.Node && (leader == nil || s.Term > term) {
+			leader, term = []nodes.ID{nodes.ID(s.Node)}, s.Term
+		}
+	}
+	return leader
 }
 
 // electedReplies counts the replies that name a leader for which a majority voted.

@@ -12,6 +12,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/project"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -32,6 +33,13 @@ func Lab() labs.Lab {
 	for i := range lab.Stages {
 		stage := &lab.Stages[i]
 		stage.ProtocolIntro = monitorProtocol
+		targets := stage.Ground
+		stage.Ground = func(t nodes.Topology) nemesis.Ground {
+			g := targets(t)
+			g.Moments = []string{nemesis.Leader}
+			return g
+		}
+		stage.Resolve = reportedLeader
 		stage.Tap, stage.MeasuresDisks = newMeter, i == len(lab.Stages)-1
 		stage.System.Bodies = append(stage.System.Bodies, State{}, Applied{}, Restored{}, Stored{}, Traffic{})
 		stage.System.Services = map[string]func() nodes.Node{monitorName: func() nodes.Node { return monitor{} }}

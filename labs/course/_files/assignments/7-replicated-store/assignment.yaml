@@ -26,14 +26,12 @@ tasks:
     plan: split-votes.yaml
     time: 12s
     seeds: {public: [1, 2], secret: 2}
-    fallback: {nemesis: [scenarios, partition, kill], seeds: {public: [1]}}
     points: {L1: 0}
   - name: diverging logs
     plan: diverging-logs.yaml
     time: 22s
     rate: 30
     seeds: {public: [1, 2], secret: 3}
-    fallback: {nemesis: [scenarios, partition, pause], seeds: {public: [1]}}
     points: {L1: 0}
 search:
   points: 40

@@ -15,8 +15,8 @@ tasks:
     time: 2s
     points: {F1: 30}
   - name: members down
-    plan: members-down.yaml
-    time: 13s
+    plan: one-node-down.yaml
+    time: 23s
     needs: F1
     requires: F2
     points: {A1: 10}
@@ -28,7 +28,7 @@ tasks:
     points: {F2: 15, A1: 5}
   - name: group down
     plan: group-down.yaml
-    time: 11s
+    time: 17s
     needs: F1
     requires: F2
     points: {A1: 5}

@@ -16,8 +16,8 @@ tasks:
     points: {F1: 30}
   - name: coordinator down
     plan: coordinator-down.yaml
-    time: 11s
-    seeds: {public: [1, 2], secret: {{if .Go}}3{{else}}1{{end}}} # a fault hits a commit in progress with about half of the seeds
+    time: 29s
+    seeds: {public: [1], secret: {{if .Go}}2{{else}}1{{end}}} # only some crashes hit a commit in progress
     needs: F1
     requires: F2
     points: {A1: 10}
@@ -27,11 +27,9 @@ tasks:
     needs: F1
     requires: F2
     points: {F2: 15, A1: 10}
-{{- if .Go}}
   # The search seldom gets to these situations. A violation in them costs the points of the search.
-  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {secret: 5}, points: {R1: 0}}
+  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {secret: {{if .Go}}5{{else}}1{{end}}}, points: {R1: 0}}
   - {name: long outages, nemesis: [outages, partition, kill], time: 20s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
-{{- end}}
 search:
   points: 35
   guarantees: [S1, S2, S3, S4, S5, S6, M1, R1]

@@ -16,7 +16,7 @@ tasks:
     points: {F1: 30}
   - name: one node down
     plan: one-node-down.yaml
-    time: 22s
+    time: 23s
     needs: F1
     requires: F2
     points: {F2: 10, A1: 8}

@@ -19,10 +19,8 @@ tasks:
     needs: F1
     requires: F2
     points: {F1: 20, A1: 15}
-{{- if .Go}}
   # The search seldom gets to this situation. A violation in it costs the points of the search.
-  - {name: clock jumps, plan: clock-jumps.yaml, time: 15s, rate: 12, seeds: {secret: 3}, points: {R1: 0}}
-{{- end}}
+  - {name: clock jumps, plan: clock-jumps.yaml, time: 15s, rate: 12, seeds: {secret: {{if .Go}}3{{else}}1{{end}}}, points: {R1: 0}}
 search:
   points: 35
   guarantees: [Q1, Q2, Q3, Q4, G1, G2, G3, G4, M1, R1]

@@ -21,15 +21,13 @@ tasks:
     points: {F2: 20, A2: 8}
   - name: one node down
     plan: one-node-down.yaml
-    time: 15s
+    time: 23s
     needs: F1
     requires: F2
     points: {A1: 7}
   # The search seldom gets to these situations. A violation in them costs the points of the search.
   - {name: lost majority, plan: lost-majority.yaml, time: 16s, seeds: {public: [1, 2]{{if .Go}}, secret: 8{{end}}}, points: {R1: 0}}
-{{- if .Go}}
   - {name: long outages, nemesis: [outages, partition, kill], time: 20s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
-{{- end}}
 search:
   points: 35
   guarantees: [Q1, Q2, Q3, Q4, C1, M1, R1]

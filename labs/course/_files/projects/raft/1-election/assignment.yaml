@@ -18,15 +18,13 @@ tasks:
     points: {F1: 20, L1: 5, E1: 5}
   - name: each node cut off
     plan: each-node.yaml
-    time: 32s
+    time: 33s
     needs: F1
     requires: F2
     points: {F2: 20, A1: 15}
-{{- if .Go}}
   # The search seldom gets to this situation. A violation in it costs its points.
-  - {name: racing votes, nemesis: [noise, clog, duplicate, starve:kill=false], time: 8s, calm: 2s,
-     seeds: {secret: 18}, points: {S2: 0}}
-{{- end}}
+  - {name: racing votes, nemesis: [noise, clog, duplicate{{if .Go}}, starve:kill=false{{end}}], time: 8s, calm: 2s,
+     seeds: {secret: {{if .Go}}18{{else}}2{{end}}}, points: {S2: 0}}
 search:
   points: 35
   guarantees: [S1, S2, R1]

@@ -18,27 +18,19 @@ tasks:
     points: {F1: 15, B1: 15}
   - name: each node cut off
     plan: each-node.yaml
-    time: 32s
+    time: 33s
     needs: F1
     requires: F2
-    points: {F2: 35}
+    points: {F2: 30, A1: 5}
   # The search seldom gets to these situations. A violation in them costs its points.
   - {name: split votes, plan: split-votes.yaml, time: 12s, calm: 2s, rate: 20,
-{{- if not .Go}}
-     fallback: {nemesis: [scenarios, partition, kill]},
-{{- end}}
      seeds: {public: [1]}, points: {S2: 0}}
   - {name: re-elected leader, nemesis: [adversary, partition, clog, slow], nodes: 5, time: 20s,
-{{- if not .Go}}
-     fallback: {nemesis: [scenarios, partition, clog, slow]},
-{{- end}}
      seeds: {public: [4]}, points: {S7: 0}}
   - {name: bursts under load, plan: bursts.yaml, time: 7s, calm: 2s, clients: 12, rate: {{if .Go}}50{{else}}25{{end}},
      seeds: {public: [1, 2]{{if .Go}}, secret: 4{{end}}}, points: {S3: 0}}
-{{- if .Go}}
   - {name: racing commits, plan: racing-commits.yaml, time: 4s, calm: 2s, clients: 24, rate: 100,
-     seeds: {secret: 5}, points: {S3: 0}}
-{{- end}}
+     seeds: {secret: {{if .Go}}5{{else}}1{{end}}}, points: {S3: 0}}
 search:
   points: 35
   guarantees: [S1, S2, S3, S4, S5, S6, S7, R1]

@@ -17,8 +17,7 @@ tasks:
     points: {F1: 30}
   - name: one node down
     plan: one-node-down.yaml
-    time: 32s
-    rate: 20
+    time: 23s
     needs: F1
     requires: F2
     points: {F2: 20, A1: 15}

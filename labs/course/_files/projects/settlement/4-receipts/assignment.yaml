@@ -18,11 +18,17 @@ tasks:
   - name: partitions
     plan: partitions.yaml
     needs: F1
-    points: {F1: 35}
-{{- if and .Go (not .OwnConsensus)}}{{/* Otherwise the tasks for the consensus include this one. */}}
+    points: {F1: 30}
+  - name: one node down
+    plan: one-node-down.yaml
+    time: 23s
+    seeds: {public: [1]}
+    needs: F1
+    points: {A1: 5}
+{{- if not .OwnConsensus}}{{/* Otherwise the tasks for the consensus include this one. */}}
   # The search seldom gets to this situation. A violation in it costs the points of the search.
   - {name: racing commits, plan: racing-commits.yaml, time: 4s, calm: 2s, clients: 24, rate: 100,
-     seeds: {secret: 10}, points: {R1: 0}}
+     seeds: {secret: {{if .Go}}10{{else}}2{{end}}}, points: {R1: 0}}
 {{- end}}
 search:
   points: 35

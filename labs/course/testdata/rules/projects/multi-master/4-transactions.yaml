@@ -53,8 +53,8 @@ rules:
     about: A transaction that could not prepare in time gets txn_aborted.
     edits: [{file: shard.go, from: 'Refusal: &Error{TxnConflict, "the transaction could not prepare in time"}', to: 'Aborted: "conflict"'}]
   few-conflicts:
-    about: 75% of the transactions across ranges get error 30. With 50%, the served share of 87% is not significantly too low.
-    edits: [{file: commit.go, from: "if !ours.Committed() {", to: "if t.Number%4 != 0 { return gaveUp }\nif !ours.Committed() {"}]
+    about: Half of the transactions across ranges get error 30, so about 87% of all requests are served.
+    edits: [{file: commit.go, from: "if !ours.Committed() {", to: "if t.Number%2 == 0 { return gaveUp }\nif !ours.Committed() {"}]
 correct:
   aborts-on-conflict:
     about: A transaction that meets a lock in its first range gets error 30, and does not wait.
