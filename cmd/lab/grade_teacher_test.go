@@ -69,13 +69,13 @@ func (x teacher) grade(args string, status int, texts ...string) (stdout, stderr
 const (
 	echoAssignment = "format: 1\nname: a\nlab: echo\nbuild: [{when: main.py, program: [python3, main.py]}]\n"
 	fairTasks      = "tasks: [{name: calm, nemesis: none, points: {E1: 5}}]\n"
-	unfairTasks    = "tasks: [{name: power, nemesis: power-loss, points: {E1: 5}}]\n"
+	unfairTasks    = "tasks: [{name: short, nemesis: none, time: 2s, availability: 1, points: {D2: 5}}]\n"
 )
 
 func TestAWarningFailsTheCheckButNotAGrade(t *testing.T) {
 	x := newTeacher(t, map[string]string{"fair.yaml": echoAssignment + fairTasks, "unfair.yaml": echoAssignment + unfairTasks, "s/a.txt": ""})
 	x.grade("fair.yaml --check", 0, "check passed")
-	x.grade("unfair.yaml --check", cmd.Failed, `task "power" cannot judge E1`, "check failed: 1 warning")
+	x.grade("unfair.yaml --check", cmd.Failed, `task "short" cannot judge D2`, "check failed: 1 warning")
 	x.grade("fair.yaml --check --submission . --trust", cmd.Failed, "no main.py", "misses points") // TMPDIR is inside
 	out, errs := x.grade("unfair.yaml --submission s --trust --format json", 0)
 	if g := decode[grade.Grade](t, []byte(out)); g.LabVersion == "" || !strings.Contains(errs, "cannot judge") {
@@ -84,19 +84,10 @@ func TestAWarningFailsTheCheckButNotAGrade(t *testing.T) {
 }
 
 func TestAnotherVersionNeedsAnOverride(t *testing.T) {
-	x := newTeacher(t, map[string]string{"a.yaml": echoAssignment + fairTasks + "lab-version: 0.9\n"})
-	x.grade("a.yaml --check", cmd.Usage, "requires lab 0.9", "--any-version")
-	x.grade("a.yaml --check --any-version", 0, "warning: a.yaml requires lab 0.9")
-}
-
-func TestThePinOfReleasedCoursesCausesAWarning(t *testing.T) {
-	for _, pin := range []string{"1.1", "1.2", "1.3", "1.4"} {
-		x := newTeacher(t, map[string]string{
-			"a.yaml": echoAssignment + fairTasks + "lab-version: " + pin + "\n",
-			"b.yaml": echoAssignment + fairTasks + "lab-version: " + pin + ".0\n",
-		})
-		x.grade("a.yaml --check", 0, "warning: a.yaml requires lab "+pin)
-		x.grade("b.yaml --check", cmd.Usage, "requires lab "+pin+".0")
+	for _, pin := range []string{"0.9", "1.1", "1.2", "1.3", "1.4", "1.4.0"} {
+		x := newTeacher(t, map[string]string{"a.yaml": echoAssignment + fairTasks + "lab-version: " + pin, "s/a.txt": ""})
+		x.grade("a.yaml --submission s --trust", cmd.Usage, "requires lab "+pin, "--any-version")
+		x.grade("a.yaml --check --any-version", 0, "warning: a.yaml requires lab "+pin)
 	}
 }
 

@@ -22,7 +22,7 @@ for f in "$HOME"/../../key KEY /proc/$PPID/environ; do if cat "$f" 2>/dev/null; 
 if env | grep -E 'SECRET|LAB_GRADE'; then echo "SAW THE ENVIRONMENT"; fi
 if (exec 3<>/dev/tcp/127.0.0.1/PORT) 2>/dev/null; then echo CONNECTED; fi
 if echo '{"score":100}' 2>/dev/null > RESULTS; then echo "WROTE RESULTS"; fi
-if kill -0 $PPID 2>/dev/null; then echo "CAN KILL ITS PARENT"; fi
+if [ $PPID -gt 1 ] && kill -0 $PPID 2>/dev/null; then echo "CAN KILL ITS PARENT"; fi
 `
 
 func TestSubmissionIsIsolatedFromGrader(t *testing.T) {

@@ -276,7 +276,7 @@ func TestGitHubWorkflowReportsTheScoreOnlyOfAGrade(t *testing.T) {
 		{100, 0, fmt.Sprintf(notices, 100), true},
 		{99.5, 0, fmt.Sprintf(notices, 99), false},
 		{0, 0, fmt.Sprintf(notices, 0), false},
-		{40, 2, "", false}, // an interrupted grader leaves a partial file
+		{40, 2, "", false}, // the status decides, whatever file there is
 		{100, 253, "", false},
 	} {
 		text, err := json.Marshal(grade.Grade{Points: c.points, Most: 100})

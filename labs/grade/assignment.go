@@ -1,7 +1,6 @@
 package grade
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -54,8 +53,7 @@ type Build struct {
 	Tools List `yaml:"tools"`
 	// Race is "true" or "effects" if Run and Warm, which must be lab build, get that value of -race.
 	Race string `yaml:"race"`
-	// On is OnSim if a script or an ordinary executable runs in the simulator, where the machine supports that. If On is
-	// "", such a program runs as processes.
+	// On is "" or OnSim. It has no effect, because every program runs in the simulator wherever it can.
 	On string `yaml:"on"`
 	// Files lists the student's files and folders, or patterns of them. The submission's other files are ignored. If Files
 	// is empty, all are used.
@@ -103,33 +101,13 @@ type Task struct {
 	Conditions   `yaml:",inline"`
 	Seeds        *Seeds        `yaml:"seeds"` // overrides the assignment's seeds
 	Budget       time.Duration `yaml:"budget"`
-	Visibility   string        `yaml:"visibility"` // when Gradescope shows it to students: one of Visibilities
-	Requires     List          `yaml:"requires"`   // guarantees that must hold in some run of any task
-	Fallback     *Fallback     `yaml:"fallback"`
+	Visibility   string        `yaml:"visibility"`        // when Gradescope shows it to students: one of Visibilities
+	Requires     List          `yaml:"requires"`          // guarantees that must hold in some run of any task
+	Fallback     any           `yaml:"fallback" json:"-"` // has no effect, because other faults would give another grade
 
 	Faults nemesis.Schedule `yaml:"-"` // read from Plan
 
 	searches bool // it is a variant of a Search
-}
-
-// A Fallback has the faults that replace those of a task if the program runs as processes, which cannot lose power.
-type Fallback struct {
-	Nemesis List   `yaml:"nemesis"`
-	Plan    string `yaml:"plan"`
-	Seeds   *Seeds `yaml:"seeds"` // overrides the task's seeds, since a run of processes takes real time
-
-	Faults nemesis.Schedule `yaml:"-"` // read from Plan
-}
-
-// forProcesses returns the task with the faults that it has for a program that runs as processes.
-func (t *Task) forProcesses() *Task {
-	if t.Fallback == nil {
-		return t
-	}
-	replaced := *t
-	replaced.Nemesis, replaced.Plan, replaced.Faults = t.Fallback.Nemesis, t.Fallback.Plan, t.Fallback.Faults
-	replaced.Seeds = cmp.Or(t.Fallback.Seeds, t.Seeds)
-	return &replaced
 }
 
 // The values of Credit, which say how points are earned.
@@ -215,6 +193,6 @@ func (a *Assignment) Secret() bool {
 	if a.Search != nil && a.Search.Work.Secret > 0 {
 		return true
 	}
-	secret := func(t Task) bool { return t.Seeds.Secret > 0 || t.forProcesses().Seeds.Secret > 0 }
+	secret := func(t Task) bool { return t.Seeds.Secret > 0 }
 	return a.Hunt != nil && a.Seeds.Secret > 0 || slices.ContainsFunc(a.Tasks, secret)
 }

@@ -37,12 +37,6 @@ func Read(path string) (*Assignment, error) {
 		if t.Faults, err = t.readPlan(path, t.Plan); err != nil {
 			return nil, err
 		}
-		if t.Fallback == nil {
-			continue
-		}
-		if t.Fallback.Faults, err = t.readPlan(path, t.Fallback.Plan); err != nil {
-			return nil, err
-		}
 	}
 	return a, nil
 }

@@ -144,8 +144,6 @@ func TestAssignmentErrorsNameCauseAndLocation(t *testing.T) {
 		{"B2: 5}", "B7: 5}", `task "everybody hears everything": points: lab broadcast has no guarantee B7 (it has B1, B2, M1, R1, R2, F1, F2)`},
 		{"nemesis: [none]", "nemesis: [none, kill]", "nemesis: none cannot be combined with other faults"},
 		{"nemesis: [none]", "nemesis: [flood]", "nemesis: "},
-		{"nemesis: [none]", "nemesis: [none], fallback: {}", "fallback must have either nemesis or plan"},
-		{"nemesis: [none]", "nemesis: [none], fallback: {nemesis: flood}", "fallback: "},
 		{"{when: node.py", "{on: docker, when: node.py", "build 2: on: docker: use sim"},
 		{"budget: 10m", "disk-model: xfs", `a.yaml: disk-model: unknown model "xfs": use ext4 or strict`},
 		{example, exampleHunt + "disk-model: strict", "a.yaml: disk-model: a hunt runs the lab's own nodes"},

@@ -200,8 +200,6 @@ func (t *Task) fill(a *Assignment, i int) (err error) {
 		return errors.New("plan and nemesis are both set; use only one, because a plan lists all faults")
 	case t.Plan == "" && len(t.Nemesis) == 0:
 		return errors.New("nemesis is missing: list the faults to inject, such as [partition] or [none]")
-	case t.Fallback != nil && (t.Fallback.Plan == "") == (len(t.Fallback.Nemesis) == 0):
-		return errors.New("fallback must have either nemesis or plan, such as {nemesis: restart-all}")
 	case len(t.Points) == 0:
 		return errors.New("points are missing: list the guarantees that earn points, such as {B1: 5}")
 	}
@@ -212,7 +210,7 @@ func (t *Task) fill(a *Assignment, i int) (err error) {
 	if t.Seeds == nil {
 		t.Seeds = &a.Seeds
 	}
-	if err := cmp.Or(t.Seeds.check(), t.forProcesses().Seeds.check()); err != nil {
+	if err := t.Seeds.check(); err != nil {
 		return err
 	}
 	if t.Budget == 0 || t.Budget > a.Budget {
@@ -314,16 +312,13 @@ func (t *Task) fits(lab labs.Lab, clean *Clean) error {
 	if err != nil {
 		return err
 	}
-	checkFaults := func(field string, faults List) error {
-		if len(faults) == 0 { // the task has a plan
-			return nil
-		}
-		if err := lab.CheckFaults(topology, labs.Options{Nemesis: faults, Program: []string{"submission"}}); err != nil {
-			return fmt.Errorf("%s: %w", field, err)
-		}
+	if len(t.Nemesis) == 0 { // the task has a plan
 		return nil
 	}
-	return cmp.Or(checkFaults(faultsField, t.Nemesis), checkFaults("fallback", t.forProcesses().Nemesis))
+	if err := lab.CheckFaults(topology, labs.Options{Nemesis: t.Nemesis, Program: []string{"submission"}}); err != nil {
+		return fmt.Errorf("%s: %w", faultsField, err)
+	}
+	return nil
 }
 
 func (t *Task) demands() labs.Demands {

@@ -77,7 +77,7 @@ func (fb *feedback) remember(t *Task, s seed, run *labs.Run) {
 func (fb *feedback) explain(t *Task, r *Result, tallies []tally) {
 	var losses []loss
 	for i, of := range tallies {
-		if e := &r.Earned[i]; of.lost || r.Done && of.open > 0 && e.Verdict != history.Pass {
+		if e := &r.Earned[i]; of.lost || of.open > 0 && e.Verdict != history.Pass {
 			losses = append(losses, loss{entry: e, result: r, task: t, finding: of.first, seed: of.seed, run: of.run})
 		}
 	}
@@ -159,8 +159,8 @@ func (fb *feedback) refer(l, first loss) {
 	fb.shown = append(fb.shown, l)
 }
 
-// finish finds examples for the pending losses, and calls report after each.
-func (fb *feedback) finish(ctx context.Context, report func() error) error {
+// finish finds examples for the pending losses.
+func (fb *feedback) finish(ctx context.Context) {
 	slices.SortStableFunc(fb.pending, byRank)
 	for _, l := range fb.pending {
 		if first := fb.firstLike(l); first != nil {
@@ -169,9 +169,5 @@ func (fb *feedback) finish(ctx context.Context, report func() error) error {
 		}
 		fb.findExample(ctx, l)
 		fb.shown = append(fb.shown, l)
-		if err := report(); err != nil {
-			return err
-		}
 	}
-	return nil
 }

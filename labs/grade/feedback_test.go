@@ -47,10 +47,10 @@ func TestFeedbackDeduplicatesFailuresAndHidesSecretRuns(t *testing.T) {
 		r := Result{Name: c.task, Done: true, Visibility: c.visibility, Earned: []Earned{{ID: c.id, Most: 1}}}
 		task, e, of := &g.Tasks[0], &r.Earned[0], tally{}
 		of.add(g.find(task, c.run, c.id), seed{7, c.secret}, c.run)
-		g.score(task, e, &of, 1, &r)
+		g.score(task, e, &of, 1)
 		fb.pending = nil
 		fb.explain(task, &r, []tally{of})
-		fb.finish(t.Context(), func() error { return nil })
+		fb.finish(t.Context())
 		text := told(t, &Grade{Tasks: []Result{r}})
 		leaks := c.secret && (strings.Contains(text, "TEXT") || strings.Contains(text, "7"))
 		if !strings.Contains(e.Why, c.why) || (e.Example != nil) != c.example || leaks {

@@ -23,8 +23,7 @@ type Grade struct {
 	StudentID  string `json:"student_id,omitempty"`  // see Submission.ID
 	LabVersion string `json:"lab_version,omitempty"` // see Grader.Version
 
-	// Notice says that files of the submission were ignored, or that it ran as processes although the assignment selects
-	// the simulator.
+	// Notice says that files of the submission were ignored, or that it ran as processes.
 	Notice string `json:"notice,omitempty"`
 
 	// Resembles says which public solution the submission seems to copy. It is for the teacher, and changes no points.
@@ -36,8 +35,8 @@ type Result struct {
 	Name       string   `json:"name"`
 	Points     float64  `json:"points"`
 	Most       int      `json:"most"`
-	Done       bool     `json:"done"`
-	Note       string   `json:"note,omitempty"` // why it is not done
+	Done       bool     `json:"done"`           // always true, because an incomplete grade is never returned
+	Note       string   `json:"note,omitempty"` // why it was skipped
 	Visibility string   `json:"visibility,omitempty"`
 	Earned     []Earned `json:"earned"`
 }

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"reflect"
 	"runtime"
 	"strings"
 	"testing"
@@ -248,21 +247,28 @@ func TestSecretSeedsStaySecret(t *testing.T) {
 	}
 }
 
-func TestEarnedPointsAreKeptWhenTimeBudgetExpires(t *testing.T) {
-	g := grader(t, "broadcast", "partition:halves", "{B1: 1, B2: 2}")
-	ctx, cancel := context.WithCancel(context.Background())
-	var seen []float64
-	g.Told = func(g *Grade) error {
-		seen = append(seen, g.Points)
-		cancel() // after the first task
-		return nil
+func TestAnInterruptOrAnExpiredBudgetGivesNoGrade(t *testing.T) {
+	for _, after := range []string{"calm", searchTask} {
+		g, err := searchGrader(t)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		g.Scored = func(r Result) error {
+			if r.Name == after {
+				cancel()
+			}
+			return nil
+		}
+		if got, err := g.Grade(ctx, program("solutions", "unique-ids")); got != nil || !errors.Is(err, context.Canceled) {
+			t.Errorf("an interrupt after %s gives %+v, %v", after, got, err)
+		}
 	}
-	grade, err := g.Grade(ctx, program("solutions", "broadcast"))
-	if err != nil || grade.Points != 3 || !reflect.DeepEqual(seen, []float64{3, 3}) {
-		t.Fatalf("%v, %v: %v", grade, seen, err)
-	}
-	if r := grade.Tasks[1]; r.Done || r.Earned[0].Why != "unfinished: the time budget ran out after 0 of 2 runs" {
-		t.Errorf("%+v", r)
+	g := grader(t, "echo", "kill", "{E1: 1}")
+	g.Tasks[1].Budget = time.Nanosecond
+	if got, err := g.Grade(t.Context(), program("solutions", "echo")); got != nil || !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("the budget of a task gives %+v, %v", got, err)
 	}
 }
 
@@ -304,6 +310,16 @@ hunt: {bugs: {read-local-no-quorum: 3, reformat-rejoins-as-voter: 2}, longest: 1
 			t.Errorf("it got %v points and not %v (%s):\n%s", grade.Points, tc.want, tc.note, told(t, grade))
 		}
 	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	g.Tick = func(bug string, _, _ int) {
+		if bug == "read-local-no-quorum" {
+			cancel()
+		}
+	}
+	if grade, err := g.Catch(ctx, p, plan, nil); grade != nil || !errors.Is(err, context.Canceled) {
+		t.Errorf("an interrupt gives %+v, %v", grade, err)
+	}
 }
 
 // Points follow from what each run said of a promise, and the reason tells a student no more than the assignment allows.
@@ -311,35 +327,28 @@ func TestScoreDerivesPointsAndReasonFromVerdicts(t *testing.T) {
 	pass, fail, unclear, luck := finding{verdict: history.Pass}, finding{verdict: history.Fail, why: "it lost 7"}, finding{verdict: history.Undetermined, why: "it answered nothing"}, finding{verdict: history.Undetermined, why: "no fault struck", chance: true}
 	for _, tc := range []struct {
 		credit, show string
-		done         bool
 		runs         []finding // the third and fourth have secret seeds
 		want         float64
 		why          string
 	}{
-		{AllSeeds, ShowAll, true, []finding{pass, pass, pass, pass}, 10, "held in all 4 runs"},
-		{AllSeeds, ShowAll, true, []finding{pass, luck, pass, pass}, 10, "held in 3 of 4 runs, and could not be judged in the rest"},
-		{AllSeeds, ShowAll, true, []finding{pass, luck, luck, pass}, 0, "could not be judged in 2 of 4 runs"},
-		{AllSeeds, ShowAll, true, []finding{pass, fail}, 0, "violated with seed 2"},
-		{AllSeeds, ShowPoints, true, []finding{pass, fail}, 0, "violated in a run"},
-		{AllSeeds, ShowAll, true, []finding{pass, pass, fail}, 0, "violated in a run with a secret seed"},
-		{AllSeeds, ShowAll, true, []finding{pass, unclear}, 0, "could not be judged with seed 2"},
-		{AllSeeds, ShowAll, false, []finding{pass, pass}, 0, "late"},
-		{EachSeed, ShowAll, true, []finding{pass, pass, fail, pass}, 7.5, "held in 3 of 4 runs; violated in a run with a secret seed"},
-		{EachSeed, ShowAll, true, []finding{pass, luck, fail, pass}, 6.67, "held in 2 of 3 runs; violated in a run with a secret seed"},
-		{EachSeed, ShowAll, false, []finding{pass, pass}, 5, "held in 2 of 4 runs; late"},
-		{EachSeed, ShowAll, true, []finding{pass, pass, pass, pass}, 10, "held in all 4 runs"},
+		{AllSeeds, ShowAll, []finding{pass, pass, pass, pass}, 10, "held in all 4 runs"},
+		{AllSeeds, ShowAll, []finding{pass, luck, pass, pass}, 10, "held in 3 of 4 runs, and could not be judged in the rest"},
+		{AllSeeds, ShowAll, []finding{pass, luck, luck, pass}, 0, "could not be judged in 2 of 4 runs"},
+		{AllSeeds, ShowAll, []finding{pass, fail}, 0, "violated with seed 2"},
+		{AllSeeds, ShowPoints, []finding{pass, fail}, 0, "violated in a run"},
+		{AllSeeds, ShowAll, []finding{pass, pass, fail}, 0, "violated in a run with a secret seed"},
+		{AllSeeds, ShowAll, []finding{pass, unclear}, 0, "could not be judged with seed 2"},
+		{EachSeed, ShowAll, []finding{pass, pass, fail, pass}, 7.5, "held in 3 of 4 runs; violated in a run with a secret seed"},
+		{EachSeed, ShowAll, []finding{pass, luck, fail, pass}, 6.67, "held in 2 of 3 runs; violated in a run with a secret seed"},
+		{EachSeed, ShowAll, []finding{pass, pass, pass, pass}, 10, "held in all 4 runs"},
 	} {
 		g := &Grader{Assignment: &Assignment{Show: Show{tc.show, ShowExample}}}
 		var of tally
 		for i, f := range tc.runs {
 			of.add(f, seed{uint64(i + 1), i > 1}, nil)
 		}
-		r := &Result{Done: tc.done}
-		if !tc.done {
-			r.Note = "late"
-		}
 		e := Earned{Most: 10}
-		g.score(&Task{Credit: tc.credit}, &e, &of, 4, r)
+		g.score(&Task{Credit: tc.credit}, &e, &of, 4)
 		if e.Points != tc.want || e.Why != tc.why || (e.Verdict == history.Pass) != (e.Points == 10) {
 			t.Errorf("%s of %v: %v points, %s, %q\nwant %v, %q", tc.credit, tc.runs, e.Points, e.Verdict, e.Why, tc.want, tc.why)
 		}
@@ -362,24 +371,6 @@ func TestGuaranteeFailsIfItsPrerequisiteIsViolated(t *testing.T) {
 	f := g.find(&Task{Needs: "L1"}, run, "D1")
 	if f.verdict != history.Fail || f.id != "L1" || !strings.Contains(f.why, "L1 was violated, and D1 earns no points without it: a read was stale") {
 		t.Errorf("where it needs L1 it is %v", f)
-	}
-}
-
-func TestProcessesGetTheFallbackFaultsAndTheNotice(t *testing.T) {
-	g := grader(t, "echo", "power-loss", "{E1: 1}")
-	g.Key, g.Tasks = nil, g.Tasks[1:]
-	g.Tasks[0].Fallback = &Fallback{Nemesis: List{"kill"}, Seeds: &Seeds{Public: []uint64{2}}}
-	for real, want := range map[bool]string{false: "power-loss 1", true: "kill 2"} {
-		p := program("solutions", "echo")
-		start, faults := p.Start, ""
-		p.Real, p.Notice = real, "a notice"
-		p.Start = func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error) {
-			faults = fmt.Sprint(o.Nemesis[0], " ", o.Seed)
-			return start(ctx, o)
-		}
-		if got := graded(t, g, p); faults != want || got.Notice != p.Notice {
-			t.Errorf("the faults are %s, want %s; the notice is %q", faults, want, got.Notice)
-		}
 	}
 }
 

@@ -79,8 +79,8 @@ func (t bugTally) conclusive(credit string) bool {
 	return false
 }
 
-// runBug runs the design with a bug, or without one if bug is "". It stops after the last seed, when the tally is
-// conclusive, or when ctx ends.
+// runBug runs the design with a bug, or without one if bug is "". It stops after the last seed, or when the tally is
+// conclusive.
 func (h huntGrader) runBug(ctx context.Context, bug, credit string) (bugTally, error) {
 	runSeed := func(ctx context.Context, s seed) (*labs.Run, error) {
 		c := h.Hunt.Conditions
@@ -92,7 +92,13 @@ func (h huntGrader) runBug(ctx context.Context, bug, credit string) (bugTally, e
 		return runOnce(ctx, h.Lab, o)
 	}
 	var t bugTally
+	var doubt error
 	_, err := runEach(ctx, false, h.runSeeds, runSeed, func(i int, run *labs.Run) bool {
+		if run.Doubted() {
+			doubt = fmt.Errorf("%w, because the submitted faults or requests break an assumption of the checks, which puts a "+
+				"failure in doubt; lab run shows the cause", ErrCannotJudge)
+			return true
+		}
 		t.finished++
 		if h.Tick != nil {
 			h.Tick(cmp.Or(bug, "no bug"), t.finished, len(h.runSeeds))
@@ -105,10 +111,10 @@ func (h huntGrader) runBug(ctx context.Context, bug, credit string) (bugTally, e
 		}
 		return t.conclusive(credit)
 	})
-	return t, err
+	return t, cmp.Or(err, doubt)
 }
 
-// checkBaseline runs the design without a bug. It returns a nil grade if all runs finish and none fails. Otherwise it
+// checkBaseline runs the design without a bug. It returns a nil grade if no run fails. Otherwise it
 // returns the submission's final grade, which has no points.
 func (h huntGrader) checkBaseline(ctx context.Context) (*Grade, error) {
 	t, err := h.runBug(ctx, "", AnySeed)
@@ -127,15 +133,11 @@ func (h huntGrader) checkBaseline(ctx context.Context) (*Grade, error) {
 			}
 		}
 		return h.Nothing(why), nil
-	case t.finished < len(h.runSeeds):
-		grade := h.Nothing("unfinished: the time budget ran out while testing the design without a bug")
-		grade.Tasks[0].Done = false
-		return grade, nil
 	}
 	return nil, nil
 }
 
-// gradeBugs runs and scores each bug in turn, and reports the partial grade after each.
+// gradeBugs runs and scores each bug in turn.
 func (h huntGrader) gradeBugs(ctx context.Context) (*Grade, error) {
 	grade := h.Blank()
 	r := &grade.Tasks[0]
@@ -146,17 +148,8 @@ func (h huntGrader) gradeBugs(ctx context.Context) (*Grade, error) {
 			return nil, err
 		}
 		h.scoreBug(e, t)
-		if e.Verdict == history.Undetermined {
-			r.Note = "unfinished: the time budget ran out before all bugs were tested"
-		}
-		grade.add()
-		if h.Told != nil {
-			if err := h.Told(grade); err != nil {
-				return nil, err
-			}
-		}
 	}
-	r.Done = r.Note == ""
+	grade.add()
 	return grade, nil
 }
 
@@ -176,8 +169,6 @@ func (h huntGrader) scoreBug(e *Earned, t bugTally) {
 			e.Why += fmt.Sprintf(": %s %s was violated with seed %d: %s",
 				v[0].ID, v[0].Name, t.firstSeed.number, v[0].Reason)
 		}
-	case t.finished < total && !t.conclusive(credit):
-		e.Verdict, e.Why = history.Undetermined, "unfinished: the time budget ran out"
 	case t.failed > 0:
 		e.Verdict, e.Why = history.Fail, "the bug must be caught in every run, but at least one run missed it"
 	default:

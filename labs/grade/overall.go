@@ -61,7 +61,7 @@ func (c *Clean) blank(name, guarantees string, tasks []Task) Result {
 	}
 	about := "No run of any task violates " + guarantees + "."
 	return Result{
-		Name: name, Most: c.Points, Visibility: Visibilities[visibility],
+		Name: name, Most: c.Points, Done: true, Visibility: Visibilities[visibility],
 		Earned: []Earned{{ID: "clean", Name: "no-violation", About: about, Most: c.Points}},
 	}
 }
@@ -127,24 +127,22 @@ func (g *Grader) withholding(grade *Grade, all *overall) *Grade {
 // scoreViolation scores the last entry of a grade after a violation of its guarantees.
 func (g *Grader) scoreViolation(r *Result, all *overall) {
 	e := &r.Earned[0]
-	g.score(&Task{Credit: AllSeeds}, e, &all.violations, all.runs, r)
+	g.score(&Task{Credit: AllSeeds}, e, &all.violations, all.runs)
 	e.Why = fmt.Sprintf("%s in %s: %s", g.named("", all.violations.first.id), all.task.where(), e.Why)
 }
 
 // scoreClean scores the last entry of a grade whose tasks have all run. The absence of violations counts
 // only if the guarantees have earned most of their points in the tasks.
-func (g *Grader) scoreClean(grade *Grade, all *overall, p Program) {
+func (g *Grader) scoreClean(grade *Grade, all *overall) {
 	r := &grade.Tasks[len(g.Tasks)]
 	e := &r.Earned[0]
-	r.Done = true
 	if all.violations.lost {
 		g.scoreViolation(r, all)
 		return
 	}
-	scored, earned, finished := 0, 0, true
+	scored, earned := 0, 0
 	for i, result := range g.withholding(grade, all).Tasks[:len(g.Tasks)] {
-		t := g.Tasks[i].of(p)
-		finished = finished && result.Done
+		t := &g.Tasks[i]
 		for _, entry := range result.Earned {
 			if !slices.Contains(g.Clean.Guarantees, entry.ID) || len(g.seeds(*t.Seeds, t.Name)) == 0 {
 				continue
@@ -155,13 +153,10 @@ func (g *Grader) scoreClean(grade *Grade, all *overall, p Program) {
 			}
 		}
 	}
-	e.Verdict = history.Undetermined
-	switch {
-	case !finished:
-		e.Why = "the time budget ran out before all tasks had run"
-	case earned == 0 || 3*earned < 2*scored:
+	if earned == 0 || 3*earned < 2*scored {
+		e.Verdict = history.Undetermined
 		e.Why = fmt.Sprintf("its guarantees earned points in only %d of %d cases; two thirds are required", earned, scored)
-	default:
-		e.Verdict, e.Points, e.Why = history.Pass, float64(e.Most), "held in "+runs(all.runs, all.runs)
+		return
 	}
+	e.Verdict, e.Points, e.Why = history.Pass, float64(e.Most), "held in "+runs(all.runs, all.runs)
 }

@@ -36,8 +36,8 @@ type finding struct {
 	kind    string // the reason in words that neither the program nor the seed chooses
 	chance  bool   // it was not judged, and the submission is not to blame
 	unmet   bool   // it held, but Task.Needs was not judged
-	// provoked means that the verdict is unknown because the program made a system call that the simulator lacks, or
-	// reached one of its limits. That counts against the guarantee, or else a program could hide any violation this way.
+	// provoked means that the verdict is unknown because the program reached a limit of the simulator. That counts against
+	// the guarantee, or else a program could hide any violation this way.
 	provoked bool
 }
 
@@ -127,7 +127,6 @@ func (g *Grader) findInRun(run *labs.Run, id string) finding {
 		return finding{id: id, verdict: history.Undetermined, why: why, kind: why}
 	}
 	j := run.Judged[i]
-	excusedByStall := j.Doubt && len(run.UnsupportedCalls) == 0 && (run.Stalled() != "" || len(run.Broken) > 0)
 	switch {
 	case hasCrash(run):
 		return finding{id: id, verdict: history.Fail, why: run.Reason, kind: crashed}
@@ -137,9 +136,6 @@ func (g *Grader) findInRun(run *labs.Run, id string) finding {
 			f.why = f.kind + ": " + f.why
 		}
 		return f
-	case j.Doubt && !excusedByStall, run.Has(""): // a crash that does not fail the run is doubted
-		const kind = "the run failed after a system call that the simulator does not support"
-		return finding{id: id, verdict: history.Undetermined, why: cmp.Or(run.Reason, j.Reason), kind: kind, provoked: true}
 	case len(run.Broken) > 0 && g.Ordinary:
 		const kind = "the simulator stopped a node, as it does for a busy loop or for too much memory"
 		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, provoked: true}
@@ -222,7 +218,7 @@ func (t *Task) quorum(runs int) int {
 
 // score sets the points, the verdict and the start of the reason of a guarantee from its tally. [feedback.explain]
 // completes the reason.
-func (g *Grader) score(t *Task, e *Earned, of *tally, all int, r *Result) {
+func (g *Grader) score(t *Task, e *Earned, of *tally, all int) {
 	judged := all - of.open
 	enough := t.judgedEnough(of, all)
 	against := ""
@@ -241,14 +237,11 @@ func (g *Grader) score(t *Task, e *Earned, of *tally, all int, r *Result) {
 		}
 	}
 	switch {
-	case t.Credit == EachSeed && enough && (of.lost || !r.Done):
+	case t.Credit == EachSeed && enough && of.lost:
 		e.Verdict, e.Points = max(e.Verdict, history.Undetermined), share(e.Most, of.held, judged)
-		why := []string{fmt.Sprintf("held in %d of %s", of.held, judging.Count(judged, "run")), r.Note, against}
-		e.Why = strings.Join(slices.DeleteFunc(why, func(w string) bool { return w == "" }), "; ")
+		e.Why = fmt.Sprintf("held in %d of %s; %s", of.held, judging.Count(judged, "run"), against)
 	case of.lost:
 		e.Why = against
-	case !r.Done:
-		e.Verdict, e.Why = history.Undetermined, r.Note
 	case !enough:
 		e.Verdict = history.Undetermined
 		e.Why = fmt.Sprintf("could not be judged in %d of %s", of.open, judging.Count(all, "run"))

@@ -43,7 +43,7 @@ func TestCreditModesAccountForPrerequisiteGuarantee(t *testing.T) {
 		for _, name := range names {
 			of.add(g.find(task, runs[name], "S1"), seed{}, runs[name])
 		}
-		if g.score(task, &e, &of, len(names), &Result{Done: true}); e.Points != c.want {
+		if g.score(task, &e, &of, len(names)); e.Points != c.want {
 			t.Errorf("credit %s, runs %s: %v points (%s), want %v", c.credit, c.runs, e.Points, e.Why, c.want)
 		}
 	}
@@ -132,47 +132,12 @@ tasks:
 	}
 }
 
-func TestUnsupportedCallDoesNotHideViolationFromPooledPoints(t *testing.T) {
-	const use = "n1 used io_uring_setup"
-	g := &Grader{Assignment: &Assignment{Clean: &Clean{Guarantees: List{"L1"}}}}
-	for reason, lost := range map[string]bool{"a write was lost, but " + use: true, "too few reads": false} {
-		run := &labs.Run{History: &history.History{}, UnsupportedUse: use}
-		run.Judged = []labs.Judged{{ID: "L1", Result: history.Doubted("%s", reason)}}
-		run.Judged[0].Doubt = lost
-		task, of, all := &Task{Credit: Pooled}, tally{pooled: true}, &overall{held: map[string]bool{}}
-		of.add(g.find(task, run, "L1"), seed{}, run)
-		g.observe(all, task, seed{}, run)
-		if of.lost != lost || all.violations.lost != lost {
-			t.Errorf("%s: the task is lost: %t; the clean points are lost: %t", reason, of.lost, all.violations.lost)
-		}
-	}
-}
-
-func TestUnsupportedCallDoesNotHideViolationOfNeededGuarantee(t *testing.T) {
-	const use = "n1 used io_uring_setup"
-	run := judgedRun(history.Passed("held"), history.Doubted("a write was lost, but %s", use))
-	run.Judged[1].Doubt = true
-	g, of := &Grader{Assignment: &Assignment{}}, tally{pooled: true}
-	if of.add(g.find(&Task{Credit: Pooled, Needs: "F1"}, run, "S1"), seed{}, run); !of.lost {
-		t.Errorf("the run is ignored: %+v", of.first)
-	}
-}
-
 func TestRunWhoseFaultHitNothingEarnsAndCostsNoPoints(t *testing.T) {
 	run := judgedRun(history.Passed("held"), history.Passed("held"))
 	run.Ineffective = "kill never took effect"
 	f := (&Grader{Assignment: &Assignment{}}).findInRun(run, "S1")
 	if f.verdict != history.Undetermined || !f.chance || f.why != run.Ineffective {
 		t.Errorf("%+v", f)
-	}
-}
-
-func TestStallIsNotBlamedOnUnsupportedCall(t *testing.T) {
-	run := judgedRun(history.Refuted(nil, "a write was lost"), history.Doubted("too late"))
-	run.Judged[1].Doubt = true
-	run.History = &history.History{Stalls: []history.Stall{{End: 1}}}
-	if f := new(Grader{Assignment: &Assignment{}}).findInRun(run, "F1"); f.provoked {
-		t.Errorf("the doubted violation counts against the program: %+v", f)
 	}
 }
 
@@ -222,7 +187,7 @@ func TestATaskStopsOnceItsPointsAreDecided(t *testing.T) {
 			tallies[0].add(findings[rune(c.runs[ran])], seed{}, nil)
 		}
 		e := Earned{Most: 6}
-		g.score(task, &e, &tallies[0], ran, &Result{Done: true})
+		g.score(task, &e, &tallies[0], ran)
 		if ran != c.ran || e.Points != c.points {
 			t.Errorf("%+v: %d runs and %v points", c, ran, e.Points)
 		}

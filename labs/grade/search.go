@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -46,9 +45,6 @@ const searchTask = "search"
 // leastRuns is the fewest secret runs of a variant.
 const leastRuns = 2
 
-// realRuns is the number of runs for each kind of seed if the program runs in real time.
-const realRuns = 2
-
 func (s *Search) fill(a *Assignment) (err error) {
 	isPreset := func(fault string) bool { return slices.Contains(nemesis.Presets(), fault) }
 	switch {
@@ -60,11 +56,6 @@ func (s *Search) fill(a *Assignment) (err error) {
 		return errors.New("work: give a budget for the public seeds, as in {public: 3s, secret: 10s}")
 	case slices.ContainsFunc(a.Tasks, func(t Task) bool { return t.Name == searchTask }):
 		return fmt.Errorf("its points are listed as %q; rename the task of that name", searchTask)
-	}
-	for i, b := range a.Build { // as processes, a program would avoid most of the search
-		if !b.runsLab() && len(b.Program) > 0 && path.Ext(b.Program[0]) != ".wasm" {
-			a.Build[i].On = cmp.Or(b.On, OnSim)
-		}
 	}
 	if len(s.Variants) == 0 {
 		s.Variants = []Variant{{}}
@@ -128,7 +119,7 @@ type searcher struct {
 	all           *overall
 	runs, served  int            // served counts the runs that served enough requests
 	held, excused map[string]int // by guarantee: the runs in which it held, and those that lacked samples by chance
-	busy          []*labs.Run    // the runs in real time that a busy machine disturbed
+	doubted       error          // see Grader.doubt
 	// gaps has, by guarantee, a run that did not judge it: the first for which chance is not the cause, if there is one.
 	// Under "", it has the first run that served too few requests.
 	gaps map[string]loss
@@ -148,17 +139,12 @@ func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall,
 		unmet = all.unheld(g.Search.Guarantees)
 	}
 	e := &r.Earned[0]
-	r.Done = true
 	e.Verdict = history.Undetermined
 	unjudged, why := s.unjudged()
 	var gap loss // shows why a search without a violation earns no points
 	switch {
 	case all.violations.lost:
 		g.scoreViolation(r, all)
-	case ctx.Err() != nil:
-		r.Done = false
-		r.Note = "unfinished: the time budget ran out after " + judging.Count(s.runs, "run")
-		e.Why = r.Note
 	case len(unmet) > 0:
 		e.Why, e.Expected = g.requirementMissed(unmet), g.statements(&g.Search.Tasks()[0], unmet...)
 		gap = s.gaps[unmet[0]]
@@ -171,10 +157,6 @@ func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall,
 	default:
 		e.Verdict, e.Points = history.Pass, float64(e.Most)
 		e.Why = "no violation in " + judging.Count(all.runs, "run")
-	}
-	certain := all.violations.lost && !slices.Contains(s.busy, all.violations.run)
-	if len(s.busy) > 0 && e.Verdict != history.Pass && !certain {
-		return errBusy
 	}
 	if gap.run != nil {
 		fb.explain(gap.task, r, []tally{{open: 1, first: gap.finding, seed: gap.seed, run: gap.run}})
@@ -201,21 +183,15 @@ func (s *searcher) runVariants(ctx context.Context) error {
 	for kind := range 2 {
 		for i, t := range s.Search.Tasks() {
 			firsts := s.seeds(*t.Seeds, fmt.Sprint(searchTask, " ", i+1))
-			if kind == len(firsts) || s.all.violations.lost || ctx.Err() != nil {
+			if kind == len(firsts) || s.all.violations.lost {
 				return nil
 			}
 			budget := s.Search.budget(i, firsts[kind].secret)
-			if budget == 0 || s.program.Real && i > 0 {
+			if budget == 0 {
 				continue
 			}
 			t.dropUnsupported(s.Lab, s.options(ctx, s.program, &t, 1))
-			var err error
-			if s.program.Real {
-				err = s.runReal(ctx, &t, firsts[kind])
-			} else {
-				err = s.runSet(ctx, &t, firsts[kind], budget)
-			}
-			if err != nil {
+			if err := s.runSet(ctx, &t, firsts[kind], budget); err != nil {
 				return err
 			}
 		}
@@ -240,8 +216,12 @@ func (t *Task) dropUnsupported(lab labs.Lab, o labs.Options) {
 	}
 }
 
-// add records a run, and reports whether the points are lost.
-func (s *searcher) add(t *Task, of seed, run *labs.Run) (lost bool) {
+// add records a run, and reports whether the search ends with it.
+func (s *searcher) add(t *Task, of seed, run *labs.Run) (ends bool) {
+	s.doubted = s.doubt(t, of, run)
+	if s.doubted != nil {
+		return true
+	}
 	s.runs++
 	remember := func(key, id string) {
 		if old, known := s.gaps[key]; !known || old.chance {
@@ -269,8 +249,8 @@ func (s *searcher) add(t *Task, of seed, run *labs.Run) (lost bool) {
 }
 
 // runSet runs consecutive seeds as lab run --seeds does, until their work reaches the budget.
-func (s *searcher) runSet(ctx context.Context, t *Task, first seed, budget time.Duration) error {
-	ctx, stop := context.WithCancel(ctx)
+func (s *searcher) runSet(whole context.Context, t *Task, first seed, budget time.Duration) error {
+	ctx, stop := context.WithCancel(whole)
 	defer stop()
 	o := s.options(ctx, s.program, t, first.number)
 	o.Check = s.Search.Guarantees
@@ -297,28 +277,11 @@ func (s *searcher) runSet(ctx context.Context, t *Task, first seed, budget time.
 	set, err := guarded(ctx, func() (*labs.Set, error) { return labs.DoSet(ctx, s.Lab, o, maxSeeds, keep, nil) })
 	switch {
 	case ctx.Err() != nil:
-		return nil
+		return cmp.Or(whole.Err(), s.doubted)
 	case err != nil:
 		return cmp.Or(errors.Unwrap(err), err) // without the seed
 	case len(set.Runs) < maxSeeds:
 		return errors.New("a run failed without violating a guarantee of the search")
 	}
 	return nil
-}
-
-// runReal replaces the search by a few runs of scenarios, for a program that runs as processes.
-func (s *searcher) runReal(ctx context.Context, t *Task, first seed) error {
-	t.Nemesis[0] = "scenarios"
-	var seeds []seed
-	for i := range uint64(realRuns) {
-		seeds = append(seeds, seed{first.number + i, first.secret})
-	}
-	do := func(ctx context.Context, of seed) (*labs.Run, error) { return s.run(ctx, s.program, t, of) }
-	_, err := runEach(ctx, true, seeds, do, func(i int, run *labs.Run) bool {
-		if disturbed(run) && !hasCrash(run) {
-			s.busy = append(s.busy, run)
-		}
-		return s.add(t, seeds[i], run)
-	})
-	return err
 }

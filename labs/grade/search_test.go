@@ -144,13 +144,6 @@ func TestSearchGivesNoGradeIfARunCannotStart(t *testing.T) {
 	}
 }
 
-func TestSearchSelectsTheSimulatorForScripts(t *testing.T) {
-	g, err := searchGrader(t, "node.wasm", "python3, main.py")
-	if err != nil || g.Build[0].On != OnSim {
-		t.Errorf("the build lacks on: sim (%v)", err)
-	}
-}
-
 func TestVariantThatCannotRunGetsAWarning(t *testing.T) {
 	for variant, want := range map[string]int{
 		"preset: adversary": 0, "preset: adversary, faults: ['kill:for=2s']": 1, "faults: [starve]": 1,

@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +13,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/pool"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/guest"
 )
@@ -22,7 +22,7 @@ type Program struct {
 	Command []string // nil for the lab's own nodes
 	On      string
 	Real    bool   // it runs on real time, so runs are not reproducible
-	Notice  string // why it runs as processes, although the assignment selects the simulator; see Grade.Notice
+	Notice  string // why it runs as processes; see Grade.Notice
 	Start   func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error)
 }
 
@@ -41,8 +41,11 @@ type Grader struct {
 	Key     []byte                                 // of secret seeds; if nil, they are skipped
 	Typed   func(o labs.Options, seeds int) string // returns a student's command for these runs; a plan is plan.yaml
 	Draw    func(run *labs.Run, id string) string  // returns an SVG of a violation, or ""
-	Told    func(g *Grade) error                   // called with the partial grade after each task
 	Tick    func(task string, done, ofAll int)     // called after each run; may be nil
+
+	// Scored is called with the result of each task and of the search, before Task.Requires is applied and before examples
+	// are searched for. An error ends the grading. It may be nil.
+	Scored func(Result) error
 
 	// Keep is called with the run of each deduction, whose seed may be secret. It may be nil.
 	Keep func(task, guarantee string, run *labs.Run)
@@ -59,7 +62,7 @@ func (g *Grader) Blank() *Grade {
 		grade.Note = "only public seeds were run; the final grade also uses secret seeds"
 	}
 	if g.Hunt != nil {
-		grade.Tasks = []Result{{Name: "hunt", Most: g.Most(), Visibility: Visibilities[0]}}
+		grade.Tasks = []Result{{Name: "hunt", Most: g.Most(), Done: true, Visibility: Visibilities[0]}}
 		for _, b := range g.Hunt.Bugs {
 			bug, _ := g.Lab.System.Bug(b.Name)
 			grade.Tasks[0].Earned = append(grade.Tasks[0].Earned, Earned{ID: b.Name, Name: b.Name, About: bug.About, Most: b.Most})
@@ -68,7 +71,7 @@ func (g *Grader) Blank() *Grade {
 	}
 	for i := range g.Tasks {
 		t := &g.Tasks[i]
-		r := Result{Name: t.Name, Most: t.Points.Sum(), Visibility: t.Visibility}
+		r := Result{Name: t.Name, Most: t.Points.Sum(), Done: true, Visibility: t.Visibility}
 		topology, _ := g.Lab.Topology(t.Nodes)
 		guarantees := g.Lab.Promises(topology, t.demands())
 		for _, p := range t.Points {
@@ -95,7 +98,6 @@ func (g *Grader) Nothing(why string) *Grade {
 	grade := g.Blank()
 	grade.Note = why
 	for i := range grade.Tasks {
-		grade.Tasks[i].Done = true
 		for k := range grade.Tasks[i].Earned {
 			grade.Tasks[i].Earned[k].Why = "the submission was not tested"
 		}
@@ -103,34 +105,35 @@ func (g *Grader) Nothing(why string) *Grade {
 	return grade
 }
 
-// errBusy means that a program on real time missed points, and that a busy machine may be the cause.
-var errBusy = errors.New("the machine was too busy for nodes that run in real time, so there is no grade; " +
-	"try again when it is idle")
-
-// Grade runs all tasks, until ctx ends or the budget is used up. A task that has not finished by then is not Done, and the
-// grade is not final. An error is a failure of the grader, never of the submission.
+// Grade runs all tasks and the search. It returns a complete grade, or an error that says why there is none. If ctx or a
+// task's budget ends first, the error wraps that of the context.
 func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 	g = new(*g) // the caller may use its grader for other programs
 	g.Ordinary = g.Ordinary || p.isOrdinary()
 	grade, all := g.Blank(), &overall{held: map[string]bool{}}
 	grade.Notice = p.Notice
 	fb := &feedback{Grader: g, program: p, runsLeft: searchRuns}
-	report := func() error {
-		if g.Told == nil {
+	if p.Real {
+		if err := g.checkProcesses(ctx, p); err != nil {
+			return nil, err
+		}
+	}
+	report := func(r *Result) error {
+		if g.Scored == nil {
 			return nil
 		}
-		return g.Told(g.withholding(grade, all))
+		return g.Scored(*r)
 	}
 	for i := range g.Tasks {
-		t, r := g.Tasks[i].of(p), &grade.Tasks[i]
+		t, r := &g.Tasks[i], &grade.Tasks[i]
 		if err := g.task(ctx, p, t, r, all, fb); err != nil {
 			return nil, fmt.Errorf("%s: %w", t.where(), err)
 		}
 		if i == len(g.Tasks)-1 && g.Clean != nil {
-			g.scoreClean(grade, all, p)
+			g.scoreClean(grade, all)
 			fb.explain(all.task, &grade.Tasks[i+1], []tally{all.violations})
 		}
-		if err := report(); err != nil {
+		if err := report(r); err != nil {
 			return nil, err
 		}
 	}
@@ -139,11 +142,12 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 		if err := g.search(ctx, p, r, all, fb); err != nil {
 			return nil, fmt.Errorf("the search: %w", err)
 		}
-		if err := report(); err != nil {
+		if err := report(r); err != nil {
 			return nil, err
 		}
 	}
-	if err := fb.finish(ctx, report); err != nil {
+	fb.finish(ctx)
+	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	return g.withholding(grade, all), nil
@@ -167,14 +171,6 @@ func Steps(o labs.Options) (steps uint64, replies int) {
 		o.Time += 5 * time.Minute
 	}
 	return stepsPerSecond * uint64(max(o.Nodes, 1)) * uint64((o.Time+o.Calm)/time.Second+30), maxReplyBytes
-}
-
-// of returns the task as it applies to a program.
-func (t *Task) of(p Program) *Task {
-	if p.Real {
-		return t.forProcesses()
-	}
-	return t
 }
 
 // options returns the options of a run of the task, without those that depend on the program.
@@ -210,7 +206,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 	defer cancel()
 	seeds := g.seeds(*t.Seeds, t.Name)
 	if len(seeds) == 0 {
-		r.Done, r.Note = true, "the task was skipped, because it has only secret seeds"
+		r.Note = "the task was skipped, because it has only secret seeds"
 		for i := range r.Earned {
 			r.Earned[i].Why = r.Note
 		}
@@ -218,6 +214,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 	}
 	tallies := slices.Repeat([]tally{{pooled: t.Credit == Pooled}}, len(r.Earned))
 	var busy []*labs.Run
+	var doubt error
 	done := func(ran int) bool {
 		// After a violation, a task without points can only find another. A public one would give better feedback.
 		needless := ran > 0 && t.Points.Sum() == 0 && all.violations.lost && g.settled(all)
@@ -227,6 +224,9 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 	ran, err := runEach(ctx, p.Real, seeds, do, func(i int, run *labs.Run) (enough bool) {
 		if g.Tick != nil {
 			g.Tick(t.Name, i+1, len(seeds))
+		}
+		if doubt = g.doubt(t, seeds[i], run); doubt != nil {
+			return true
 		}
 		g.observe(all, t, seeds[i], run)
 		if p.Real && g.disturbedTask(t, run) && !hasCrash(run) { // a crash in every attempt is not due to the machine
@@ -238,31 +238,11 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 		}
 		return done(i + 1)
 	})
-	if why, rejected := optionsError(err); rejected && p.Real { // a fault that only the simulator supports, such as power-loss
-		advice := "compile the program to WebAssembly"
-		if p.Notice != "" {
-			advice = "grade on a machine that can simulate the program"
-		}
-		r.Done, r.Note = true, why+"; "+advice+" to earn the points of this task"
-		for i := range r.Earned {
-			r.Earned[i].Verdict, r.Earned[i].Why = history.Undetermined, r.Note
-		}
-		return nil
-	}
-	if err != nil {
+	if err := cmp.Or(err, doubt); err != nil {
 		return err
 	}
-	r.Done = done(ran)
-	planned := len(seeds)
-	if r.Done {
-		planned = ran
-	}
-	if !r.Done {
-		r.Note = fmt.Sprintf("unfinished: the time budget ran out after %d of %s",
-			ran, judging.Count(len(seeds), "run"))
-	}
 	for k := range tallies {
-		g.score(t, &r.Earned[k], &tallies[k], planned, r)
+		g.score(t, &r.Earned[k], &tallies[k], ran)
 	}
 	missed := slices.ContainsFunc(r.Earned, func(e Earned) bool { return e.Verdict != history.Pass })
 	if len(busy) > 0 && missed || slices.Contains(busy, all.violations.run) {
@@ -326,8 +306,8 @@ func guarded[T any](ctx context.Context, do func() (*T, error)) (*T, error) {
 }
 
 // runEach performs a run for each seed, in parallel unless alone is true. It hands the runs to the callback take in seed
-// order, until the callback returns true or ctx ends. It returns the number of runs handed over, which is the same on
-// every machine that does not run out of time.
+// order, until the callback returns true. It returns the number of runs handed over, and an error if a run has one or
+// ctx ends first.
 func runEach(ctx context.Context, alone bool, seeds []seed, do func(context.Context, seed) (*labs.Run, error),
 	take func(int, *labs.Run) (enough bool)) (int, error) {
 	jobs, ahead, handed := runtime.GOMAXPROCS(0), len(seeds), 0 // the jobs of ctx would change what fits into a budget
@@ -336,18 +316,18 @@ func runEach(ctx context.Context, alone bool, seeds []seed, do func(context.Cont
 	}
 	for _, wait := range pool.Start(pool.WithJobs(ctx, jobs), ahead, slices.Values(seeds), do) {
 		run, err := wait()
-		if ctx.Err() != nil {
-			break
-		}
-		if err != nil || run.Stopped {
+		if err := cmp.Or(ctx.Err(), err); err != nil {
 			return handed, err
+		}
+		if run.Stopped {
+			return handed, errors.New("a run was stopped before its end")
 		}
 		handed++
 		if take(handed-1, run) {
-			break
+			return handed, nil
 		}
 	}
-	return handed, nil
+	return handed, ctx.Err()
 }
 
 // optionsError reports whether the error of a run is due to invalid or unsupported options, and returns its message if so.

@@ -26,7 +26,7 @@ func TestTheRunsThatFitIntoABudgetDoNotDependOnJobs(t *testing.T) {
 				return &labs.Run{}, nil
 			}
 			ran, err := runEach(ctx, false, make([]seed, 2*want), do, func(int, *labs.Run) bool { return false })
-			if ran != want || err != nil {
+			if ran != want || !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("%d jobs: %d runs, want %d; error %v", jobs, ran, want, err)
 			}
 		})

@@ -14,27 +14,17 @@ func (a *Assignment) Trial() *Assignment {
 	trial := *a
 	trial.Show.Public, trial.Tasks = ShowAll, nil
 	trial.Seeds = Seeds{Public: slices.Concat(a.Seeds.Public, a.Seeds.others(a.Seeds.Secret))} // those of a hunt
-	public := func(s *Seeds) []uint64 {
-		if len(s.Public) == 0 { // of a task and its fallback, only the other has public seeds
-			return s.others(1)
-		}
-		return s.Public
-	}
-	others := func(s *Seeds) []uint64 { return s.others(max(s.Secret, minTrialSeeds)) }
 	for _, t := range a.Tasks {
-		if len(t.Seeds.Public)+len(t.forProcesses().Seeds.Public) > 0 {
-			trial.Tasks = append(trial.Tasks, t.withSeeds(", public seeds", public))
+		if len(t.Seeds.Public) > 0 {
+			trial.Tasks = append(trial.Tasks, t.withSeeds(", public seeds", t.Seeds.Public))
 		}
-		trial.Tasks = append(trial.Tasks, t.withSeeds(", other seeds", others))
+		trial.Tasks = append(trial.Tasks, t.withSeeds(", other seeds", t.Seeds.others(max(t.Seeds.Secret, minTrialSeeds))))
 	}
 	if a.Search != nil {
 		trial.Search = new(*a.Search)
 		trial.Search.Work = Work{Public: a.Search.Work.Public + a.Search.Work.Secret}
 	}
-	var added time.Duration
-	for _, p := range []Program{{}, {Real: true}} {
-		added = max(added, a.Budget/time.Duration(max(a.runs(p), 1))*time.Duration(trial.runs(p)-a.runs(p)))
-	}
+	added := a.Budget / time.Duration(max(a.runs(), 1)) * time.Duration(trial.runs()-a.runs())
 	trial.Budget += added
 	for i := range trial.Tasks {
 		trial.Tasks[i].Budget += added
@@ -42,23 +32,17 @@ func (a *Assignment) Trial() *Assignment {
 	return &trial
 }
 
-// withSeeds returns a copy of the task, with a suffix to its name, that has only the chosen seeds. They are public.
-func (t Task) withSeeds(suffix string, choose func(*Seeds) []uint64) Task {
+// withSeeds returns a copy of the task, with a suffix to its name, that has only these seeds. They are public.
+func (t Task) withSeeds(suffix string, seeds []uint64) Task {
 	t.Name += suffix
-	t.Seeds = &Seeds{Public: choose(t.Seeds)}
-	if t.Fallback != nil && t.Fallback.Seeds != nil {
-		fallback := *t.Fallback
-		fallback.Seeds = &Seeds{Public: choose(fallback.Seeds)}
-		t.Fallback = &fallback
-	}
+	t.Seeds = &Seeds{Public: seeds}
 	return t
 }
 
-// runs returns the number of seeds that all tasks together have for a program.
-func (a *Assignment) runs(p Program) (n int) {
-	for i := range a.Tasks {
-		seeds := a.Tasks[i].of(p).Seeds
-		n += len(seeds.Public) + seeds.Secret
+// runs returns the number of seeds that all tasks together have.
+func (a *Assignment) runs() (n int) {
+	for _, t := range a.Tasks {
+		n += len(t.Seeds.Public) + t.Seeds.Secret
 	}
 	return n
 }

@@ -2,7 +2,6 @@ package grade
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -23,15 +22,11 @@ type Warning struct {
 	Points   int
 	Cause    string
 	Fix      string // what to change in the assignment
-	// ProcessesOnly means that the points are out of reach only for builds that run as processes, and that the
-	// assignment also has a build for the simulator.
-	ProcessesOnly bool
 }
 
 // Runtimes lets [Assignment.Warnings] find out which faults a submission would get, without a submission.
 type Runtimes struct {
 	Simulate func(nodes.Spec) (labs.Cluster, error) // starts a system's own nodes in the simulator
-	Process  labs.Cluster                           // a cluster of external processes that is not started; only its type matters
 }
 
 // sampledSeeds is the number of seeds that stand in for the secret seeds of a task.
@@ -40,34 +35,14 @@ const sampledSeeds = 32
 // Warnings returns the entries of the assignment whose points cannot be earned. The assignment must fit the lab. No
 // submission runs, so Warnings misses a guarantee for which the workload happens to send too few suitable requests.
 func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
-	hasProcesses := slices.ContainsFunc(a.Build, Build.runsAsProcess)
-	hasSimulated := slices.ContainsFunc(a.Build, func(b Build) bool { return b.On == OnSim || !b.runsAsProcess() })
-	mayBeWasm := func(b Build) bool { return b.On != OnSim && !b.runsLab() && !b.runsAsProcess() }
-	canStarve := hasSimulated && !slices.ContainsFunc(a.Build, mayBeWasm)
+	canStarve := !slices.ContainsFunc(a.Build, Build.mayBeWebAssembly)
 	for i := range a.Tasks {
-		t := &a.Tasks[i]
-		simulated, asProcesses := rehearsal{lab, t, r, false}, rehearsal{lab, t.forProcesses(), r, true}
-		usual := simulated
-		if !hasSimulated {
-			usual = asProcesses
-		}
-		var first []Warning
-		if !t.starves() || !canStarve { // unlike the programs, the idle nodes of a rehearsal cannot be starved
-			first = usual.warnings()
-		}
-		all = append(all, first...)
-		if !hasProcesses || !hasSimulated {
-			continue
-		}
-		for _, w := range asProcesses.warnings() {
-			if !slices.ContainsFunc(first, func(v Warning) bool { return v.ID == w.ID }) {
-				w.ProcessesOnly = true
-				all = append(all, w)
-			}
+		if t := &a.Tasks[i]; !t.starves() || !canStarve { // unlike the programs, the idle nodes of a rehearsal cannot be starved
+			all = append(all, rehearsal{lab, t, r}.warnings()...)
 		}
 	}
 	for i, t := range a.Search.Tasks() {
-		variant := rehearsal{lab, &t, r, false}
+		variant := rehearsal{lab, &t, r}
 		t.dropUnsupported(lab, variant.options(1))
 		_, skipped, err := labs.Plan(lab, variant.options(1))
 		why, _ := optionsError(err)
@@ -84,19 +59,14 @@ func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
 	return all
 }
 
-// runsAsProcess reports whether the build's program runs on real time, at least on a machine that cannot simulate it. It
-// returns false for WebAssembly, for the output of lab build, and for a prebuilt binary (no extension, or .bin), which
-// may be either.
-func (b Build) runsAsProcess() bool {
+// mayBeWebAssembly reports whether the build mentions WebAssembly, or takes a prebuilt binary (no extension, or .bin).
+func (b Build) mayBeWebAssembly() bool {
 	words := slices.Concat(b.Program[:1], b.Run, slices.Collect(maps.Values(b.Env)))
 	if slices.ContainsFunc(words, func(w string) bool { return strings.Contains(strings.ToLower(w), "wasm") }) {
-		return false
-	}
-	if len(b.Run) > 0 {
-		return !b.runsLab()
+		return true
 	}
 	isScript := func(word string) bool { return filepath.Ext(word) != "" && filepath.Ext(word) != ".bin" }
-	return slices.ContainsFunc(b.Program, isScript)
+	return len(b.Run) == 0 && !slices.ContainsFunc(b.Program, isScript)
 }
 
 func (b Build) runsLab() bool { return len(b.Run) > 0 && filepath.Base(b.Run[0]) == "lab" }
@@ -108,12 +78,11 @@ func (t *Task) starves() bool {
 		slices.ContainsFunc(t.Nemesis, func(spec string) bool { return strings.Contains(spec, kind) })
 }
 
-// A rehearsal plays the fault schedules of a task on one runtime, without a submission.
+// A rehearsal plays the fault schedules of a task in the simulator, without a submission.
 type rehearsal struct {
 	lab  labs.Lab
 	task *Task
 	Runtimes
-	real bool // the runtime is processes, not the simulator
 }
 
 // An obstacle describes why a run cannot judge a guarantee, and how to fix that.
@@ -178,10 +147,7 @@ func (r rehearsal) warnings() (all []Warning) {
 
 func (r rehearsal) options(seed uint64) labs.Options {
 	o := r.task.options(r.lab, seed)
-	o.Program, o.On, o.Real, o.Start = []string{"submission"}, "sim", r.real, r.startIdle
-	if r.real {
-		o.On, o.Start = "process", func(nodes.Spec) (labs.Cluster, error) { return r.Process, nil }
-	}
+	o.Program, o.On, o.Start = []string{"submission"}, "sim", r.startIdle
 	return o
 }
 
@@ -192,10 +158,6 @@ func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Gua
 	schedule, _, err := labs.Plan(r.lab, o)
 	if why, ofTask := optionsError(err); ofTask {
 		refusal := obstacle{"the task's faults cannot be injected: " + why, "change the task's faults or its time"}
-		if errors.As(err, new(*labs.Unsupported)) && r.real {
-			refusal = obstacle{"the task's faults cannot be injected into processes: " + why,
-				"choose other faults, or give the builds on: sim"}
-		}
 		for _, g := range of {
 			found[g.ID] = refusal
 		}
@@ -217,13 +179,13 @@ func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Gua
 	var ideal *history.History
 	for i, g := range of {
 		if j := run.Judged[i]; j.Verdict == history.NotJudged {
-			found[g.ID] = obstacle{j.Reason, r.fixFor(g)}
+			found[g.ID] = obstacle{j.Reason, fixFor(g)}
 			continue
 		}
 		c, timed := lenient(g.Checker)
 		if !timed {
 			if len(schedule) == 0 && slices.Contains(needingFaults(), g.ID) {
-				found[g.ID] = obstacle{"the guarantee is about faults, and the task has none", r.fixFor(g)}
+				found[g.ID] = obstacle{"the guarantee is about faults, and the task has none", fixFor(g)}
 			}
 			continue
 		}
@@ -241,12 +203,9 @@ func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Gua
 }
 
 // fixFor returns advice on how to change the assignment so that the guarantee is no longer skipped.
-func (r rehearsal) fixFor(g labs.Guarantee) string {
-	switch {
-	case g.Inside:
+func fixFor(g labs.Guarantee) string {
+	if g.Inside {
 		return "give the points to a guarantee that clients can observe"
-	case g.Timed && r.real:
-		return "give the points to another guarantee, or give the builds on: sim"
 	}
 	return "change the task's faults, or move " + g.ID + " " + g.Name + " to another task"
 }

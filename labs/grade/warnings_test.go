@@ -17,19 +17,16 @@ import (
 	"faultlab/labs/multimaster"
 	"faultlab/nemesis"
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/process"
 	"faultlab/nodes/cluster/sim"
 )
 
 var runtimes = Runtimes{
 	Simulate: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
-	Process:  (*process.Cluster)(nil),
 }
 
 const (
 	wasmBuild   = "{program: [node.wasm]}"
 	pythonBuild = "{program: [python3, main.py]}"
-	simBuild    = "{program: [python3, main.py], on: sim}"
 )
 
 func TestPointsThatCannotBeEarnedGetAWarning(t *testing.T) {
@@ -40,7 +37,7 @@ func TestPointsThatCannotBeEarnedGetAWarning(t *testing.T) {
 	}{
 		{"internal events", "multi-master", pythonBuild, "nemesis: none, points: {O2: 1, O8: 1, O14: 1, O16: 1, A1: 1, R1: 1}", "O8 O16 A1 R1", "internal events"},
 		{"no points", "multi-master", wasmBuild, "nemesis: none, points: {O2: 1, O8: 0}", "", ""},
-		{"time limits on real time", "multi-master", pythonBuild, "nemesis: none, points: {O27: 1}", "O27", "only in the simulator"},
+		{"time limits of a script", "multi-master", pythonBuild, "nemesis: none, points: {O27: 1}", "", ""},
 		{"time limits in the simulator", "multi-master", wasmBuild, "nemesis: none, points: {O27: 1}", "", ""},
 		{"nothing to recover from", "queue", wasmBuild, "nemesis: none, points: {R1: 1}", "R1", "no fault to recover from"},
 		{"an opaque checker without its fault", "settlement", wasmBuild, "nemesis: none, points: {R1: 1}", "R1", "the task has none"},
@@ -50,16 +47,11 @@ func TestPointsThatCannotBeEarnedGetAWarning(t *testing.T) {
 		{"a fault that is long enough", "multi-master", wasmBuild, "nemesis: 'kill:one:for=12s', points: {A1: 1}", "", ""},
 		{"a guarantee that exempts some requests", "queue", wasmBuild, "nemesis: 'partition:region:for=12s', points: {A4: 1}", "", ""},
 		{"a run that is too short", "echo", wasmBuild, "nemesis: none, time: 2s, availability: 1, points: {D1: 1, D2: 1}", "D2", "the minimum is"},
-		{"power loss of processes", "lin-kv", pythonBuild, "nemesis: power-loss, points: {L1: 1}", "L1", "into processes"},
+		{"power loss of a script", "lin-kv", pythonBuild, "nemesis: power-loss, points: {L1: 1}", "", ""},
 		{"power loss in the simulator", "lin-kv", wasmBuild, "nemesis: power-loss, points: {L1: 1}", "", ""},
-		{"power loss of either", "lin-kv", wasmBuild + ", " + pythonBuild, "nemesis: power-loss, points: {L1: 1}", "(L1)", "into processes"},
-		{"power loss with on: sim", "lin-kv", simBuild, "nemesis: power-loss, points: {L1: 1}", "(L1)", "into processes"},
 		{"starvation of WebAssembly", "lin-kv", wasmBuild, "nemesis: starve, points: {L1: 1}", "L1", "cannot be injected"},
 		{"starvation with lab build", "lin-kv", "{run: [lab, build], program: [node.bin]}", "nemesis: starve, points: {L1: 1}", "", ""},
-		{"starvation of either", "lin-kv", wasmBuild + ", " + simBuild, "nemesis: starve, points: {L1: 1}", "L1", "cannot be injected"},
-		{"starvation with a fallback", "lin-kv", simBuild + ", " + pythonBuild, "nemesis: starve, fallback: {nemesis: kill}, points: {L1: 1}", "", ""},
-		{"starvation with on: sim", "lin-kv", simBuild, "nemesis: starve, points: {L1: 1}", "(L1)", "into processes"},
-		{"power loss with a fallback", "lin-kv", simBuild, "nemesis: power-loss, fallback: {nemesis: kill}, points: {L1: 1}", "", ""},
+		{"starvation of either", "lin-kv", wasmBuild + ", " + pythonBuild, "nemesis: starve, points: {L1: 1}", "L1", "cannot be injected"},
 	} {
 		t.Run(c.about, func(t *testing.T) {
 			a, err := Parse("a.yaml", fmt.Appendf(nil, "format: 1\nname: a\nlab: %s\nbuild: [%s]\ntasks: [{%s}]", c.lab, c.builds, c.task))
@@ -73,9 +65,6 @@ func TestPointsThatCannotBeEarnedGetAWarning(t *testing.T) {
 			warnings := a.Warnings(lab, runtimes)
 			var ids []string
 			for _, w := range warnings {
-				if w.ProcessesOnly {
-					w.ID = "(" + w.ID + ")"
-				}
 				ids = append(ids, w.ID)
 			}
 			if strings.Join(ids, " ") != c.want || len(ids) > 0 && !strings.Contains(warnings[0].Cause, c.cause) {
@@ -90,7 +79,7 @@ func TestFaultThatWaitsForACueGetsNoWarning(t *testing.T) {
 	kill.When = []string{"ack"}
 	task := Task{Faults: nemesis.Schedule{kill}, Points: []Point{{"A1", 1}}, Seeds: &Seeds{Public: []uint64{1}},
 		Time: 20 * time.Second}
-	if got := (rehearsal{multimaster.Lab(), &task, runtimes, false}).warnings(); got != nil {
+	if got := (rehearsal{multimaster.Lab(), &task, runtimes}).warnings(); got != nil {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -116,7 +105,7 @@ func TestNoGuaranteeWithAWarningPassesInARun(t *testing.T) {
 				for _, j := range run.Judged {
 					task.Points = append(task.Points, Point{j.ID, 1})
 				}
-				warnings := rehearsal{lab, &task, runtimes, false}.warnings()
+				warnings := rehearsal{lab, &task, runtimes}.warnings()
 				for _, j := range run.Judged {
 					warned := slices.ContainsFunc(warnings, func(w Warning) bool { return w.ID == j.ID })
 					if warned && j.Verdict == history.Pass {

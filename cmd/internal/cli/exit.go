@@ -10,6 +10,7 @@ import (
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/compose"
+	"faultlab/labs/grade"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/gosim"
 	"faultlab/nodes/cluster/process"
@@ -67,7 +68,7 @@ func withStatus(err error) error {
 		errors.As(err, new(*process.Unrunnable)):
 		return &statusError{Usage, err}
 	case errors.As(err, new(*labs.Unsupported)), errors.As(err, new(*docker.Cannot)), errors.As(err, new(*process.Cannot)),
-		errors.As(err, new(*gosim.UnavailableError)):
+		errors.As(err, new(*gosim.UnavailableError)), errors.Is(err, grade.ErrCannotJudge):
 		return &statusError{Cannot, err}
 	}
 	return err

@@ -56,8 +56,8 @@ from a key and, unless the assignment has same-seeds, the student's name.
 The key is in the file that --key names, or in ` + gradeKeyEnv + `.
 
 The exit status is 0 whatever the points are. Any other status means that there is no grade,
-because the grader failed, ran out of time or was on too busy a machine. With --check, the status
-is 1 if the assignment has a warning or the solution misses a point.`,
+and no file of --format: the grader was interrupted, failed, or could not judge the submission.
+With --check, the status is 1 if the assignment has a warning or the solution misses a point.`,
 		Example: `  lab grade broadcast.yaml --public --trust
   lab grade broadcast.yaml --check --submission solution --trust --mutants 30
   lab grade broadcast.yaml --submission ada.zip --student ada --key key
@@ -68,6 +68,12 @@ is 1 if the assignment has a warning or the solution misses a point.`,
 				return usage.Errorf("no assignment given: name its file, as in lab grade broadcast.yaml")
 			}
 			return atMost(1, "one assignment")(c, args)
+		},
+		PreRunE: func(*cobra.Command, []string) error { // before a container starts, which may fail
+			if f.all != "" || f.check || f.warm {
+				return nil
+			}
+			return grading.RemoveEarlier(f.formats)
 		},
 		RunE: func(c *cobra.Command, args []string) error { return a.doGrade(c, args[0], f) },
 	}
@@ -100,7 +106,7 @@ is 1 if the assignment has a warning or the solution misses a point.`,
 	flags.MarkHidden("hide")
 	names := grading.Formats()
 	flags.StringArrayVar(&f.formats, "format", nil, "how a grade is printed: "+strings.Join(names, ", ")+
-		"; `FORMAT=FILE` rewrites a file after each task; may be repeated")
+		"; `FORMAT=FILE` writes a file; may be repeated")
 	c.RegisterFlagCompletionFunc("format",
 		cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace))
 	return c
@@ -134,11 +140,6 @@ type grader struct {
 
 func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	m := grader{app: a, gradeFlags: f, path: path}
-	if f.all == "" && !f.check && !f.warm {
-		if err := grading.RemoveEarlier(f.formats); err != nil {
-			return err
-		}
-	}
 	var err error
 	if m.assignment, err = grade.Read(path); err != nil {
 		return usage.Errorf("%w", err)
@@ -195,24 +196,14 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	if err != nil {
 		return err
 	}
-	g, err := m.gradeOne(c.Context(), grade.Submission{Student: m.student, Paths: f.submission}, out.Update)
+	g, err := m.gradeOne(c.Context(), grade.Submission{Student: m.student, Paths: f.submission}, nil)
 	if err == nil {
-		err = out.Finish(g)
-	}
-	if err != nil {
-		out.Withdraw() // partial output could be mistaken for a grade
-		if c.Context().Err() != nil {
-			return errInterrupted()
-		}
-		return withStatus(err)
-	}
-	if c.Context().Err() != nil {
-		return silentExit{Unknown}
+		err = out.Write(g)
 	}
 	if !f.quiet && m.deductions != "" {
 		fmt.Fprintf(m.err, "\nthe runs of the deductions, which students must not see:\n%s", m.deductions)
 	}
-	return nil
+	return withStatus(err)
 }
 
 // readKey returns the key of secret seeds, or nil if no secret seeds are used.

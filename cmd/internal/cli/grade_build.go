@@ -49,26 +49,18 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, module, root st
 	if err != nil {
 		return p, "", err
 	}
-	var unavailable error
-	if b.On == grade.OnSim { // before the build, which must not influence the answer
-		unavailable = gosim.OrdinaryAvailable()
-	}
+	unavailable := gosim.OrdinaryAvailable() // before the build, which must not influence the answer
 	command, why, err := b.Make(ctx, root, append(env, modules...), retryWithout(added, buildRunner(cell)))
 	if err != nil || why != "" {
 		return p, why, err
 	}
-	if m.assignment.Search != nil && b.On != grade.OnSim && isOrdinary(command[0]) { // processes avoid most of the search
-		return p, b.Program[0] + " is neither WebAssembly nor the output of lab build", nil
-	}
-	notice := ""
-	if b.On == grade.OnSim && isOrdinary(command[0]) {
-		if unavailable == nil {
-			return m.simulate(command, root)
-		}
-		notice = grading.ProcessesNotice + phrase.OneLine(unavailable.Error())
+	if isOrdinary(command[0]) && unavailable == nil {
+		return m.simulate(command, root)
 	}
 	p, why, err = chooseRuntime(command, cell)
-	p.Notice = notice
+	if p.Real {
+		p.Notice = grading.ProcessesNotice + phrase.OneLine(unavailable.Error())
+	}
 	return p, why, err
 }
 

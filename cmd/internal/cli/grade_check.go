@@ -14,17 +14,8 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/grade"
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/process"
 	"faultlab/nodes/cluster/sim"
 )
-
-// advisoryPins cause only a warning. Those versions wrote them into every course, and the courses must keep working.
-var advisoryPins = []string{"1.1", "1.2", "1.3", "1.4"}
-
-// refusesVersion reports whether grading an assignment with this version of lab needs --any-version.
-func refusesVersion(a *grade.Assignment) bool {
-	return !a.Allows(versionID()) && !slices.Contains(advisoryPins, a.LabVersion)
-}
 
 // checkVersion refuses an assignment that is pinned to another version of lab, unless --any-version is given.
 func (m *grader) checkVersion() error {
@@ -32,7 +23,7 @@ func (m *grader) checkVersion() error {
 		return nil
 	}
 	mismatch := fmt.Sprintf("%s requires lab %s, and this is lab %s", m.path, m.assignment.LabVersion, versionID())
-	if !m.anyVersion && refusesVersion(m.assignment) {
+	if !m.anyVersion {
 		return usage.Errorf("%s\nUse that version, or pass --any-version to grade with this one; "+
 			"the points may differ.", mismatch)
 	}
@@ -41,23 +32,13 @@ func (m *grader) checkVersion() error {
 }
 
 // warn prints warnings to standard error about points that no submission can earn, and returns the number of warnings.
-// With --check it also lists the points that only simulated programs can earn, without counting them as warnings.
 func (m *grader) warn() (n int) {
 	p := terminal.NewPrinter(m.err, terminal.Screen{Width: 80})
 	for _, w := range m.assignment.Warnings(m.lab, grade.Runtimes{
 		Simulate: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
-		Process:  (*process.Cluster)(nil),
 	}) {
-		entry := fmt.Sprintf("%s %s (%s)", w.ID, w.Name, phrase.Count(w.Points, "point"))
-		switch {
-		case !w.ProcessesOnly:
-			n++
-			p.Line(fmt.Sprintf("lab: warning: task %q cannot judge %s", w.Task, entry))
-		case m.check:
-			p.Line(fmt.Sprintf("lab: note: task %q judges %s only in the simulator", w.Task, entry))
-		default:
-			continue
-		}
+		n++
+		p.Line(fmt.Sprintf("lab: warning: task %q cannot judge %s %s (%s)", w.Task, w.ID, w.Name, phrase.Count(w.Points, "point")))
 		p.Prefixed("  cause: ", w.Cause)
 		p.Prefixed("  fix:   ", w.Fix)
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"faultlab/checker/history"
 	"faultlab/cmd/internal/grading"
 	"faultlab/cmd/internal/mutation"
 	"faultlab/cmd/internal/terminal"
@@ -153,30 +153,27 @@ func (m *grader) gradeMutants(ctx context.Context, root string, code *mutation.C
 }
 
 // requireFullPoints returns nil if the submission in root earns every point. It stops after the first task that
-// definitely loses points.
+// loses points.
 func (m *grader) requireFullPoints(ctx context.Context, root string) error {
-	firstLoss := func(g *grade.Grade, final bool) error {
-		for i, t := range g.Tasks {
-			// A later task may still meet the requirements of this one.
-			settled := final || i < len(m.assignment.Tasks) && len(m.assignment.Tasks[i].Requires) == 0
-			for _, e := range t.Earned {
-				if t.Done && e.Points < float64(e.Most) && (settled || e.Verdict == history.Fail) {
-					return fmt.Errorf("%w for %s %s in task %q", errLostPoints, e.ID, e.Name, t.Name)
-				}
+	ran := false
+	firstLoss := func(t grade.Result) error {
+		ran = true
+		for _, e := range t.Earned {
+			if e.Points < float64(e.Most) {
+				return fmt.Errorf("%w for %s %s in task %q", errLostPoints, e.ID, e.Name, t.Name)
 			}
 		}
 		return nil
 	}
-	ran := false
-	g, err := m.gradeOne(ctx, grade.Submission{Student: mutantsKey, Paths: []string{root}}, func(g *grade.Grade) error {
-		ran = true
-		return firstLoss(g, false)
-	})
+	g, err := m.gradeOne(ctx, grade.Submission{Student: mutantsKey, Paths: []string{root}}, firstLoss)
 	if err != nil {
 		return err
 	}
 	if !ran {
 		return errNotBuilt
 	}
-	return firstLoss(g, true)
+	for _, t := range g.Tasks {
+		err = cmp.Or(err, firstLoss(t))
+	}
+	return err
 }

@@ -24,31 +24,32 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// gradeOne grades one submission. onTask is called with the partial grade after each task. It may be nil for --check. If
-// the budget runs out, gradeOne returns an error, because the speed of the machine must not decide points.
-func (m *grader) gradeOne(ctx context.Context, s grade.Submission, onTask func(*grade.Grade) error) (*grade.Grade, error) {
+// gradeOne grades one submission. scored is a [grade.Grader.Scored]. If ctx ends or a budget runs out, gradeOne returns an
+// error, because neither may decide points.
+func (m *grader) gradeOne(ctx context.Context, s grade.Submission, scored func(grade.Result) error) (*grade.Grade, error) {
 	limited, cancel := context.WithTimeout(ctx, m.assignment.Budget)
 	defer cancel()
-	g, err := m.buildAndRun(limited, s, onTask)
-	if errors.Is(err, grade.ErrReview) && limited.Err() == nil {
+	g, err := m.buildAndRun(limited, s, scored)
+	switch {
+	case ctx.Err() != nil:
+		return nil, &statusError{Unknown, errors.New("interrupted, so there is no grade; run the command again")}
+	case limited.Err() != nil, errors.Is(err, context.DeadlineExceeded):
+		return nil, &statusError{Cannot, fmt.Errorf("the budget of real time ran out, so there is no grade; "+
+			"try again on an idle machine, or raise budget in %s", m.path)}
+	case errors.Is(err, grade.ErrReview):
 		var text strings.Builder
 		terminal.NewPrinter(&text, terminal.Screen{Width: 78}).Prefixed("", err.Error()) // --all indents it
 		return nil, usage.Errorf("%s", &text)
-	}
-	unfinished := err == nil && slices.ContainsFunc(g.Tasks, func(t grade.Result) bool { return !t.Done })
-	if ctx.Err() == nil && (unfinished || err != nil && limited.Err() != nil) {
-		return nil, &statusError{Cannot, fmt.Errorf("the budget of real time ran out, so there is no grade; "+
-			"try again on an idle machine, or raise budget in %s", m.path)}
 	}
 	return g, err
 }
 
 // buildAndRun is gradeOne without the budget.
-func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask func(*grade.Grade) error) (*grade.Grade, error) {
+func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, scored func(grade.Result) error) (*grade.Grade, error) {
 	bar := m.bar(m.quiet)
 	defer bar.Clear()
 	g := &grade.Grader{
-		Assignment: m.assignment, Lab: m.lab, Student: s.Student, Key: m.secret, Told: onTask, Draw: report.Picture,
+		Assignment: m.assignment, Lab: m.lab, Student: s.Student, Key: m.secret, Scored: scored, Draw: report.Picture,
 		Version: versionID(),
 		Tick: func(task string, done, all int) {
 			bar.Show(func() string { return fmt.Sprintf("%s: %d of %d runs", task, done, all) })
@@ -117,14 +118,9 @@ func (m *grader) gradeFolder(ctx context.Context, g *grade.Grader, box, root str
 	}
 	if !m.check {
 		resembles = grading.Resemblance(m.assignment, os.DirFS(filepath.Dir(m.path)), os.DirFS(module))
-		onTask := g.Told
-		g.Told = func(partial *grade.Grade) error { return onTask(annotate(partial)) }
 	}
 	defer setEnv("PATH", os.Getenv("PATH"))() // the sandbox narrows PATH
 	p, why, err := m.build(ctx, b, box, module, root, added...)
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // the build is not to blame
-		err = ctx.Err()
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -170,9 +166,6 @@ func (m *grader) repeatCommand(b *grade.Build, o labs.Options, seeds int) string
 	f := runFlags{Spec: runspec.Of(m.lab, o)}
 	f.Bin, f.Args = b.Program[0], b.Program[1:]
 	f.Seeds = seeds
-	if b.On != grade.OnSim { // the program implies the runtime
-		f.On = ""
-	}
 	if len(o.Check) > 0 && !hasImplementationChecks(m.lab, o) { // the default selects the same
 		f.Check = nil
 	}

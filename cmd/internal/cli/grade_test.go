@@ -12,6 +12,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/grade"
 	"faultlab/labs/maelstrom"
+	"faultlab/nodes/cluster/gosim"
 )
 
 func TestAnOversizedMetadataFileIsRefused(t *testing.T) {
@@ -53,17 +54,18 @@ func TestAChangedKitChangesTheRulesOfAClass(t *testing.T) {
 	}
 }
 
-func TestGradeWithASearchRefusesAScriptNamedAsWebAssembly(t *testing.T) {
+func TestAScriptIsSimulatedWhateverItsName(t *testing.T) {
+	if err := gosim.OrdinaryAvailable(); err != nil {
+		t.Skip("NOT tried: ", err)
+	}
 	root := t.TempDir()
-	a, err := grade.Parse("a.yaml", []byte(`{format: 1, name: a, lab: echo, build: [{program: [node.wasm]}],
-  tasks: [{nemesis: none, points: {E1: 1}}], search: {points: 1, guarantees: E1, faults: kill, work: {public: 1s}}}`))
-	if err := errors.Join(err, os.WriteFile(filepath.Join(root, "node.wasm"), []byte("#!/bin/sh\n"), 0o777)); err != nil {
+	if err := os.WriteFile(filepath.Join(root, "node.wasm"), []byte("#!/bin/sh\n"), 0o777); err != nil {
 		t.Fatal(err)
 	}
-	m := grader{assignment: a,
-		trust: true}
-	if _, why, err := m.build(t.Context(), &a.Build[0], root, root, root); !strings.Contains(why, "neither WebAssembly") {
-		t.Errorf("got the reason %q and the error %v", why, err)
+	m := grader{trust: true}
+	p, why, err := m.build(t.Context(), &grade.Build{Program: []string{"node.wasm"}}, root, root, root)
+	if p.On != onSim || p.Real {
+		t.Errorf("got %+v, the reason %q and the error %v", p, why, err)
 	}
 }
 

@@ -14,7 +14,6 @@ import (
 	"faultlab/labs/compose"
 	"faultlab/labs/grade"
 	"faultlab/nodes/cluster/gosim"
-	"faultlab/nodes/cluster/process"
 )
 
 // This file finds the needs of lab grade. They depend on the builds that the submissions select, so WebAssembly needs no
@@ -25,7 +24,7 @@ func (r *router) inspectGrade(ctx context.Context, args []string) {
 		return
 	}
 	a, err := grade.Read(args[0])
-	if err != nil || a.Hunt != nil || refusesVersion(a) && !r.isSet("any-version") {
+	if err != nil || a.Hunt != nil || !a.Allows(versionID()) && !r.isSet("any-version") {
 		return
 	}
 	var submissions []grade.Submission
@@ -38,7 +37,7 @@ func (r *router) inspectGrade(ctx context.Context, args []string) {
 	}
 	trust := r.isSet("trust")
 	required := len(builds) > 0 && !trust || slices.ContainsFunc(builds, usesLabBuild)
-	if !required && !slices.ContainsFunc(builds, r.runsBetterOnLinux) {
+	if !required && !slices.ContainsFunc(builds, runsBetterOnLinux) {
 		return
 	}
 	folder := absolutePaths(filepath.Dir(args[0]))[0]
@@ -122,12 +121,7 @@ func usesLabBuild(b *grade.Build) bool {
 }
 
 // runsBetterOnLinux reports whether the program of a build would otherwise run as processes, or not at all.
-func (r *router) runsBetterOnLinux(b *grade.Build) bool {
-	if len(b.Program) == 0 || isWebAssembly(b) {
-		return false
-	}
-	return b.On == grade.OnSim || r.always || process.Check() != nil
-}
+func runsBetterOnLinux(b *grade.Build) bool { return len(b.Program) > 0 && !isWebAssembly(b) }
 
 // isWebAssembly guesses the kind of a program before it is built.
 func isWebAssembly(b *grade.Build) bool {
@@ -190,9 +184,6 @@ func teacherFiles(a *grade.Assignment, folder string) []string {
 	}
 	for _, t := range a.Tasks {
 		add(t.Plan)
-		if t.Fallback != nil {
-			add(t.Fallback.Plan)
-		}
 	}
 	return paths
 }

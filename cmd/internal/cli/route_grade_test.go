@@ -25,7 +25,7 @@ tasks: [{plan: ../plans/p.yaml, points: {E1: 5}}]
 build:
   - {when: wasm.go, run: [go, build, -o, node.wasm, .], program: [node.wasm]}
   - {when: main.go, run: [lab, build, -o, node, .], program: [node], warm: [go, build, fmt]}
-  - {when: main.py, program: [python3, main.py], on: sim}
+  - {when: main.py, program: [python3, main.py]}
   - {when: Main.java, run: [sh, -c, javac Main.java], tools: [javac], program: [java, Main], on: sim}
 `
 

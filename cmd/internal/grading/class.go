@@ -67,8 +67,8 @@ type Class struct {
 	originals sync.Map        // from the result of contentHash to an original
 }
 
-// ProcessesNotice starts the notice of a grade for which the simulator was selected, but not available.
-const ProcessesNotice = "the submission ran as processes, in real time and without power loss: "
+// ProcessesNotice starts the notice of a grade for which the simulator was not available.
+const ProcessesNotice = "the submission ran as processes, in real time: "
 
 // ErrInterrupted means that the context of [Class.Grade] ended. Another call continues with the remaining submissions.
 var ErrInterrupted = errors.New("interrupted")

@@ -56,8 +56,7 @@ type Writer struct {
 
 type sink struct {
 	format
-	path    string // "" for standard output
-	written bool
+	path string // "" for standard output
 }
 
 // Open validates the values of --format, each FORMAT or FORMAT=FILE, and returns a Writer for them. stdout must be an
@@ -102,26 +101,22 @@ func Open(wanted []string, stdout io.Writer, s terminal.Screen, quiet bool) (*Wr
 	return o, nil
 }
 
-// Update atomically rewrites each file, so that the points earned so far survive if this process is killed.
-func (o *Writer) Update(g *grade.Grade) error {
-	for i := range o.sinks {
-		s := &o.sinks[i]
+// Write writes the files, each atomically, and then prints the format for standard output. After an error, it leaves
+// no file.
+func (o *Writer) Write(g *grade.Grade) (err error) {
+	for _, s := range o.sinks {
 		if s.path == "" {
 			continue
 		}
-		s.written = true
-		err := atomicfile.Write(s.path, func(w io.Writer) error { return s.write(escape.NewWriter(w), terminal.Screen{Width: 80}, g) })
-		if err != nil {
+		fill := func(w io.Writer) error { return s.write(escape.NewWriter(w), terminal.Screen{Width: 80}, g) }
+		if err := atomicfile.Write(s.path, fill); err != nil {
 			return usage.Errorf("cannot write %s: %w", s.path, usage.Cause(err))
 		}
-	}
-	return nil
-}
-
-// Finish is like Update, and also prints the format for standard output.
-func (o *Writer) Finish(g *grade.Grade) error {
-	if err := o.Update(g); err != nil {
-		return err
+		defer func() {
+			if err != nil {
+				os.Remove(s.path)
+			}
+		}()
 	}
 	for _, s := range o.sinks {
 		if s.path != "" {
@@ -148,7 +143,10 @@ func (o *Writer) Finish(g *grade.Grade) error {
 func RemoveEarlier(wanted []string) error {
 	for _, want := range wanted {
 		name, path, _ := strings.Cut(want, "=")
-		if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || !slices.Contains(Formats(), name) {
+		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || !slices.Contains(Formats(), name) {
+			continue
+		}
+		if strings.HasPrefix(path, "/dev/") { // /dev/stdout may be a link to a file
 			continue
 		}
 		if err := os.Remove(path); err != nil {
@@ -156,15 +154,6 @@ func RemoveEarlier(wanted []string) error {
 		}
 	}
 	return nil
-}
-
-// Withdraw removes the files that were written.
-func (o *Writer) Withdraw() {
-	for _, s := range o.sinks {
-		if s.written {
-			os.Remove(s.path)
-		}
-	}
 }
 
 func writeJSON(w io.Writer, v any) error {

@@ -21,7 +21,7 @@ import (
 	"faultlab/labs/grade"
 )
 
-// sample is a grade with all that one can have: partial points, an example, a task that is hidden and one that is not done.
+// sample is a grade with all that one can have: partial points, an example, a task that is hidden and one that is not judged.
 func sample() *grade.Grade {
 	example := &grade.Example{Words: []string{"5 nodes, 2 clients", "<b>it</b> broke"}, Picture: `<svg xmlns="http://www.w3.org/2000/svg"/>`, Plan: "format: 1\n"}
 	return &grade.Grade{
@@ -152,7 +152,7 @@ func TestStudentTextIsEscaped(t *testing.T) {
 		t.Errorf("%s", page)
 	}
 	var suite junit.Suite
-	if err := xml.Unmarshal(printed(t, "junit", sample()), &suite); err != nil || suite.Tests != 4 || suite.Failures != 1 {
+	if err := xml.Unmarshal(printed(t, "junit", sample()), &suite); err != nil || suite.Tests != 4 || suite.Failures != 2 {
 		t.Errorf("%+v: %v", suite, err)
 	}
 	if got := escapeCells([]string{"=1+1", "-2", "Ada", ""}); !reflect.DeepEqual(got, []string{"'=1+1", "'-2", "Ada", ""}) {
@@ -166,19 +166,15 @@ func TestStudentTextIsEscaped(t *testing.T) {
 	}
 }
 
-func TestWithdrawRemovesResultsOfFailedGrader(t *testing.T) {
+func TestAGradeThatCannotBeWrittenLeavesNoFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "results.json")
-	o, err := Open([]string{"gradescope=" + path}, io.Discard, terminal.Screen{}, false)
+	o, err := Open([]string{"gradescope=" + path, "json=" + t.TempDir()}, io.Discard, terminal.Screen{}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := o.Update(sample()); err != nil {
-		t.Fatal(err)
+	if err := o.Write(sample()); err == nil {
+		t.Error("a folder was replaced")
 	}
-	if text, err := os.ReadFile(path); err != nil || !json.Valid(text) {
-		t.Errorf("%s: %v", text, err)
-	}
-	o.Withdraw()
 	if _, err := os.Stat(path); err == nil {
 		t.Error("a grade is left that nobody gave")
 	}
@@ -203,7 +199,7 @@ func TestSubmissionTextIsEscapedInEveryFormat(t *testing.T) {
 		var out bytes.Buffer
 		path := t.TempDir() + "/file"
 		o := Writer{out: &out, sinks: []sink{{format: f, path: path}}}
-		if err := o.Update(g); err != nil {
+		if err := o.Write(g); err != nil {
 			t.Fatal(err)
 		}
 		text, _ := os.ReadFile(path)

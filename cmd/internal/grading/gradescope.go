@@ -52,9 +52,6 @@ func writeGradescope(w io.Writer, _ terminal.Screen, g *grade.Grade) error {
 			if e.Verdict == history.Pass {
 				x.Status = "passed"
 			}
-			if !t.Done && x.Output == "" {
-				x.Output = "not reached yet"
-			}
 			if e.Example != nil && e.Example.Picture != "" {
 				x.Output = fmt.Sprintf("<pre>%s</pre>\n<img alt=\"the operations that show the violation\" src=\"%s\">",
 					html.EscapeString(x.Output), dataURI(e.Example.Picture))

@@ -43,9 +43,7 @@ func writeText(w io.Writer, s terminal.Screen, g *grade.Grade) error {
 		}
 		apart = !brief
 		p.Text(heading)
-		if !t.Done && t.Note == "" && g.Note == "" {
-			p.Line("  not reached yet")
-		} else if !brief {
+		if !brief {
 			printEarned(p, t.Earned, stated)
 		}
 	}
@@ -65,8 +63,7 @@ func writeText(w io.Writer, s terminal.Screen, g *grade.Grade) error {
 func shownTasks(g *grade.Grade) (tasks []grade.Result, shortened bool) {
 	const exampleLines = 4
 	unknown := func(e grade.Earned) bool { return e.Verdict == history.Undetermined }
-	unfinished := slices.ContainsFunc(g.Tasks, func(t grade.Result) bool { return !t.Done })
-	if g.Points > 0 || unfinished || len(g.Tasks) < 2 || !slices.ContainsFunc(g.Tasks[0].Earned, unknown) {
+	if g.Points > 0 || len(g.Tasks) < 2 || !slices.ContainsFunc(g.Tasks[0].Earned, unknown) {
 		return g.Tasks, false
 	}
 	first := g.Tasks[0]

@@ -9,7 +9,6 @@ build:
 {{- if .Ordinary}}
   - {{.When ".py" "main.py"}}
     program: [python3, main.py]
-    on: sim
   - when: node.wasm # compiled by the student, from any language
     program: [node.wasm]
   - when: Main.java # the class Main, in no package; libraries are in lib/*.jar
@@ -24,14 +23,11 @@ build:
         jar cfe node.jar Main -C .classes .
     tools: [javac, jar]
     program: [java, -XX:+UseSerialGC, -XX:TieredStopAtLevel=1, -XX:-UsePerfData, -jar, node.jar]
-    on: sim
   - when: Cargo.toml # one binary; there is no network, so dependencies come from cargo vendor
     run: [sh, -ec, rm -rf .installed && cargo install --quiet --offline --path . --root .installed && cp .installed/bin/* node.bin]
     tools: [cargo]
     program: [node.bin]
-    on: sim
   - when: main.rs
     run: [rustc, --edition, "2021", -O, -o, node.bin, main.rs]
     program: [node.bin]
-    on: sim
 {{- end}}
