@@ -2,10 +2,13 @@ package grade
 
 import (
 	"context"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -43,6 +46,9 @@ func (fb *feedback) findExample(ctx context.Context, l loss) {
 		o, seeds := fb.options(ctx, fb.program, l.task, 1), l.task.Seeds.others(searchRuns)
 		if reducible && !fb.SameSeeds { // otherwise the whole class would learn these faults
 			o.Plan, o.Nemesis = rounded(l.run.Again().Plan), []string{"plan"}
+			if l.task.Faults == nil { // otherwise the teacher chose the names
+				o.Plan = anonymous(o.Plan, l.run.Schedule)
+			}
 			seeds = seeds[:seedsTried]
 		}
 		if !fb.reproduce(ctx, &l, o, seeds) {
@@ -64,14 +70,14 @@ func (fb *feedback) suggestSeeds(l loss, o labs.Options) {
 }
 
 // showSmallPlan shrinks a run of a [Search], and shows it with a seed that is not secret. The faults of a secret run are
-// not rounded, because they must hit within milliseconds. A student who recovers its seed learns the other seeds of that
-// variant, which with SameSeeds are those of the whole class, but neither the key nor the seeds of other variants.
+// not rounded, because they must hit within milliseconds, but they are made [anonymous].
 func (fb *feedback) showSmallPlan(ctx context.Context, l loss) {
 	l.run.Options.Vary = nil // lab run does not take it with a plan
+	generated := l.run.Schedule
 	withPlan := func() labs.Options {
 		o := l.run.Again()
 		o.Seed = 1
-		o.Nemesis, o.Plan = []string{"plan"}, reseeded(o.Plan)
+		o.Nemesis, o.Plan = []string{"plan"}, reseeded(anonymous(o.Plan, generated))
 		return o
 	}
 	seeds := l.task.Seeds.others(searchRuns)
@@ -89,7 +95,10 @@ func (fb *feedback) showSmallPlan(ctx context.Context, l loss) {
 		l.finding, l.run = fb.find(l.task, small, l.id), small
 		fb.describe(l) // the faults that remain are necessary
 	}
-	if public && small != nil || fb.reproduce(ctx, &l, withPlan(), seeds) {
+	if public && small == nil {
+		l.run.Options.Nemesis, l.run.Options.Plan = []string{"plan"}, l.run.Again().Plan
+	}
+	if public || fb.reproduce(ctx, &l, withPlan(), seeds) {
 		fb.show(l)
 		return
 	}
@@ -98,6 +107,36 @@ func (fb *feedback) showSmallPlan(ctx context.Context, l loss) {
 	o := fb.options(ctx, fb.program, l.task, seeds[0])
 	o.Check = fb.Search.Guarantees
 	fb.suggestSeeds(l, o)
+}
+
+// siteCue matches a call site in a cue, with its count, file and function. Its group is the side and the kind of call.
+var siteCue = regexp.MustCompile(`(?:\d+ )?((?:before|after) [a-z]+)(?::\S*)?(?: in \S+)?`)
+
+// anonymous returns a copy of a secret run's faults without the names of files, functions and message types. A program
+// chooses those names, and could spell its seed with them. Only the samples of types that lab has generated remain.
+func anonymous(s, generated nemesis.Schedule) nemesis.Schedule {
+	withoutNames := func(cues []string) (all []string) {
+		for _, cue := range cues {
+			all = append(all, siteCue.ReplaceAllString(cue, "$1"))
+		}
+		return all
+	}
+	isSample := func(entry string) bool {
+		has := func(f nemesis.Fault) bool { return f.Step == nil && slices.Contains(f.Types, entry) }
+		return strings.Contains(entry, spelling.SampleSeparator) && slices.ContainsFunc(generated, has)
+	}
+	s = slices.Clone(s)
+	for i, f := range s {
+		s[i].When, s[i].Until = withoutNames(f.When), withoutNames(f.Until)
+		if slices.ContainsFunc(f.Types, func(entry string) bool { return !isSample(entry) }) {
+			s[i].Types = nil
+		}
+		if f.Step != nil && !f.Step.Explores() {
+			s[i].Step = new(*f.Step)
+			s[i].Step.Name = nemesis.AnyStep
+		}
+	}
+	return s
 }
 
 // reseeded returns a copy of a schedule without the random numbers that it has from its seed.
