@@ -77,6 +77,24 @@ func TestASignalLeavesNoScore(t *testing.T) {
 	}
 }
 
+func TestAnInterruptedClassKeepsNoOutdatedGrade(t *testing.T) {
+	const builds = "build: [{when: slow, run: [sh, -c, 'touch $0/building; sleep 5', DIR], program: [x]}]\n"
+	for _, s := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
+		x := newTeacher(t, map[string]string{"class/ada/notes.txt": "", "class/bob/notes.txt": ""})
+		x.write("a.yaml", "format: 1\nname: a\nlab: echo\n"+fairTasks+strings.Replace(builds, "DIR", x.dir, 1))
+		x.grade("a.yaml --all class --trust", cmd.Held, "ada: 0 of 5")
+		x.write("class/ada/slow", "")
+		status, out := x.signal("a.yaml --all class --trust", "building", s)
+		book := x.read("grades/a/grades.csv")
+		if status == cmd.Held || !strings.Contains(book, "\nada,,5,,not graded yet") || !strings.Contains(book, "\nbob,0,5") {
+			t.Errorf("%v: status %d\n%s%s", s, status, out, book)
+		}
+		if left, _ := filepath.Glob(filepath.Join(x.dir, "grades/a/students/ada.*")); len(left) > 0 {
+			t.Errorf("%v leaves %v", s, left)
+		}
+	}
+}
+
 func TestAScriptIsSimulatedWithoutOnSim(t *testing.T) {
 	needOrdinary(t, "python3")
 	x := newTeacher(t, map[string]string{

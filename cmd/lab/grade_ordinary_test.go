@@ -169,7 +169,7 @@ func TestSimulatedSubmissionCannotReadCourseAmongInstalledFiles(t *testing.T) {
 			_, text := x.gradeOf("class/ada")
 			wantIsolated(text)
 			x.grade("a.yaml --all class --key key --trust", cmd.Held)
-			grades, _ := filepath.Glob(filepath.Join(dir, "grades/students/ada*.json"))
+			grades, _ := filepath.Glob(filepath.Join(dir, "grades/a/students/ada*.json"))
 			wantIsolated(x.read(strings.TrimPrefix(grades[0], dir)))
 
 			if _, err := process.NewCell(); err != nil {

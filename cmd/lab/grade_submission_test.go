@@ -26,7 +26,7 @@ func TestAmbiguousSubmissionGetsNoGrade(t *testing.T) {
 		"class/bob/echo.py": "", "class/cy/report.pdf": "",
 	})
 	x.grade("a.yaml --public --trust --all class", cmd.Internal, "ada: no grade", "bob: no grade", "cy: 0 of 5")
-	if book := x.read("grades/grades.csv"); !strings.Contains(book, "ada,,5") || !strings.Contains(book, "echo.py") {
+	if book := x.read("grades/a/grades.csv"); !strings.Contains(book, "ada,,5") || !strings.Contains(book, "echo.py") {
 		t.Error(book)
 	}
 	for _, args := range []string{"a.yaml --public --trust --submission class/bob", "missing.yaml"} {

@@ -98,20 +98,68 @@ func TestAClassIsGradedFromItsExportAndResumed(t *testing.T) {
 		t.Fatal(err)
 	}
 	x := newTeacher(t, map[string]string{"a.yaml": echoAssignment + fairTasks, "export.zip": export.String()})
-	const command, saved = "a.yaml --all export.zip --trust", "grades/students/ada_5.json"
+	const command, saved = "a.yaml --all export.zip --trust", "grades/a/students/ada_5.json"
 	x.grade(command, 0, "ada_5: 0 of 5")
 	version := decode[struct{ Grade grade.Grade }](t, []byte(x.read(saved))).Grade.LabVersion
-	rows, err := csv.NewReader(strings.NewReader(x.read("grades/grades.csv"))).ReadAll()
+	rows, err := csv.NewReader(strings.NewReader(x.read("grades/a/grades.csv"))).ReadAll()
 	if err != nil || strings.Join(rows[0][1:], "|") != "points|of|calm: E1|note|id|late|lab version" || strings.Join(rows[1][5:], "|") != "5|yes|"+version {
 		t.Errorf("grades.csv has %q: %v", rows, err)
 	}
-	if !strings.Contains(x.read("grades/grades.json"), `"student_id": "5"`) || !strings.Contains(x.read("grades/grades.html"), "<td>5</td>") {
+	if !strings.Contains(x.read("grades/a/grades.json"), `"student_id": "5"`) || !strings.Contains(x.read("grades/a/grades.html"), "<td>5</td>") {
 		t.Error("grades.json or grades.html lacks the id")
 	}
 	x.write(saved, strings.Replace(x.read(saved), `"points": 0`, `"points": 3`, 1))
 	x.grade(command, 0, "ada_5: 3 of 5") // so the saved grade was used
 	x.write(saved, strings.Replace(x.read(saved), version, "0.9.0", 1))
 	x.grade(command, 0, "grades from lab 0.9.0", "ada_5: 0 of 5")
+}
+
+func TestAssignmentsNeverReplaceEachOthersGrades(t *testing.T) {
+	const first = echoAssignment + fairTasks
+	x := newTeacher(t, map[string]string{
+		"a.yaml": first, "b.yaml": strings.Replace(first, "name: a", "name: b", 1), "class/ada/notes.txt": "",
+		"namesake.yaml": first + "rate: 7", "moved.yaml": first + "rate: 8",
+	})
+	const class = " --all class --trust"
+	x.grade("a.yaml"+class, cmd.Held, filepath.FromSlash("grades/a/grades.csv"))
+	book := x.read("grades/a/grades.json")
+	x.grade("b.yaml"+class, cmd.Held, filepath.FromSlash("grades/b/grades.csv"))
+	for _, args := range []string{"namesake.yaml", "namesake.yaml --to grades/a", "b.yaml --to grades/a"} {
+		x.grade(args+class, cmd.Usage, "another assignment, a from a.yaml")
+	}
+	if x.read("grades/a/grades.json") != book {
+		t.Error("the gradebook has changed")
+	}
+	x.write("parts/students/ada.json", x.read("grades/a/students/ada.json"))
+	x.grade("b.yaml --to parts"+class, cmd.Usage, "another assignment")
+	x.write("a.yaml", x.read("moved.yaml"))
+	x.grade("a.yaml"+class, cmd.Held)
+	x.grade("moved.yaml"+class, cmd.Held)
+}
+
+// The files are as lab 1.4.0 wrote them, without the fields that do not matter here.
+func TestAnEarlierGradebookStaysWithItsAssignment(t *testing.T) {
+	const first = echoAssignment + fairTasks
+	x := newTeacher(t, map[string]string{
+		"a.yaml": first, "namesake.yaml": strings.Replace(first, "calm", "quiet", 1), "class/ada/notes.txt": "",
+		"grades/grades.json": `{"format": 1, "assignment": "a", "lab_version": "1.4.0", "most": 5, "students": []}`,
+		"grades/students/ada.json": `{"of": "0", "grade": {"format": 1, "assignment": "a", "title": "a", "points": 3, "most": 5,
+			"lab_version": "1.4.0", "tasks": [{"name": "calm", "earned": [{"id": "E1", "most": 5, "verdict": "fail"}]}]}}`,
+	})
+	x.grade("namesake.yaml --all class --trust --to grades", cmd.Usage, "another assignment")
+	x.grade("namesake.yaml --all class --trust", cmd.Held, filepath.FromSlash("grades/a/grades.csv"))
+	x.grade("a.yaml --all class --trust", cmd.Held, "grades from lab 1.4.0", filepath.FromSlash("grades/grades.csv"))
+}
+
+func TestAnUnmatchedSubmissionFailsTheClass(t *testing.T) {
+	x := newTeacher(t, map[string]string{
+		"a.yaml": echoAssignment + fairTasks, "class/submission_1/notes.txt": "", "class/submission_2/notes.txt": "",
+		"class/submission_metadata.yml": "submission_1: {':submitters': [{':sid': '7'}]}",
+	})
+	x.grade("a.yaml --all class --trust", cmd.Usage, "submission_1: 0 of 5", "1 unmatched submission: submission_2")
+	if book := x.read("grades/a/grades.csv"); !strings.Contains(book, "\nsubmission_2,,5,,no grade: unmatched") {
+		t.Error(book)
+	}
 }
 
 func TestAnExpiredBudgetGivesNoGradeAndIsRetried(t *testing.T) {
@@ -124,9 +172,9 @@ func TestAnExpiredBudgetGivesNoGradeAndIsRetried(t *testing.T) {
 	if exists(filepath.Join(x.dir, "grade.json")) {
 		t.Error("a grade was written")
 	}
-	const command, saved = "a.yaml --all class --trust", "grades/students/bob.json"
+	const command, saved = "a.yaml --all class --trust", "grades/a/students/bob.json"
 	x.grade(command, cmd.Internal, "failed on 1 submission: ada")
-	if book := x.read("grades/grades.csv"); !regexp.MustCompile(`\nada,,5,.*budget`).MatchString(book) {
+	if book := x.read("grades/a/grades.csv"); !regexp.MustCompile(`\nada,,5,.*budget`).MatchString(book) {
 		t.Errorf("the gradebook is:\n%s", book)
 	}
 	x.write(saved, strings.Replace(x.read(saved), `"points": 0`, `"points": 3`, 1))
@@ -148,7 +196,7 @@ func TestThePartsOfAClassCombineWithoutGradingAgain(t *testing.T) {
 		}
 		for _, student := range strings.Fields(want) {
 			saved := "/students/" + student + ".json"
-			x.write("grades"+saved, strings.Replace(x.read("part-"+part+saved), `"points": 0`, `"points": `+part, 1))
+			x.write("grades/a"+saved, strings.Replace(x.read("part-"+part+saved), `"points": 0`, `"points": `+part, 1))
 		}
 	}
 	x.grade("a.yaml --trust --all class-all", 0, "ada: 1 of 5", "bob: 2 of 5", "eve: 1 of 5")

@@ -3,9 +3,12 @@ package grade
 import (
 	"cmp"
 	"fmt"
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
@@ -14,8 +17,8 @@ import (
 // The names that learning platforms give to downloaded submissions.
 var (
 	moodle     = regexp.MustCompile(`^(.+?)_(\d+)_assignsubmission_[a-z]+_?(.*)$`) // name, id, file
-	canvas     = regexp.MustCompile(`^([^_]+)_(LATE_)?(\d+)_(\d+)_(.+)$`)          // name, late, id, id of the file, file
 	blackboard = regexp.MustCompile(`_attempt_\d{4}-\d\d-\d\d-`)                   // it can look like a name of Canvas
+	gradescope = regexp.MustCompile(`^submission_\d+$`)
 )
 
 // An origin holds the details of a submission that are encoded in its file or folder name.
@@ -27,23 +30,36 @@ type origin struct {
 	late    bool
 }
 
-// originOf parses a name. It returns an origin with only the file for a name that is not from Moodle or Canvas.
-func originOf(name string) origin {
+// readings returns the origins that a name from Moodle or Canvas may have. It returns none for any other name.
+func readings(name string) []origin {
 	if m := moodle.FindStringSubmatch(name); m != nil {
-		return origin{student: m[1], id: m[2], file: m[3]}
+		return []origin{{student: m[1], id: m[2], file: m[3]}}
 	}
-	if m := canvas.FindStringSubmatch(name); m != nil && !blackboard.MatchString(name) {
-		return origin{student: m[1] + "_" + m[3], id: m[3], upload: m[4], file: m[5], late: m[2] != ""}
+	if blackboard.MatchString(name) {
+		return nil
 	}
-	return origin{file: name}
+	return canvasReadings(name)
+}
+
+// originOf parses the name of a file or folder. It returns an origin with only the file for a name that is not from Moodle
+// or Canvas, and for one that the other names of its folder leave ambiguous.
+func originOf(path string) origin {
+	all := readings(filepath.Base(path))
+	if len(all) > 1 {
+		all = chooseReading(all[0], all[1], filepath.Dir(path))
+	}
+	if len(all) == 1 {
+		return all[0]
+	}
+	return origin{file: filepath.Base(path)}
 }
 
 // fromPlatform reports whether a learning platform gave a file or folder its name.
-func fromPlatform(name string) bool { return name == rosterFile || originOf(name).id != "" }
+func fromPlatform(name string) bool { return name == rosterFile || len(readings(name)) > 0 }
 
 // Submissions returns the submissions in a folder, in the order of their file names. Each entry is one submission,
 // except that entries with the same student name and id from Moodle or Canvas belong together. No two submissions get
-// the same Student.
+// the same Student. In the export of a platform, an entry whose student is not known is Unmatched.
 func Submissions(folder string) (all []Submission, err error) { return submissions(folder, false) }
 
 // submissions implements [Submissions]. If byAddress is true, it names Gradescope submissions by their students' email
@@ -58,23 +74,31 @@ func submissions(folder string, byAddress bool) (all []Submission, err error) {
 	if err != nil {
 		return nil, err
 	}
-	uploads := map[origin]int{}
+	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e.Name() == rosterFile })
+	origins, uploads := map[string]origin{}, map[origin]int{}
 	for _, e := range entries {
-		o := originOf(e.Name())
+		o := originOf(filepath.Join(folder, e.Name()))
 		o.file = ""
+		origins[e.Name()] = o
 		uploads[o]++
 	}
+	named := 0 // the entries that a platform has named
+	for name, o := range origins {
+		if o.upload != "" && uploads[o] > 1 { // hw_1_2_ada.zip and hw_1_2_bob.zip are not from Canvas
+			delete(origins, name)
+		} else if fromPlatform(name) || byAddress && gradescope.MatchString(name) {
+			named++
+		}
+	}
+	exported := roster != nil || 2*named >= len(entries) // a few names may look like those of Canvas by chance
+
 	var marks []string        // for each submission, what tells it from another of the same name
 	index := map[origin]int{} // of a student's submission in all
 	for _, e := range entries {
 		name := e.Name()
-		if name == rosterFile {
-			continue
-		}
-		o := originOf(name)
-		o.file = ""
+		o := origins[name]
 		mark := o.id
-		if o.id == "" || o.upload != "" && uploads[o] > 1 { // hw_1_2_ada.zip and hw_1_2_bob.zip are not from Canvas
+		if o.id == "" {
 			o, mark = origin{student: name, file: name}, name
 			if !e.IsDir() {
 				o.student = strings.TrimSuffix(name, extension(name))
@@ -83,6 +107,7 @@ func submissions(folder string, byAddress bool) (all []Submission, err error) {
 			if byAddress {
 				o.student = cmp.Or(roster[name].student, o.student)
 			}
+			delete(roster, name)
 		}
 		key := origin{student: normalizeName(o.student), id: o.id, file: o.file}
 		i, known := index[key]
@@ -92,6 +117,14 @@ func submissions(folder string, byAddress bool) (all []Submission, err error) {
 		}
 		all[i].Paths = append(all[i].Paths, filepath.Join(folder, name))
 		all[i].Late = all[i].Late || o.late
+		if exported && o.id == "" {
+			all[i].Unmatched = "the export does not say whose work " + name + " is"
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(roster)) {
+		s := Submission{Student: cmp.Or(roster[name].student, name), ID: roster[name].id}
+		s.Unmatched = rosterFile + " lists " + name + ", but the export has no such folder"
+		all, marks = append(all, s), append(marks, name)
 	}
 	distinguish(all, marks)
 	return all, nil

@@ -40,6 +40,35 @@ func zipOf(t *testing.T, pairs ...any) string {
 	return b.String()
 }
 
+// rosterOf returns the entry of submission_N in the roster of Gradescope.
+func rosterOf(n int) string {
+	return fmt.Sprintf("submission_%d:\n  :submitters:\n  - :sid: '%[1]d'\n    :email: s%[1]d\n", n)
+}
+
+func TestAnEntryOfAnExportWithoutItsStudentIsUnmatched(t *testing.T) {
+	for about, c := range map[string]struct{ export, want string }{
+		"not in the roster": {zipOf(t, rosterFile, rosterOf(1), "submission_1/a", "x", "submission_2/a", "x"), "submission_2"},
+		"no submitters":     {zipOf(t, rosterFile, "submission_1: {}", "submission_1/a", "x"), "submission_1"},
+		"no files":          {zipOf(t, rosterFile, rosterOf(1)+rosterOf(2), "submission_1/a", "x"), "s2"},
+		"no roster":         {zipOf(t, "export/submission_1/a", "x", "export/submission_2/a", "x"), "submission_1 submission_2"},
+		"Moodle":            {zipOf(t, "Ann_1_assignsubmission_file/a", "x", "bob/a", "x"), "bob"},
+		"Canvas":            {zipOf(t, "ada_5_10_a.go", "x", "bob.go", "x"), "bob"},
+		"two readings":      {zipOf(t, "ada_5_500_a.go", "x", "x_2_501_502_a.go", "x"), "x_2_501_502_a"},
+		"not an export":     {zipOf(t, "ada_2027_01_a.go", "x", "bob/a", "x", "cy/a", "x"), ""},
+	} {
+		all, err := Extract(t.Context(), put(t, filepath.Join(t.TempDir(), "export.zip"), c.export), t.TempDir())
+		var unmatched []string
+		for _, s := range all {
+			if s.Unmatched != "" {
+				unmatched = append(unmatched, s.Student)
+			}
+		}
+		if err != nil || strings.Join(unmatched, " ") != c.want {
+			t.Errorf("%s: %q are unmatched, want %q; error %v", about, unmatched, c.want, err)
+		}
+	}
+}
+
 func TestAnExportYieldsStudentsIDsAndFiles(t *testing.T) {
 	code := zipOf(t, "hw/main.py", "x")
 	const legacy = "\x88\xa2\xa0\xad_9_assignsubmission_file/main.py" // code page 866
@@ -64,6 +93,27 @@ submission_1:
 			zipOf(t, "ada_LATE_5_10_main-1.py", "x", "bob_6_11_a-1.py", "x", "bob_6_12_a-2.py", "y", "cy_7_13_part-1.py", "x", "di_8_14_hw-2.zip", code),
 			"ada_5|5|true|main.py; bob_6|6|false|a-1.py a-2.py; cy_7|7|false|part-1.py; di_8|8|false|main.py",
 		},
+		"anonymous Canvas": {
+			zipOf(t, "anon_aB3dE_501_main.py", "x", "LATE_anon_Zk9Qw_502_main.py", "x", "anon_12345_503_1_a.py", "x"),
+			"anon_Zk9Qw|Zk9Qw|true|main.py; anon_12345|12345|false|1_a.py; anon_aB3dE|aB3dE|false|main.py",
+		},
+		"Canvas with underscores": {
+			zipOf(t, "team_red_41_503_main.py", "x", "group_2_43_504_main.py", "x", "group_3_LATE_44_505_main.py", "x", "x_9_b_45_506_main.py", "x"),
+			"group_2_43|43|false|main.py; group_3_44|44|true|main.py; team_red_41|41|false|main.py; x_9_b_45|45|false|main.py",
+		},
+		"Canvas with numbered files": {
+			zipOf(t, "ada_5_500_main.py", "x", "ada_5_501_502_a.py", "x", "bob_6_503_2027_a.py", "x", "cy_LATE_7_text.html", "x"),
+			"ada_5|5|false|502_a.py main.py; bob_6|6|false|2027_a.py; cy_7|7|true|text.html",
+		},
+		"Canvas with only numbered groups": {
+			zipOf(t, "group_1_410_501_main.py", "x", "group_2_430_504_main.py", "x"),
+			"group_1_410|410|false|main.py; group_2_430|430|false|main.py",
+		},
+		"Gradescope with several documents": {
+			zipOf(t, rosterFile, rosterOf(1)+"...\n"+rosterOf(2)+"...\r\n---\n"+rosterOf(3),
+				"submission_1/main.py", "x", "submission_2/main.py", "x", "submission_3/main.py", "x"),
+			"s1|1|false|main.py; s2|2|false|main.py; s3|3|false|main.py",
+		},
 		"Gradescope": {
 			zipOf(t, "assignment_3_export/submission_metadata.yml", roster, "assignment_3_export/submission_1/main.py", "x"),
 			"ada@example.com, bob@example.com|ada@example.com, 0042|false|main.py",
@@ -82,8 +132,8 @@ submission_1:
 			var got []string
 			for _, s := range all {
 				root, why, err := a.Unpack(s, t.TempDir())
-				if why != "" || err != nil {
-					t.Fatal(why, err)
+				if why != "" || err != nil || s.Unmatched != "" {
+					t.Fatal(why, err, s.Unmatched)
 				}
 				files, _ := fs.Glob(os.DirFS(root), "*")
 				got = append(got, fmt.Sprintf("%s|%s|%v|%s", s.Student, s.ID, s.Late, strings.Join(files, " ")))

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -18,6 +19,9 @@ const (
 	rosterFile     = "submission_metadata.yml"
 	maxRosterBytes = 256 << 20
 )
+
+// documentMarker matches the lines that start and end a YAML document. Gradescope writes them between some entries.
+var documentMarker = regexp.MustCompile(`(?m)^(---|\.\.\.)([ \t].*)?\r?$`)
 
 // A submitter is a student in rosterFile. The keys are Ruby symbols.
 type submitter struct {
@@ -49,7 +53,7 @@ func readRoster(folder string) (map[string]origin, error) {
 	var entries map[string]struct {
 		Submitters []submitter `yaml:":submitters"`
 	}
-	if err := yaml.Unmarshal(text, &entries); err != nil {
+	if err := yaml.Unmarshal(documentMarker.ReplaceAll(text, nil), &entries); err != nil {
 		return nil, fmt.Errorf("not a Gradescope export: %w", yamlError(rosterFile, err))
 	}
 	roster := map[string]origin{}

@@ -26,6 +26,8 @@ type Submission struct {
 	Warning string // from Submissions: why a teacher should check whose work this is, with the paths
 	ID      string // from Submissions: the learning platform's id of the student, or ""
 	Late    bool   // from Submissions: Canvas marked a file as late
+	// Unmatched is set by Submissions if an export lacks the student of these files, or the files of this student. It says which.
+	Unmatched string
 
 	expected []string // file names that the assignment mentions
 	folders  []string // the folders at the top of a submission that the assignment mentions
@@ -58,13 +60,13 @@ var resubmitted = regexp.MustCompile(`-\d{1,2}(\.[^.]*)?$`)
 // fileName returns the name that the student gave a file. Canvas's suffix stays if the assignment mentions the name with
 // the suffix, or if two files would otherwise have the same name.
 func (s Submission) fileName(path string) string {
-	o := originOf(filepath.Base(path))
+	o := originOf(path)
 	if o.upload == "" || slices.Contains(s.expected, o.file) {
 		return cmp.Or(o.file, filepath.Base(path))
 	}
 	original := resubmitted.ReplaceAllString(o.file, "$1")
 	for _, other := range s.Paths {
-		if name := originOf(filepath.Base(other)).file; name != o.file && resubmitted.ReplaceAllString(name, "$1") == original {
+		if name := originOf(other).file; name != o.file && resubmitted.ReplaceAllString(name, "$1") == original {
 			return o.file
 		}
 	}

@@ -21,6 +21,9 @@ import (
 // gradeKeyEnv is the environment variable that may hold the key of secret seeds. Submissions cannot read it.
 const gradeKeyEnv = "LAB_GRADE_KEY"
 
+// gradebooks is the folder that has the gradebook of each assignment, unless --to is given.
+const gradebooks = "grades"
+
 // gradeFlags are the flags of lab grade.
 type gradeFlags struct {
 	submission []string
@@ -82,7 +85,8 @@ With --check, the status is 1 if the assignment has a warning or the solution mi
 		"the `folder`, archive or file to grade; repeat the flag for several files")
 	flags.StringVar(&f.all, "all", "",
 		"grade every submission in this `folder`, or in a zip file from Moodle, Canvas or Gradescope")
-	flags.StringVar(&f.to, "to", "grades", "with --all, the `folder` for the gradebook and a page for each student")
+	flags.StringVar(&f.to, "to", "",
+		"with --all, the `folder` for the gradebook and a page for each student (default: "+gradebooks+"/NAME)")
 	flags.StringVar(&f.part, "part", "", "with --all, grade one `part` of the class, such as 3/8 for the third of 8")
 	flags.Int("jobs", 0, "with --all, grade `N` submissions at a time (default: the number of CPUs)")
 	flags.StringVar(&f.student, "student", "",

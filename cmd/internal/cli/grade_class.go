@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -12,7 +13,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 
 	"faultlab/cmd/internal/grading"
@@ -28,8 +28,9 @@ func (m *grader) gradeClass(ctx context.Context) error {
 		return err
 	}
 	class := &grading.Class{
-		Assignment: m.assignment, Lab: m.lab, Source: m.all, Dir: m.to, Version: versionID(),
-		Rules: rules, Command: m.childCommand, Progress: m.out, Warnings: m.err,
+		Assignment: m.assignment, Lab: m.lab, File: m.path, Source: m.all, Dir: cmp.Or(m.to, gradebooks), Shared: m.to == "",
+		Version: versionID(),
+		Rules:   rules, Command: m.childCommand, Progress: m.out, Warnings: m.err,
 		SameSeeds:   m.secret == nil || m.assignment.SameSeeds,
 		CanSimulate: func() bool { return gosim.OrdinaryAvailable() == nil },
 	}
@@ -50,7 +51,7 @@ func (m *grader) gradeClass(ctx context.Context) error {
 		}
 	}
 	if err = class.Grade(ctx); errors.Is(err, grading.ErrInterrupted) {
-		fmt.Fprintln(m.out, "interrupted: run the same command again to continue")
+		fmt.Fprintln(m.out, "interrupted: the gradebook is incomplete; run the same command again to continue")
 		return silentExit{Unknown}
 	}
 	return err
@@ -64,15 +65,8 @@ func (m *grader) rulesHash() ([]byte, error) {
 	}
 	key := hmac.New(sha256.New, m.secret)
 	key.Write([]byte("which key it is"))
-	// A budget decides no points, so raising it must not discard the finished grades.
-	a := *m.assignment
-	a.Budget, a.Tasks = 0, slices.Clone(a.Tasks)
-	for i := range a.Tasks {
-		a.Tasks[i].Budget = 0
-	}
 	h := sha256.New()
-	kits := fmt.Sprint(a.Build) // JSON omits their contents
-	err = json.NewEncoder(h).Encode([]any{a, kits, build, m.public, m.trust, m.store, key.Sum(nil)})
+	err = json.NewEncoder(h).Encode([]any{grading.Rules(m.assignment), build, m.public, m.trust, m.store, key.Sum(nil)})
 	return h.Sum(nil), err
 }
 
@@ -88,7 +82,7 @@ func (m *grader) childCommand(ctx context.Context, s grade.Submission, jsonPath,
 	for _, p := range s.Paths {
 		args = append(args, "--submission", p)
 	}
-	for _, path := range []string{m.all, m.to, m.key, m.store} {
+	for _, path := range []string{m.all, cmp.Or(m.to, gradebooks), m.key, m.store} {
 		args = append(args, "--hide", path)
 	}
 	if m.store != "" {

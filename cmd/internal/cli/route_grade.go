@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -200,8 +201,8 @@ func (r *router) addGradeFiles() {
 	}
 	if r.value("all") != "" {
 		// Only a path that exists is translated on Windows. The grader reports a folder that cannot be created.
-		_ = os.MkdirAll(r.value("to"), 0o755)
-		to := absolutePaths(r.value("to"))
+		to := absolutePaths(cmp.Or(r.value("to"), gradebooks))
+		_ = os.MkdirAll(to[0], 0o755)
 		r.needs.outputs = append(r.needs.outputs, to...)
 		r.needs.folders = append(r.needs.folders, to...) // the default may be a link
 	}

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -34,9 +35,13 @@ import (
 type Class struct {
 	Assignment *grade.Assignment
 	Lab        labs.Lab
+	File       string // of the assignment
 	Source     string // the folder or zip file with the submissions
 	Dir        string // the folder for the gradebook and the students' pages
 	Version    string // of lab
+
+	// Shared means that Dir has a folder for each assignment. [Class.Grade] then changes Dir to that folder.
+	Shared bool
 
 	// Rules is a hash of all inputs of a grade other than the submission. A grade that is saved in Dir is reused if the
 	// rules, the version and the submission are unchanged.
@@ -75,7 +80,8 @@ var ErrInterrupted = errors.New("interrupted")
 
 // A record is the saved result of one student. With it, --all resumes after an interruption.
 type record struct {
-	Of    string       `json:"of"` // a hash of all inputs of the grade
+	Of    string       `json:"of"`                   // a hash of all inputs of the grade
+	For   *identity    `json:"assignment,omitempty"` // nil in the files of 1.5.0 and earlier
 	Grade *grade.Grade `json:"grade,omitempty"`
 	Error string       `json:"error,omitempty"` // why there is no grade
 
@@ -105,6 +111,9 @@ func (c *Class) submissions(ctx context.Context) (all []grade.Submission, err er
 // Grade grades every submission, and updates the gradebook after each. It returns an error if any submission is left
 // without a grade.
 func (c *Class) Grade(ctx context.Context) error {
+	if err := c.claim(); err != nil {
+		return err
+	}
 	all, err := c.submissions(ctx)
 	defer os.RemoveAll(c.unpacked)
 	switch {
@@ -118,26 +127,26 @@ func (c *Class) Grade(ctx context.Context) error {
 	c.warned = map[string]bool{}
 	c.originals.Clear()
 	var selected []*record
+	id := c.identity()
 	taken := map[string]bool{}
 	for i, s := range all {
 		file := fileName(s.Student, taken) // also for other parts, so that all parts agree on the names
 		if c.Parts == 0 || i%c.Parts == c.Part-1 {
 			c.warn(s.Warning)
-			selected = append(selected, &record{submission: s, file: file})
+			selected = append(selected, &record{For: id, submission: s, file: file})
 		}
 	}
 	if len(selected) == 0 {
 		fmt.Fprintf(c.Progress, "this part is empty: the class has %s\n", phrase.Count(len(all), "submission"))
 		return nil
 	}
-	if err := os.MkdirAll(filepath.Join(c.Dir, "students"), 0o755); err != nil {
-		return usage.Errorf("--to %s: %w", c.Dir, usage.Cause(err))
+	if err := c.resume(selected); err != nil {
+		return err
 	}
 	if c.Prepare != nil {
 		c.Prepare(ctx)
 	}
-	records, err := c.gradeAll(ctx, selected)
-	if err != nil {
+	if err := c.gradeAll(ctx, selected); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {
@@ -145,55 +154,81 @@ func (c *Class) Grade(ctx context.Context) error {
 	}
 	fmt.Fprintf(c.Progress, "gradebook: %s and %s\n",
 		filepath.Join(c.Dir, "grades.csv"), filepath.Join(c.Dir, "grades.html"))
-	var ungraded []string
-	for _, r := range records {
-		if r.Grade == nil {
+	var ungraded, unmatched []string
+	for _, r := range selected {
+		if r.submission.Unmatched != "" {
+			unmatched = append(unmatched, escape.Line(r.submission.Student))
+		} else if r.Grade == nil {
 			ungraded = append(ungraded, escape.Line(r.submission.Student))
 		}
 	}
 	if len(ungraded) > 0 {
-		return fmt.Errorf("the grader failed on %s: %s\nsee the gradebook's notes, and run the same command "+
+		err = fmt.Errorf("the grader failed on %s: %s\nsee the gradebook's notes, and run the same command "+
 			"again to retry", phrase.Count(len(ungraded), "submission"), strings.Join(ungraded, ", "))
 	}
-	return nil
+	if len(unmatched) > 0 {
+		err = errors.Join(err, usage.Errorf("no grade for %s: %s\ndownload the export again, or grade each with "+
+			"--submission and --student", phrase.Count(len(unmatched), "unmatched submission"), strings.Join(unmatched, ", ")))
+	}
+	return err
 }
 
-// gradeAll completes the records, and returns them. Some are nil if there is an error or ctx ends.
-func (c *Class) gradeAll(ctx context.Context, all []*record) ([]*record, error) {
-	var unreadable, failed error
-	pending := func(yield func(*record) bool) {
-		for _, r := range all {
-			hash, err := c.hash(r.submission)
-			if err != nil {
-				unreadable = usage.Errorf("cannot read the submission of %s: %w", r.submission.Student, err)
-				return
-			}
-			r.Of = hash
+// resume gives the records their saved grades. It removes each saved grade whose inputs have changed, so that it cannot
+// pass for the new one.
+func (c *Class) resume(all []*record) (err error) {
+	if err := os.MkdirAll(filepath.Join(c.Dir, "students"), 0o755); err != nil {
+		return usage.Errorf("--to %s: %w", c.Dir, usage.Cause(err))
+	}
+	for _, r := range all {
+		r.Of, err = c.hash(r.submission)
+		if err != nil {
+			return usage.Errorf("cannot read the submission of %s: %w", r.submission.Student, err)
+		}
+		if why := r.submission.Unmatched; why != "" {
+			r.Error = "no grade: unmatched: " + why
+		} else {
 			r.Grade = c.savedGrade(r)
-			if !yield(r) {
-				return
-			}
+		}
+		if r.Grade == nil {
+			c.discard(r)
+		} else if err := c.save(r); err != nil { // the assignment may have moved
+			return err
 		}
 	}
-	records, i := make([]*record, len(all)), 0
-	for _, wait := range pool.Start(ctx, len(all), pending, c.gradeOnce) {
+	return c.writeGradebook(all)
+}
+
+// discard removes a student's files.
+func (c *Class) discard(r *record) {
+	for _, ext := range []string{".html", ".json", ".part"} {
+		os.Remove(c.path(r, ext))
+	}
+}
+
+// gradeAll completes the records, unless ctx ends.
+func (c *Class) gradeAll(ctx context.Context, all []*record) (failed error) {
+	var copies []*record // the workers change these, while the gradebook is written from all
+	for _, r := range all {
+		copies = append(copies, new(*r))
+	}
+	i := 0
+	for _, wait := range pool.Start(ctx, len(all), slices.Values(copies), c.gradeOnce) {
 		r, err := wait()
 		if err == nil && r != nil {
-			records[i] = r
+			all[i] = r
 			fmt.Fprintf(c.Progress, "%s: %s\n", escape.Line(r.submission.Student), r.summary())
-			err = c.writeGradebook(records)
+			err = c.writeGradebook(all)
 		}
 		failed = cmp.Or(failed, err)
 		i++
 	}
-	return records, cmp.Or(unreadable, failed)
+	return failed
 }
 
 // savedGrade returns the grade that an earlier call saved for the same inputs, or nil.
 func (c *Class) savedGrade(r *record) *grade.Grade {
 	var old record
-	text, err := labs.ReadFile(c.path(r, ".json"))
-	if err != nil || json.Unmarshal(text, &old) != nil || old.Grade == nil {
+	if !readJSON(c.path(r, ".json"), &old) || old.Grade == nil {
 		return nil
 	}
 	if old.Grade.LabVersion != c.Version {
@@ -296,8 +331,7 @@ func (c *Class) gradeInChild(ctx context.Context, r *record) (*record, error) {
 	child.Stderr = &stderr
 	err = child.Run()
 	if ctx.Err() != nil {
-		os.Remove(c.path(r, ".html")) // it may show a part of the grade, and the record is not valid without it
-		os.Remove(c.path(r, ".json"))
+		c.discard(r)
 		return nil, nil
 	}
 	g := &grade.Grade{}
@@ -323,7 +357,7 @@ func (c *Class) gradeInChild(ctx context.Context, r *record) (*record, error) {
 		g.Student, g.StudentID, r.Grade = s.Student, s.ID, g
 	}
 	if r.Grade == nil {
-		os.Remove(c.path(r, ".html")) // it may show a part of the grade, or an earlier one
+		os.Remove(c.path(r, ".html")) // the child may have failed after it wrote the page
 	}
 	return r, c.save(r)
 }

@@ -22,6 +22,7 @@ type gradebook struct {
 	Assignment string           `json:"assignment"`
 	LabVersion string           `json:"lab_version"`
 	Most       int              `json:"most"`
+	Identity   *identity        `json:"identity"`
 	Students   []gradebookEntry `json:"students"`
 }
 
@@ -29,7 +30,7 @@ type gradebookEntry struct {
 	Student string   `json:"student"`
 	ID      string   `json:"student_id,omitempty"`
 	Late    bool     `json:"late,omitempty"`
-	Points  *float64 `json:"points"` // nil if the grader failed
+	Points  *float64 `json:"points"` // nil if there is no grade
 	Note    string   `json:"note,omitempty"`
 
 	Resembles string `json:"resembles,omitempty"` // see grade.Grade
@@ -40,7 +41,7 @@ type classPage struct {
 	Title   string
 	Version string
 	HasIDs  bool
-	All     int
+	Graded  int
 	Failed  int
 	Most    int
 	Mean    float64
@@ -64,10 +65,10 @@ type loss struct {
 	Why                 string
 }
 
-// writeGradebook writes grades.csv, grades.html and grades.json with the students that are graded so far.
+// writeGradebook writes grades.csv, grades.html and grades.json with a row for each record.
 func (c *Class) writeGradebook(records []*record) error {
-	p := classPage{Title: c.Assignment.Title, All: len(records), Most: c.Assignment.Most(), Version: c.Version}
-	book := gradebook{Format: 1, Assignment: c.Assignment.Name, LabVersion: p.Version, Most: p.Most}
+	p := classPage{Title: c.Assignment.Title, Most: c.Assignment.Most(), Version: c.Version}
+	book := gradebook{Format: 1, Assignment: c.Assignment.Name, LabVersion: p.Version, Most: p.Most, Identity: c.identity()}
 	blank := (&grade.Grader{Assignment: c.Assignment, Lab: c.Lab}).Blank()
 	for _, t := range blank.Tasks {
 		for _, e := range t.Earned {
@@ -77,22 +78,20 @@ func (c *Class) writeGradebook(records []*record) error {
 			p.Columns, p.Names = append(p.Columns, t.Name+": "+e.ID), append(p.Names, e.Name)
 		}
 	}
-	sum, graded := 0.0, 0
+	sum := 0.0
 	for _, r := range records {
-		if r == nil || r.Grade == nil && r.Error == "" {
-			continue
-		}
 		s := r.submission
 		entry := gradebookEntry{Student: s.Student, ID: s.ID, Late: s.Late}
 		row := classRow{
-			Student: escape.Line(s.Student), ID: escape.Line(s.ID), Late: s.Late, Note: r.Error,
+			Student: escape.Line(s.Student), ID: escape.Line(s.ID), Late: s.Late, Note: cmp.Or(r.Error, "not graded yet"),
 			Cells: make([]string, len(p.Columns)),
 		}
 		if g := r.Grade; g != nil {
 			row.Points, row.Note, entry.Points = points(g.Points), notes(g), &g.Points
 			entry.Resembles = g.Resembles
 			row.Page = "students/" + url.PathEscape(r.file) + ".html"
-			sum, graded = sum+g.Points, graded+1
+			sum += g.Points
+			p.Graded++
 			column := 0
 			for _, t := range g.Tasks {
 				for _, e := range t.Earned {
@@ -105,15 +104,15 @@ func (c *Class) writeGradebook(records []*record) error {
 					}
 				}
 			}
-		} else {
+		} else if r.Error != "" {
 			p.Failed++
 		}
 		row.Note = strings.TrimSpace(row.Note + "\n" + s.Warning)
 		entry.Note, p.HasIDs = row.Note, p.HasIDs || s.ID != ""
 		p.Rows, book.Students = append(p.Rows, row), append(book.Students, entry)
 	}
-	if graded > 0 {
-		p.Mean = float64(int(sum/float64(graded)*100+0.5)) / 100
+	if p.Graded > 0 {
+		p.Mean = float64(int(sum/float64(p.Graded)*100+0.5)) / 100
 	}
 	slices.SortStableFunc(p.Lost, func(a, b loss) int { return cmp.Compare(b.Count, a.Count) })
 	p.Lost = p.Lost[:min(len(p.Lost), 12)]

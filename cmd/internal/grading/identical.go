@@ -23,7 +23,7 @@ type original struct {
 
 // gradeOnce is like [Class.gradeInChild], but reuses the grade of an identical submission.
 func (c *Class) gradeOnce(ctx context.Context, r *record) (*record, error) {
-	if r.Grade != nil { // an earlier call has saved it
+	if r.Grade != nil || r.Error != "" { // see Class.resume
 		return r, nil
 	}
 	content := c.contentHash(r.submission)
