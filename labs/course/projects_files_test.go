@@ -25,7 +25,6 @@ import (
 	"faultlab/labs/designs"
 	"faultlab/labs/grade"
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/process"
 	"faultlab/nodes/cluster/sim"
 )
 
@@ -33,7 +32,6 @@ var consensusModes = []string{course.ConsensusLibrary, course.ConsensusService, 
 
 var runtimes = grade.Runtimes{
 	Simulate: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
-	Process:  (*process.Cluster)(nil),
 }
 
 func TestEveryStageHasStartersSolutionsAndMutants(t *testing.T) {

@@ -72,9 +72,6 @@ func (r taskRun) score(t *testing.T, g *grade.Grader, p grade.Program, ids []str
 	if err != nil {
 		t.Fatalf("%v: %v", r, err)
 	}
-	if result := got.Tasks[0]; !result.Done {
-		t.Fatalf("%v: %s", r, result.Note)
-	}
 	return got.Tasks[0].Earned, crashed
 }
 

@@ -2,6 +2,7 @@ package course_test
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"hash/crc32"
@@ -225,16 +226,18 @@ func (w wrongSolution) trySet(t *testing.T, p grade.Program, variant int, key []
 	ctx, stop := context.WithCancel(pool.WithJobs(t.Context(), 1))
 	defer stop()
 	g.Tick = func(_ string, runs, fitting int) {
-		s.runs, s.work = runs, huge*time.Duration(runs)/time.Duration(fitting)
+		// An interrupted grade has no result, so it ends only after a further run has shown that the last one passed.
 		if s.work >= variantWork(w.grader.Search, variant).Secret {
 			stop()
+			return
 		}
+		s.runs, s.work = runs, huge*time.Duration(runs)/time.Duration(fitting)
 	}
-	got, err := g.Grade(ctx, p)
-	if err != nil {
+	switch got, err := g.Grade(ctx, p); {
+	case errors.Is(err, context.Canceled):
+	case err != nil:
 		t.Fatal(err)
-	}
-	if got.Tasks[0].Earned[0].Verdict == history.Fail {
+	case got.Tasks[0].Earned[0].Verdict == history.Fail:
 		s.hits = 1
 	}
 	return s

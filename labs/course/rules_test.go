@@ -252,11 +252,16 @@ func wantDeduction(t *testing.T, g *grade.Grader, p grade.Program, ids []string)
 		part.Show = grade.Show{Public: grade.ShowExample, Secret: grade.ShowExample} // the reason then tells a crash apart
 		single := *g
 		single.Assignment = part
-		single.Told = func(got *grade.Grade) error {
-			result = got.Tasks[0]
-			return scoredOnce
+		single.Scored = func(r grade.Result) error {
+			result = r
+			if slices.ContainsFunc(r.Earned, func(e grade.Earned) bool { return e.Verdict != history.Pass }) {
+				return scoredOnce
+			}
+			return nil // a share is tested at the end
 		}
-		if _, err := single.Grade(t.Context(), p); err != scoredOnce {
+		if got, err := single.Grade(t.Context(), p); err == nil {
+			result = got.Tasks[0]
+		} else if !errors.Is(err, scoredOnce) {
 			t.Fatal(err)
 		}
 		for _, e := range result.Earned {

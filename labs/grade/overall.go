@@ -9,7 +9,7 @@ import (
 	"faultlab/labs"
 )
 
-// This file has the rules that look at the runs of all tasks: Assignment.Clean and Task.Requires.
+// This file has the rules that look at the runs of all tasks: Assignment.Clean and Task.Requires. See also shares.go.
 
 // Clean gives points to a submission that violates none of some guarantees in any run of any task. A bug thus costs
 // these points once, however often it shows.
@@ -72,6 +72,7 @@ type overall struct {
 	held       map[string]bool // the guarantees that held in some run
 	violations tally           // of the guarantees of Clean
 	task       *Task           // of violations.first
+	shares     pooledShares
 }
 
 // unheld returns those of the guarantees that have held in no run.
@@ -86,6 +87,7 @@ func (g *Grader) requirementMissed(ids []string) string {
 // observe adds a run of task t.
 func (g *Grader) observe(all *overall, t *Task, s seed, run *labs.Run) {
 	all.runs++
+	all.shares.add(t.Name, run)
 	for _, j := range run.Judged {
 		all.held[j.ID] = all.held[j.ID] || j.Verdict == history.Pass
 	}
@@ -105,7 +107,8 @@ func (g *Grader) settled(all *overall) bool {
 	return (g.clean() == nil || all.violations.lost) && !slices.ContainsFunc(g.Tasks, unmet)
 }
 
-// withholding returns a copy of a grade without the points of the tasks whose required guarantees have not held.
+// withholding returns a copy of a grade without the points of the tasks whose required guarantees have not held, and
+// without those that [Grader.deductForShares] takes.
 func (g *Grader) withholding(grade *Grade, all *overall) *Grade {
 	result := *grade
 	result.Tasks = slices.Clone(grade.Tasks)
@@ -119,6 +122,12 @@ func (g *Grader) withholding(grade *Grade, all *overall) *Grade {
 			}
 		}
 		result.Tasks[i].Earned = earned
+		g.deductForShares(&result.Tasks[i], &t, all.shares)
+	}
+	if g.clean() != nil {
+		last := &result.Tasks[len(g.Tasks)]
+		last.Earned = slices.Clone(last.Earned)
+		g.deductForShares(last, nil, all.shares)
 	}
 	result.add()
 	return &result
