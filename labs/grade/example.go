@@ -37,19 +37,25 @@ func (g *Grader) show(l loss) {
 	}
 	e.Example = &Example{}
 	e.Repeat = g.command(l, run.Options, 1)
+	if g.Explain != nil {
+		command, saved := g.Explain(run, explainFlags(l))
+		if saved {
+			e.Repeat = ""
+		}
+		if saved || l.failsRun() {
+			e.Explain = command
+		}
+	}
 	if l.verdict == history.Fail {
 		ops, evident := evidence(l)
 		words = slices.Concat(words, faultsBefore(run, evident), g.describeOps(ops))
-		if note := g.Lab.PlanNote(run.Schedule); note != "" && e.Example.Plan != "" {
+		if note := g.Lab.PlanNote(run.Schedule); note != "" && e.Example.Plan != "" && e.Repeat != "" {
 			words = append(words, note)
 		}
 		e.Example.Picture = g.Draw(run, l.id)
 	}
-	if run.Options.Real {
+	if run.Options.Real && e.Repeat != "" {
 		words = append(words, "On processes, the command repeats the faults, but the failure may need several attempts.")
-	}
-	if l.failsRun() {
-		e.Explain = explainCommand(l)
 	}
 	for _, problem := range run.Diagnostics.Problems() {
 		words = append(words, clipped(g.cleaned(problem), maxReasonChars))
@@ -60,29 +66,36 @@ func (g *Grader) show(l loss) {
 	e.Example.Words = words
 }
 
-// explainCommand returns the command that explains a violation after its run has been repeated.
-func explainCommand(l loss) string {
-	program, _, _ := strings.Cut(l.entry.Repeat, " run ")
-	command := program + " explain"
-	if l.kind != crashed && l.run.Broke(l.id) {
-		command += " --check " + l.id
+// explainFlags returns the flags with which lab explain explains a loss.
+func explainFlags(l loss) (flags []string) {
+	if l.kind != crashed && l.verdict == history.Fail {
+		flags = append(flags, "--check", l.id)
 	}
 	if !l.run.Options.Real {
-		command += " --no-certainty" // which would take most of the time
+		flags = append(flags, "--no-certainty") // which would take most of the time
 	}
-	return command
+	return flags
 }
 
-// command returns the command that runs o. It adds o's plan to the example, unless the student has it as a file.
+// PlanFile is the name under which the commands of a grade write a plan.
+const PlanFile = "example-plan.yaml"
+
+// command returns the command that runs o. It adds o's plan to the example, and the command writes that plan, unless the
+// student has it as a file.
 func (g *Grader) command(l loss, o labs.Options, seeds int) string {
 	command := g.Typed(o, seeds)
-	if g.hasPlanFile(l.task) {
-		return strings.Replace(command, "plan.yaml", l.task.Plan, 1)
+	if len(o.Plan) == 0 {
+		return command
 	}
-	if len(o.Plan) > 0 {
-		l.entry.Example.Plan = g.plan(o.Plan, l.run)
+	if reflect.DeepEqual(o.Plan, l.task.Faults) && g.hasPlanFile(l.task) {
+		return strings.Replace(command, PlanFile, l.task.Plan, 1)
 	}
-	return command
+	l.entry.Example.Plan = g.plan(o.Plan, l.run)
+	write := `printf '%s\n'`
+	for line := range strings.Lines(l.entry.Example.Plan) {
+		write += " '" + strings.ReplaceAll(strings.TrimSpace(line), "'", `'\''`) + "'"
+	}
+	return write + " > " + PlanFile + " && " + command
 }
 
 // unquoted matches the paths that a shell takes literally.

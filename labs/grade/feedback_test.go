@@ -88,15 +88,15 @@ func TestFeedbackNamesOnlyAnUnchangedPlanFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := &Grader{Folder: t.TempDir(), Typed: func(labs.Options, int) string { return "plan.yaml" }}
-	for text, want := range map[string]string{plan: "kill.yaml", strings.Replace(plan, "2s", "3s", 1): "plan.yaml"} {
+	g := &Grader{Folder: t.TempDir(), Typed: func(labs.Options, int) string { return PlanFile }}
+	for text, want := range map[string]string{plan: "kill.yaml", strings.Replace(plan, "2s", "3s", 1): PlanFile} {
 		if err := os.WriteFile(filepath.Join(g.Folder, "kill.yaml"), []byte(text), 0o666); err != nil {
 			t.Fatal(err)
 		}
 		e := Earned{Example: &Example{}}
 		e.Repeat = g.command(loss{entry: &e, task: &Task{Plan: "kill.yaml", Faults: faults}}, labs.Options{Plan: faults}, 1)
 		printed, _ := nemesis.ReadPlan(strings.NewReader(e.Example.Plan))
-		if e.Repeat != want || (len(printed) == 1) != (want == "plan.yaml") {
+		if !strings.HasSuffix(e.Repeat, want) || (len(printed) == 1) != (want == PlanFile) {
 			t.Errorf("want %s, got %s and %q", want, e.Repeat, e.Example.Plan)
 		}
 	}

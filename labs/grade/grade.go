@@ -50,9 +50,11 @@ type Earned struct {
 	Most    int             `json:"most"`
 	Verdict history.Verdict `json:"verdict"`
 	Why     string          `json:"why"`
-	Repeat  string          `json:"repeat,omitempty"` // the command that reproduces the failure
 	Example *Example        `json:"example,omitempty"`
-	Explain string          `json:"explain,omitempty"` // the command that explains the run of Repeat
+	// Repeat is a shell command that builds the submission in its folder and repeats the example. It is "" if the example's
+	// run is saved.
+	Repeat  string `json:"repeat,omitempty"`
+	Explain string `json:"explain,omitempty"` // the command that explains the saved run, or else the run of Repeat
 
 	Expected string `json:"expected,omitempty"` // the statement of the guarantee that cost the points
 	Seen     string `json:"seen,omitempty"`     // the kinds of request and fault in the run that cost the points

@@ -93,7 +93,8 @@ tasks:
 		Typed: func(o labs.Options, _ int) string {
 			return fmt.Sprintf("--seed %d with %d faults", o.Seed, len(o.Plan))
 		},
-		Draw: func(*labs.Run, string) string { return "<svg/>" },
+		Explain: func(_ *labs.Run, flags []string) (string, bool) { return fmt.Sprint("explain ", flags), false },
+		Draw:    func(*labs.Run, string) string { return "<svg/>" },
 	}
 }
 
@@ -227,7 +228,7 @@ func TestSecretSeedsStaySecret(t *testing.T) {
 	if e.Why != why || e.Example == nil || !strings.Contains(e.Example.Plan, "kind: partition") || e.Example.Picture == "" {
 		t.Errorf("there is no example:\n%s", text)
 	}
-	if !strings.HasPrefix(e.Repeat, "--seed ") || strings.HasSuffix(e.Repeat, " 0 faults") || len(e.Repeat) > 30 {
+	if _, run, _ := strings.Cut(e.Repeat, " && "); !strings.HasPrefix(run, "--seed ") || strings.HasSuffix(run, " 0 faults") || len(run) > 30 {
 		t.Errorf("it is repeated by %q", e.Repeat)
 	}
 	for _, s := range g.seeds(g.Assignment.Seeds, "faults") {

@@ -46,7 +46,7 @@ func (a *Assignment) Unpack(s Submission, to string) (root, why string, err erro
 			s.folders = append(s.folders, top)
 		}
 	}
-	c := &copier{}
+	c := &copier{takesRuns: a.Hunt != nil}
 	if root, why, err = s.unpack(c, to); why != "" || err != nil {
 		return root, why, err
 	}
@@ -95,10 +95,11 @@ var errLarge = fmt.Errorf("the submission exceeds the limit of %d MiB or %d file
 
 // A copier copies regular files, and never links.
 type copier struct {
-	to       *os.Root
-	files    int
-	bytes    int64
-	archives int
+	to        *os.Root
+	files     int
+	bytes     int64
+	archives  int
+	takesRuns bool // a run folder may hold the work, as in a hunt
 
 	source  string            // the path that is being copied
 	written map[string]copied // by the folded name of each file in to
@@ -190,7 +191,18 @@ func (c *copier) expand(archive string) (folder string, err error) {
 	return folder, os.Remove(archive)
 }
 
-// folder copies the files of a folder. It skips the destination, which is inside the folder if TMPDIR is.
+// ProgramsFolder is the name of the folder in a store that has the programs of graded runs.
+const ProgramsFolder = ".graded-programs"
+
+// runFolder matches the names of run folders.
+var runFolder = regexp.MustCompile(`^\d{8}T\d{6}Z-\d`)
+
+// isSaved reports whether lab has saved a folder of this name. A student's store is usually inside the submission.
+func (c *copier) isSaved(name string) bool {
+	return name == ProgramsFolder || !c.takesRuns && runFolder.MatchString(name)
+}
+
+// folder copies the files of a folder. It skips saved runs, and the destination, which is inside the folder if TMPDIR is.
 func (c *copier) folder(from string) error {
 	destination, err := c.to.Stat(".")
 	if err != nil {
@@ -208,7 +220,7 @@ func (c *copier) folder(from string) error {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && (d.Name() == ".git" || isDestination(d)):
+		case d.IsDir() && (d.Name() == ".git" || isDestination(d) || name != "." && c.isSaved(d.Name())):
 			return fs.SkipDir
 		case d.IsDir():
 			return c.to.MkdirAll(name, 0o755)

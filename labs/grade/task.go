@@ -39,13 +39,18 @@ type Grader struct {
 	Version string                                 // of lab, which each grade records
 	Folder  string                                 // the build folder; its path is removed from feedback
 	Key     []byte                                 // of secret seeds; if nil, they are skipped
-	Typed   func(o labs.Options, seeds int) string // returns a student's command for these runs; a plan is plan.yaml
+	Typed   func(o labs.Options, seeds int) string // returns a student's command for these runs; a plan is PlanFile
 	Draw    func(run *labs.Run, id string) string  // returns an SVG of a violation, or ""
 	Tick    func(task string, done, ofAll int)     // called after each run; may be nil
 
 	// Scored is called with the result of each task and of the search, before Task.Requires is applied and before examples
 	// are searched for. An error ends the grading. It may be nil.
 	Scored func(Result) error
+
+	// Explain is called with the run of each example, whose seed is not secret, and with flags of lab explain. It returns the
+	// command that explains the run, and whether it has saved the run for that. If not, the command of Typed must run first.
+	// It may be nil.
+	Explain func(run *labs.Run, flags []string) (command string, saved bool)
 
 	// Keep is called with the run of each deduction, whose seed may be secret. It may be nil.
 	Keep func(task, guarantee string, run *labs.Run)

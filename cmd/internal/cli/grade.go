@@ -94,7 +94,7 @@ With --check, the status is 1 if the assignment has a warning or the solution mi
 	flags.StringVar(&f.key, "key", "", "the `file` with the key of secret seeds")
 	flags.StringVar(&f.store, "store", "",
 		"save the run of each deduction in this `folder`; the runs reveal secret seeds")
-	flags.BoolVar(&f.public, "public", false, "run only the public seeds, as students do")
+	flags.BoolVar(&f.public, "public", false, "run only the public seeds, as students do, and save the runs that failed")
 	flags.BoolVar(&f.trust, "trust", false, "build and run submissions with your own permissions, without isolation")
 	flags.BoolVar(&f.check, "check", false,
 		"check that all points can be earned and, with --submission, that this solution earns them")
@@ -135,11 +135,12 @@ func (a *app) confinedCommand() *cobra.Command {
 type grader struct {
 	*app
 	gradeFlags
-	path       string // of the assignment
-	assignment *grade.Assignment
-	lab        labs.Lab
-	secret     []byte
-	deductions string // with --store, a line for each deduction so far, with the report of its run
+	path          string // of the assignment
+	assignment    *grade.Assignment
+	lab           labs.Lab
+	secret        []byte
+	savesExamples bool   // the reader of the grade is in the working directory
+	deductions    string // with --store, a line for each deduction so far, with the report of its run
 }
 
 func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
@@ -200,6 +201,7 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	if err != nil {
 		return err
 	}
+	m.savesExamples = m.public && !m.inClass && !out.ForPlatform()
 	g, err := m.gradeOne(c.Context(), grade.Submission{Student: m.student, Paths: f.submission}, nil)
 	if err == nil {
 		err = out.Write(g)

@@ -38,7 +38,7 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, module, root st
 		if err != nil {
 			return p, "", err
 		}
-		home := filepath.Join(root, ".home")
+		home := filepath.Join(root, buildHome)
 		if err := errors.Join(os.RemoveAll(home), cell.Give(box), cell.Share(warm, home)); err != nil {
 			return p, "", err
 		}
@@ -126,6 +126,9 @@ func (m *grader) simulate(command []string, root string) (p grade.Program, why s
 	}
 	return grade.Program{Command: command, On: onSim, Start: start}, "", nil
 }
+
+// buildHome is the home folder of an isolated build, inside the submission.
+const buildHome = ".home"
 
 // buildEnv is the environment of builds, in addition to the assignment's own. There is no network, and GOPROXY=off
 // makes Go fail sooner.

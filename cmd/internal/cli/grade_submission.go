@@ -130,12 +130,14 @@ func (m *grader) gradeFolder(ctx context.Context, g *grade.Grader, box, root str
 	if why != "" {
 		return annotate(g.Nothing("nothing was graded: " + why)), nil
 	}
+	keeper := m.newRunKeeper(b, root)
+	defer keeper.markAsOwn() // after the user's cache is back, which has the marks
+	g.Explain = keeper.explain
 	if m.store != "" {
-		keeper, err := m.newRunKeeper(b)
-		if err != nil {
-			return nil, err
-		}
 		g.Keep = keeper.keep
+		if err := keeper.writeIndex(); err != nil {
+			return nil, usage.Errorf("--store %s: %w", m.store, usage.Cause(err))
+		}
 	}
 	g.Folder, g.Typed = root, func(o labs.Options, seeds int) string { return m.repeatCommand(b, o, seeds) }
 	// Programs are compiled again for this machine. No other submission can use the result, so the cache is temporary.
@@ -159,7 +161,8 @@ func setEnv(name, value string) func() {
 	}
 }
 
-// repeatCommand returns the command with which a student reproduces a run, in the folder of the submission.
+// repeatCommand returns the command with which a student builds the program and reproduces a run, in the folder of the
+// submission.
 func (m *grader) repeatCommand(b *grade.Build, o labs.Options, seeds int) string {
 	a := *m.app
 	a.name = a.program()
@@ -170,11 +173,21 @@ func (m *grader) repeatCommand(b *grade.Build, o labs.Options, seeds int) string
 		f.Check = nil
 	}
 	if len(o.Plan) > 0 {
-		f.Plan = "plan.yaml"
+		f.Plan = grade.PlanFile
 	} else if o.Plan != nil {
 		f.Nemesis = []string{"none"}
 	}
-	return a.commandOf(m.lab, f)
+	if len(b.Run) == 0 {
+		return a.commandOf(m.lab, f)
+	}
+	build := slices.Clone(b.Run)
+	if isLab(build) {
+		build[0] = a.name
+	}
+	if len(b.Env) > 0 {
+		build = slices.Concat([]string{"env"}, slices.Sorted(slices.Values(envOf(b))), build)
+	}
+	return shellWords(build) + " && " + a.commandOf(m.lab, f)
 }
 
 // hunt reads a student's plan and requests from root, and grades them by the bugs that they catch.

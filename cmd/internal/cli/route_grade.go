@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs/compose"
 	"faultlab/labs/grade"
@@ -195,9 +196,12 @@ func (r *router) addGradeFiles() {
 		_, file, _ := strings.Cut(format, "=")
 		r.needs.outputs = append(r.needs.outputs, absolutePaths(file)...)
 	}
-	if store := absolutePaths(r.value("store")); len(store) > 0 {
-		_ = os.MkdirAll(store[0], 0o700) // as for --to
-		r.needs.outputs = append(r.needs.outputs, store...)
+	if runs := absolutePaths(r.value("store")); len(runs) > 0 {
+		_ = os.MkdirAll(runs[0], 0o700) // as for --to
+		r.needs.outputs = append(r.needs.outputs, runs...)
+	}
+	if r.isSet("public") || r.isSet("check") { // the examples are saved
+		r.needs.outputs = append(r.needs.outputs, absolutePaths(store.Default())...)
 	}
 	if r.value("all") != "" {
 		// Only a path that exists is translated on Windows. The grader reports a folder that cannot be created.

@@ -26,6 +26,8 @@ type format struct {
 	name  string
 	write func(w io.Writer, s terminal.Screen, g *grade.Grade) error
 	check func() error // returns an error if a prerequisite is missing; may be nil
+
+	platform bool // students read it on a website
 }
 
 // formats lists all formats of a grade. The first is the default.
@@ -34,8 +36,8 @@ var formats = []format{
 	{name: "json", write: func(w io.Writer, _ terminal.Screen, g *grade.Grade) error { return writeJSON(w, g) }},
 	{name: "junit", write: writeJUnit},
 	{name: "html", write: writeHTML},
-	{name: "gradescope", write: writeGradescope},
-	{name: "classroom50", write: writeClassroom50, check: checkClassroom50},
+	{name: "gradescope", write: writeGradescope, platform: true},
+	{name: "classroom50", write: writeClassroom50, check: checkClassroom50, platform: true},
 }
 
 // Formats returns the names of the formats. The first is the default.
@@ -99,6 +101,11 @@ func Open(wanted []string, stdout io.Writer, s terminal.Screen, quiet bool) (*Wr
 			"write the others to files with FORMAT=FILE")
 	}
 	return o, nil
+}
+
+// ForPlatform reports whether the grade goes to a grading platform, whose students cannot reach this machine's files.
+func (o *Writer) ForPlatform() bool {
+	return slices.ContainsFunc(o.sinks, func(s sink) bool { return s.platform })
 }
 
 // Write writes the files, each atomically, and then prints the format for standard output. After an error, it leaves

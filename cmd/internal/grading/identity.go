@@ -60,7 +60,7 @@ func (c *Class) claim() error {
 	switch {
 	case other != "":
 		return usage.Errorf("%s has the grades of another assignment, %s\nchoose another folder with --to, "+
-			"or delete that folder to replace its grades", c.Dir, other)
+			"or move those grades away", c.Dir, other)
 	case found:
 		return c.writeGradebook(nil)
 	}

@@ -70,7 +70,7 @@ func shownTasks(g *grade.Grade) (tasks []grade.Result, shortened bool) {
 	for _, e := range first.Earned {
 		if e.Example != nil {
 			words := e.Example.Words
-			e.Example = &grade.Example{Words: words[max(0, len(words)-exampleLines):], Plan: e.Example.Plan}
+			e.Example = &grade.Example{Words: words[max(0, len(words)-exampleLines):]}
 			first.Earned = []grade.Earned{e}
 			return []grade.Result{first}, true
 		}
@@ -134,12 +134,6 @@ func printEarned(p *terminal.Printer, all []grade.Earned, stated map[string]bool
 			for _, l := range e.Example.Words {
 				p.Prefixed("    - ", l)
 			}
-			if e.Example.Plan != "" {
-				p.Line("    plan.yaml:")
-				for l := range strings.Lines(e.Example.Plan) {
-					p.Line("      " + strings.TrimRight(l, "\n"))
-				}
-			}
 		}
 		if e.Repeat != "" {
 			p.CommandAfter("    see it:", e.Repeat)
@@ -165,9 +159,6 @@ func feedback(e grade.Earned) string {
 	add("seen", e.Seen)
 	if e.Example != nil {
 		lines = append(lines, e.Example.Words...)
-		if e.Example.Plan != "" {
-			lines = append(lines, "plan.yaml:", e.Example.Plan)
-		}
 	}
 	add("see it", e.Repeat)
 	add("try", e.Try)

@@ -5,6 +5,8 @@
 # Set LAB to the URL of a gzipped lab binary for Linux on amd64, such as a release asset of a public repository. Its
 # version must match lab-version in assignment.yaml.
 #
+# The runs that the grade names stay on the runner. Students get them by running the same lab grade on their own machine.
+#
 # Students can edit this file, assignment.yaml and the supplied code. For the final grades, run lab grade --all with
 # your own copy of the folder.
 name: Autograding Tests
