@@ -104,6 +104,12 @@ func TestAScriptIsSimulatedWithoutOnSim(t *testing.T) {
 	x.grade("a.yaml --submission s --public --trust", cmd.Held, "10 of 10 points")
 }
 
+func TestATaskThatCannotJudgeItsGuaranteeGivesNoGrade(t *testing.T) {
+	needOrdinary(t, "python3")
+	x := newTeacher(t, map[string]string{"a.yaml": smallEcho + unfairTasks, "s/main.py": pythonEcho})
+	x.grade("a.yaml --submission s --trust", cmd.Usage, `there is no grade, because task "short" cannot judge D2`)
+}
+
 func TestADoubtedFailureGivesNoGrade(t *testing.T) {
 	needOrdinary(t, "python3")
 	// The node ends with an error just after the simulator has refused msgget.

@@ -72,7 +72,7 @@ const (
 	unfairTasks    = "tasks: [{name: short, nemesis: none, time: 2s, availability: 1, points: {D2: 5}}]\n"
 )
 
-func TestAWarningFailsTheCheckButNotAGrade(t *testing.T) {
+func TestAWarningFailsTheCheck(t *testing.T) {
 	x := newTeacher(t, map[string]string{"fair.yaml": echoAssignment + fairTasks, "unfair.yaml": echoAssignment + unfairTasks, "s/a.txt": ""})
 	x.grade("fair.yaml --check", 0, "check passed")
 	x.grade("unfair.yaml --check", cmd.Failed, `task "short" cannot judge D2`, "check failed: 1 warning")

@@ -87,8 +87,15 @@ func TestClassroom50AutograderRunsLabGrade(t *testing.T) {
 		if err := os.WriteFile(path, courseFiles()["autograders/classroom50/autograder.py"], 0o666); err != nil {
 			t.Fatal(err)
 		}
+		t.Chdir(t.TempDir())
+		if err := os.WriteFile("result.json", nil, 0o666); err != nil {
+			t.Fatal(err)
+		}
 		if out, err := exec.Command("python3", path).CombinedOutput(); !failsWith(err, 1) || !strings.Contains(string(out), "LAB is empty") {
 			t.Errorf("%v\n%s", err, out)
+		}
+		if _, err := os.Stat("result.json"); err == nil {
+			t.Error("an earlier result is left")
 		}
 	})
 }
@@ -155,13 +162,14 @@ func TestGradescopeAutograderRunsLabGrade(t *testing.T) {
 	}
 
 	there := t.TempDir() // as /autograder is
-	for _, name := range []string{"source/assignment", "submission"} {
+	for _, name := range []string{"source/assignment", "submission", "results"} {
 		if err := os.MkdirAll(filepath.Join(there, name), 0o777); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for name, text := range map[string]string{
-		"source/lab": fake, "source/key": "", "run_autograder": string(courseFiles()["autograders/gradescope/run_autograder"]),
+		"source/lab": fake, "source/key": "", "results/results.json": "{}",
+		"run_autograder": string(courseFiles()["autograders/gradescope/run_autograder"]),
 	} {
 		if err := os.WriteFile(filepath.Join(there, name), []byte(text), 0o777); err != nil {
 			t.Fatal(err)
@@ -169,6 +177,9 @@ func TestGradescopeAutograderRunsLabGrade(t *testing.T) {
 	}
 	if out, err := exec.Command(filepath.Join(there, "run_autograder")).CombinedOutput(); !failsWith(err, 253) {
 		t.Fatalf("%v, and not the status of lab\n%s", err, out)
+	}
+	if _, err := os.Stat(filepath.Join(there, "results/results.json")); err == nil {
+		t.Error("an earlier result is left")
 	}
 	if info, err := os.Stat(filepath.Join(there, "source/key")); err != nil || info.Mode()&0o007 != 0 {
 		t.Errorf("other users can read the key: %v", err)

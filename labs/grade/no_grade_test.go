@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/nodes"
@@ -44,6 +45,24 @@ func TestADoubtThatCouldChangePointsGivesNoGrade(t *testing.T) {
 				t.Errorf("%s, secret %t: %v", about, secret, err)
 			}
 		}
+	}
+}
+
+func TestADoubtedFailureInAHuntGivesNoGrade(t *testing.T) {
+	a, err := Parse("a.yaml", []byte("{format: 1, name: a, lab: multi-master, seeds: {public: [1]}, hunt: {bugs: [read-local-no-quorum], time: 1s}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := &Grader{Assignment: a, Lab: lab(t, a.Lab)}
+	doubted := history.Doubted("a write was lost")
+	doubted.Doubt = true
+	g.Lab.Guarantees = func(nodes.Topology) []labs.Guarantee {
+		return []labs.Guarantee{{ID: "S1", Checker: checker.Func(func(*history.History) history.Result { return doubted })}}
+	}
+	p := Program{On: "sim"}
+	p.Start = func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) { return runtimes.Simulate }
+	if got, err := g.Catch(t.Context(), p, nil, nil); !errors.Is(err, ErrCannotJudge) {
+		t.Errorf("got %+v, %v", got, err)
 	}
 }
 

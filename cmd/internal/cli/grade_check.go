@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/spf13/cobra"
 
+	"faultlab/checker/history"
 	"faultlab/cmd/internal/grading"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
@@ -34,18 +36,33 @@ func (m *grader) checkVersion() error {
 // warn prints warnings to standard error about points that no submission can earn, and returns the number of warnings.
 func (m *grader) warn() (n int) {
 	p := terminal.NewPrinter(m.err, terminal.Screen{Width: 80})
-	for _, w := range m.assignment.Warnings(m.lab, grade.Runtimes{
-		Simulate: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
-	}) {
+	for _, w := range m.warnings() {
 		n++
 		p.Line(fmt.Sprintf("lab: warning: task %q cannot judge %s %s (%s)", w.Task, w.ID, w.Name, phrase.Count(w.Points, "point")))
 		p.Prefixed("  cause: ", w.Cause)
 		p.Prefixed("  fix:   ", w.Fix)
 	}
-	if n > 0 && !m.check {
-		p.Prefixed("lab: ", "no submission can earn these points; the teacher must correct "+m.path)
-	}
 	return n
+}
+
+func (m *grader) warnings() []grade.Warning {
+	simulate := func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }
+	return m.assignment.Warnings(m.lab, grade.Runtimes{Simulate: simulate})
+}
+
+// checkDeductions returns an error if a grade lacks points that the assignment lets no submission earn.
+func (m *grader) checkDeductions(g *grade.Grade) error {
+	warnings := sync.OnceValue(m.warnings)
+	for _, t := range g.Tasks {
+		for _, e := range t.Earned {
+			same := func(w grade.Warning) bool { return w.Task == t.Name && w.ID == e.ID }
+			if e.Verdict == history.Undetermined && slices.ContainsFunc(warnings(), same) {
+				return usage.Errorf("there is no grade, because task %q cannot judge %s %s; "+
+					"the teacher must correct %s, as lab grade --check advises", t.Name, e.ID, e.Name, m.path)
+			}
+		}
+	}
+	return nil
 }
 
 // doCheck is lab grade --check.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -79,7 +80,7 @@ func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, scored fun
 	if err != nil || m.check {
 		return result, err
 	}
-	return result, review(result)
+	return result, cmp.Or(m.checkDeductions(result), review(result))
 }
 
 // gradeFolder grades the code in the directory root, which is inside the temporary directory box.

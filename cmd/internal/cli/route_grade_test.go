@@ -191,3 +191,16 @@ func TestSandboxHidesEveryFolderOrRefuses(t *testing.T) {
 		t.Errorf("the top-level folder %s gave %v", first, err)
 	}
 }
+
+func TestAContainerThatCannotStartLeavesNoEarlierGrade(t *testing.T) {
+	inGradingFolder(t)
+	t.Setenv(docker.ContainerEnv, "always")
+	if err := os.WriteFile("grade.json", []byte(`{"points": 5}`), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	a := &app{name: "lab", out: io.Discard, err: io.Discard}
+	status := a.run(t.Context(), strings.Fields("grade a/a.yaml --submission class/python --public --format json=grade.json"))
+	if status != Cannot || isRegularFile("grade.json") {
+		t.Errorf("the status is %d, and the file exists: %t", status, isRegularFile("grade.json"))
+	}
+}

@@ -73,7 +73,7 @@ type Class struct {
 }
 
 // ProcessesNotice starts the notice of a grade for which the simulator was not available.
-const ProcessesNotice = "the submission ran as processes, in real time: "
+const ProcessesNotice = "the submission runs as processes, in real time: "
 
 // ErrInterrupted means that the context of [Class.Grade] ended. Another call continues with the remaining submissions.
 var ErrInterrupted = errors.New("interrupted")

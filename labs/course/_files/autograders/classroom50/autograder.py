@@ -25,6 +25,9 @@ SHA256 = ""  # checksum of that file, as sha256sum prints it; "" skips the check
 
 here = pathlib.Path(__file__).resolve().parent
 
+# An earlier result, or one that the student has committed, must not stand if this script gives no grade.
+pathlib.Path("result.json").unlink(missing_ok=True)
+
 
 def lab() -> pathlib.Path:
     """Downloads lab, and returns its path."""
@@ -42,8 +45,8 @@ def lab() -> pathlib.Path:
     return path
 
 
-# --trust is safe here, because the runner is discarded after this submission. A non-zero exit status means that the
-# grader failed, and costs the student no points.
+# --trust is safe here, because the runner is discarded after this submission. A non-zero exit status means that there
+# is no grade, and lab then writes no result.
 sys.exit(
     subprocess.run(
         [str(lab()), "grade", str(here / "assignment.yaml"), "--public", "--trust", "--submission", os.getcwd()]

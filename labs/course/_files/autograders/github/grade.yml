@@ -25,6 +25,7 @@ jobs:
     timeout-minutes: 15
     steps:
       - uses: actions/checkout@v7
+      - run: rm -f grade.html grade.xml # a committed grade must not be uploaded as the result
       - uses: actions/setup-go@v7
         with:
           go-version: "1.27" # the starters need this release
