@@ -5,6 +5,8 @@
 # Set LAB to the URL of a gzipped lab binary for Linux on amd64, such as a release asset of a public repository. Its
 # version must match lab-version in assignment.yaml.
 #
+# The runs that the grade names stay on the runner. Students get them by running the same lab grade on their own machine.
+#
 # Students can edit this file, assignment.yaml and the supplied code. For the final grades, run lab grade --all with
 # your own copy of the folder.
 name: Autograding Tests
@@ -23,6 +25,7 @@ jobs:
     timeout-minutes: 15
     steps:
       - uses: actions/checkout@v7
+      - run: rm -f grade.html grade.xml # a committed grade must not be uploaded as the result
       - uses: actions/setup-go@v7
         with:
           go-version: "1.27" # the starters need this release
