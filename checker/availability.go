@@ -49,10 +49,10 @@ type Availability struct {
 	// Per groups operations, for example by the range that they use. Gaps are measured in each group separately. nil: one
 	// group.
 	Per func(op *history.Op) string
-	// Failover names the service that an operation needs, as a plural noun phrase: "writes to group A". No outage of a
+	// Failover names the services that an operation needs, as plural noun phrases: "writes at n1". No outage of a
 	// service may then last longer than Settle. Without Failover, an outage that outlasts Settle by less than Gap only
 	// lowers the served share.
-	Failover func(op *history.Op) string
+	Failover func(op *history.Op) []string
 
 	PerMille int           // the required share of served operations; 0: 990
 	Gap      time.Duration // 0: 2 s

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"slices"
 	"time"
 
 	"faultlab/checker/history"
@@ -19,11 +20,12 @@ func (a Availability) failedOver(h *history.History, faults Faults, in *interval
 		if op.Return < in.from-a.Settle || op.Call >= in.to || op.ClientFault != "" || !a.Of(op, faults) {
 			continue
 		}
-		name := a.Failover(op)
-		if byService[name] == nil {
-			names = append(names, name)
+		for _, name := range a.Failover(op) {
+			if byService[name] == nil {
+				names = append(names, name)
+			}
+			byService[name] = append(byService[name], op)
 		}
-		byService[name] = append(byService[name], op)
 	}
 	for _, name := range names {
 		ops := byService[name]
@@ -31,7 +33,7 @@ func (a Availability) failedOver(h *history.History, faults Faults, in *interval
 			if probe.Call-in.from >= min(a.Gap, a.Settle) { // Gap bounds a later outage
 				break
 			}
-			if a.Failover(probe) != name {
+			if !slices.Contains(ops, probe) {
 				continue
 			}
 			if missed, until := a.outageAt(ops, probe); len(missed) > 0 {

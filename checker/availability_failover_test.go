@@ -42,7 +42,7 @@ func TestAvailabilityMeasuresTheFailover(t *testing.T) {
 	}
 	slow := outageUntil(7500*ms, 0)
 	expect(t, a.Check(slow), history.Pass, "") // neither the share nor the gap shows it
-	a.Failover = func(op *history.Op) string { return "requests in " + op.Region }
+	a.Failover = func(op *history.Op) []string { return []string{"requests in " + op.Region} }
 	run(t, a, []verdictCase{
 		{"a quick failover", outageUntil(3*time.Second, 0), history.Pass, "", nil},
 		{"a failover of 5.5 s", slow, history.Fail, "the outage of requests in A lasted longer than 4.000 s", nil},

@@ -39,6 +39,8 @@ const (
 	maxRunsPerHit = 12
 
 	measuringStream = -1 // no rotation has these seeds
+
+	pythonWork = 2.1 // the work of a run of a Python reference, divided by that of the Go reference
 )
 
 // A sample counts the runs of a task that cost a solution points.
@@ -102,6 +104,7 @@ type wrongSolution struct {
 	stage     projectStage
 	grader    *grade.Grader
 	rates     rates
+	python    bool // grader has the assignment for Python, whose runs need more work than those of rates
 }
 
 // forEachWrongSolution runs a subtest for each shipped wrong solution.
@@ -151,6 +154,9 @@ func (w wrongSolution) draws(i int, task grade.Task) float64 {
 		budget, perRun := variantWork(w.grader.Search, variant), 2*time.Second // a typical run, until one is measured
 		if s := w.rates[task.Name]; s.runs > 0 {
 			perRun = s.work / time.Duration(s.runs)
+		}
+		if w.python {
+			perRun = time.Duration(pythonWork * float64(perRun))
 		}
 		public, secret = max(1, float64(budget.Public)/float64(perRun)), max(2, float64(budget.Secret)/float64(perRun))
 	}
@@ -302,26 +308,26 @@ func (w wrongSolution) measure(t *testing.T, hits int) {
 	}
 }
 
-// A wrong solution above the limit needs more secret seeds, or else a row with its rate in the teacher's guide.
+// A wrong solution above the limit needs more secret seeds. The assignments for Python cannot afford those, so the
+// teacher's guide has a row with the rate.
 func TestWrongSolutionsLosePointsUnder99Of100Keys(t *testing.T) {
-	guide := courseFiles()["README.md"]
+	guide := string(courseFiles()["README.md"])
 	forEachWrongSolution(t, func(t *testing.T, w wrongSolution, _ int) {
 		if len(w.rates) == 0 {
 			t.Fatalf("%s has no rates for it; see docs/develop/long-suites.md", storedRates)
 		}
-		miss := w.miss(1)
-		row := "| `" + w.name + "` |"
-		if miss <= missLimit {
-			if strings.Contains(string(guide), row) {
-				t.Errorf("the teacher's guide lists it, although it keeps its points under only %.2f%% of keys", 100*miss)
-			}
-			return
-		}
-		row += fmt.Sprintf(" %.0f |", math.Floor(100*(1-miss)))
-		if !strings.Contains(string(guide), row) {
+		if miss := w.miss(1); miss > missLimit {
 			task := tasksOf(w.grader)[w.mainTask()].Name
-			t.Errorf("it keeps its points under %.1f%% of keys; add %d secret runs of %q, or this row to the teacher's guide: %s",
-				100*miss, binomial.Runs(w.rates[task].rate(), missLimit/miss), task, row)
+			t.Errorf("it keeps its points under %.1f%% of keys; add %d secret runs of %q",
+				100*miss, binomial.Runs(w.rates[task].rate(), missLimit/miss), task)
+		}
+		w.grader, w.python = w.stage.grader(t, "python"), true
+		miss, name := w.miss(1), "| `"+w.name+"` |"
+		switch row := fmt.Sprintf("%s %.0f |", name, math.Floor(100*(1-miss))); {
+		case miss <= missLimit && strings.Contains(guide, name):
+			t.Errorf("the teacher's guide lists it, although in Python it keeps its points under only %.2f%% of keys", 100*miss)
+		case miss > missLimit && !strings.Contains(guide, row):
+			t.Errorf("the teacher's guide lacks its rate in Python: %s", row)
 		}
 	})
 }

@@ -45,7 +45,7 @@ func (s Stage) available() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "A1", Name: "available", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("Starting %s after a crash or partition begins, %s of %s are served. "+
-			"That share also applies to each type of request. No outage of reads or of writes lasts longer than %[1]s. "+
+			"That share also applies to each type of request. At each node, no outage of reads or of writes lasts longer than %[1]s. "+
 			"A request counts only if its client can reach its node, "+
 			"and that node can reach a majority of each replica group that the request needs.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
@@ -67,7 +67,7 @@ func (s Stage) available() labs.Guarantee {
 			// with fewer samples than it needs to pass.
 			few := a
 			few.AtLeast = 6
-			few.Failover = func(op *history.Op) string { return s.service(op, needs(op)) }
+			few.Failover = func(op *history.Op) []string { return s.services(op, needs(op)) }
 			if r := few.Check(h); r.Verdict == history.Fail {
 				return r
 			}
@@ -85,16 +85,18 @@ func (s Stage) available() labs.Guarantee {
 	}
 }
 
-// service names the requests whose outage A1 measures together: the reads or the writes that need the same groups.
-func (s Stage) service(op *history.Op, groups []string) string {
+// services names the sets of requests whose outage A1 measures: the reads or the writes that need the same groups, at
+// the operation's node and at its group. One node may get too few requests to show an outage.
+func (s Stage) services(op *history.Op, needed []string) []string {
 	kind := "writes"
 	if s.Writes != nil && len(s.Writes(op)) == 0 {
 		kind = "reads"
 	}
 	if len(s.Cluster) == 1 {
-		return kind
+		return []string{kind, kind + " at " + op.Node}
 	}
-	return kind + " that need group " + strings.Join(slices.Sorted(slices.Values(groups)), " and group ")
+	kind += " for group " + strings.Join(slices.Compact(slices.Sorted(slices.Values(needed))), " and group ")
+	return []string{kind + " at group " + s.Cluster.GroupOf(nodes.ID(op.Node)).Name, kind + " at " + op.Node}
 }
 
 // availableTypes fails if the served share of a type of request is significantly too low, during one fault or during
