@@ -98,12 +98,14 @@ func TestEveryCommandOfAGradeWorksAsPrinted(t *testing.T) {
 				x.write("s/ids.py", "def make(node, n): return '%s-%d' % (node, n)")
 				x.write("s/"+c.file, forgetfulPython)
 			}
-			out, _ := x.grade("a.yaml --submission s --trust --key key --student ada", cmd.Held)
-			x.follow(out, "s", "see it, see why")
+			if c.file != "main.py" { // Python's runs are slow, and built.py covers these commands
+				out, _ := x.grade("a.yaml --submission s --trust --key key --student ada", cmd.Held)
+				x.follow(out, "s", "see it, see why")
+			}
 			if c.tasks == secret {
 				return
 			}
-			out, _ = x.grade("a.yaml --submission s --trust --public", cmd.Held)
+			out, _ := x.grade("a.yaml --submission s --trust --public", cmd.Held)
 			if err := os.RemoveAll(filepath.Join(x.dir, "s")); err != nil { // the saved run has its own copy
 				t.Fatal(err)
 			}

@@ -65,8 +65,8 @@ func (g *Grader) doubt(t *Task, s seed, run *labs.Run) error {
 // checkProcesses returns an error unless processes can show all that the assignment tests.
 func (g *Grader) checkProcesses(ctx context.Context, p Program) error {
 	refuse := func(why string) error {
-		return fmt.Errorf("%w, because %s\n%s\ngrade on a machine that can simulate the program; lab doctor says what this one lacks",
-			ErrCannotJudge, why, p.Notice)
+		return fmt.Errorf("%w, because %s\n%s\ngrade on a machine that can simulate the program; "+
+			"lab doctor says what this one lacks", ErrCannotJudge, why, p.Notice)
 	}
 	if g.Search != nil {
 		return refuse("the search needs the simulator")

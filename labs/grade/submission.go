@@ -26,7 +26,8 @@ type Submission struct {
 	Warning string // from Submissions: why a teacher should check whose work this is, with the paths
 	ID      string // from Submissions: the learning platform's id of the student, or ""
 	Late    bool   // from Submissions: Canvas marked a file as late
-	// Unmatched is set by Submissions if an export lacks the student of these files, or the files of this student. It says which.
+	// Unmatched is set by Submissions if an export lacks the student of these files, or the files of this student.
+	// It says which.
 	Unmatched string
 
 	expected []string // file names that the assignment mentions

@@ -37,7 +37,8 @@ const sampledSeeds = 32
 func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
 	canStarve := !slices.ContainsFunc(a.Build, Build.mayBeWebAssembly)
 	for i := range a.Tasks {
-		if t := &a.Tasks[i]; !t.starves() || !canStarve { // unlike the programs, the idle nodes of a rehearsal cannot be starved
+		// Unlike the programs, the idle nodes of a rehearsal cannot be starved.
+		if t := &a.Tasks[i]; !t.starves() || !canStarve {
 			all = append(all, rehearsal{lab, t, r}.warnings()...)
 		}
 	}

@@ -38,7 +38,8 @@ func (m *grader) warn() (n int) {
 	p := terminal.NewPrinter(m.err, terminal.Screen{Width: 80})
 	for _, w := range m.warnings() {
 		n++
-		p.Line(fmt.Sprintf("lab: warning: task %q cannot judge %s %s (%s)", w.Task, w.ID, w.Name, phrase.Count(w.Points, "point")))
+		p.Line(fmt.Sprintf("lab: warning: task %q cannot judge %s %s (%s)",
+			w.Task, w.ID, w.Name, phrase.Count(w.Points, "point")))
 		p.Prefixed("  cause: ", w.Cause)
 		p.Prefixed("  fix:   ", w.Fix)
 	}
