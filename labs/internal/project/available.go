@@ -45,8 +45,8 @@ func (s Stage) available() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "A1", Name: "available", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("Starting %s after a crash or partition begins, %s of %s are served. "+
-			"That share also applies to each type of request. At each node, no outage of reads or of writes lasts longer than %[1]s. "+
-			"A request counts only if its client can reach its node, "+
+			"That share also applies to each type of request. "+
+			"At each node, no outage of reads or of writes lasts longer than %[1]s. A request counts only if its client can reach its node, "+
 			"and that node can reach a majority of each replica group that the request needs.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
 		Exercised: labs.Lacks("no crash or steady partition of this run lasts at least "+judging.Limit(shortestOutage),

@@ -6,7 +6,7 @@
 {{- else if .Go}}
     secret: {{if .Raft}}81s{{else if .NoOutages}}46s{{else if .Regions}}61s{{else if .Replicated}}72s{{else}}33s{{end}}
 {{- else}}
-    secret: {{if .Raft}}170s{{else if and .Replicated (not .Regions)}}190s{{else}}115s{{end}}
+    secret: {{if .Raft}}170s{{else if .NoOutages}}85s{{else if .Regions}}100s{{else if .Replicated}}190s{{else}}115s{{end}}
 {{- end}}
   variants:
 {{- $crash := ""}}{{if .Crashes}}{{$crash = ", power-loss"}}{{end}}

@@ -26,7 +26,7 @@ tasks:
     requires: F2
     points: {A1: 7}
   # The search seldom gets to these situations. A violation in them costs the points of the search.
-  - {name: lost majority, plan: lost-majority.yaml, time: 16s, seeds: {public: [1, 2]{{if .Go}}, secret: 8{{end}}}, points: {R1: 0}}
+  - {name: lost majority, plan: lost-majority.yaml, time: 16s, seeds: {public: [1, 2], secret: {{if .Go}}8{{else}}2{{end}}}, points: {R1: 0}}
   - {name: long outages, nemesis: [outages, partition, kill], time: 20s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
 search:
   points: 35

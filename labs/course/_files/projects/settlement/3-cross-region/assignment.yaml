@@ -29,7 +29,7 @@ tasks:
     requires: F2
     points: {A1: 5}
   # The search seldom gets to what follows. A violation in it costs the points of the search.
-  - {name: unreliable links, plan: unreliable.yaml, seeds: {public: [1]{{if .Go}}, secret: 10{{end}}}, points: {L13: 0}}
+  - {name: unreliable links, plan: unreliable.yaml, seeds: {public: [1], secret: {{if .Go}}10{{else}}2{{end}}}, points: {L13: 0}}
   - {name: long outages, nemesis: [outages, partition, kill], time: 20s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
   # L17 notices if payments keep expiring after the cuts. They are too few of the requests to violate R1.
   - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {public: [1]{{if .Go}}, secret: 1{{end}}}, needs: F1, points: {R1: 0, L17: 5}}
