@@ -127,6 +127,7 @@ func TestAssignmentsNeverReplaceEachOthersGrades(t *testing.T) {
 	for _, args := range []string{"namesake.yaml", "namesake.yaml --to grades/a", "b.yaml --to grades/a"} {
 		x.grade(args+class, cmd.Usage, "another assignment, a from a.yaml")
 	}
+	x.grade("a.yaml --all misspelt --trust", cmd.Usage, "misspelt")
 	if x.read("grades/a/grades.json") != book {
 		t.Error("the gradebook has changed")
 	}

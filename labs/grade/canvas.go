@@ -13,11 +13,15 @@ var (
 	canvasID        = regexp.MustCompile(`^((?i:late)_)?(\d+)_(.+)$`)               // late, id, rest
 	canvasAnonymous = regexp.MustCompile(`^((?i:late)_)?anon_([[:alnum:]]+)_(.+)$`) // late, id, rest
 	canvasRest      = regexp.MustCompile(`^(?:(\d+)_(.+)|((?:text|link)\.html))$`)  // upload and file, or the answer
+	datedName       = regexp.MustCompile(`_20\d\d_[01]?\d_[0-3]?\d(\D|$)`)          // its numbers are no ids
 )
 
 // canvasReadings returns the origins that a name from Canvas may have. There are two for group_2_43_504_a.go: user 2 may have
 // handed in 504_a.go, or user 43 of "group_2" may have handed in a.go.
 func canvasReadings(name string) (all []origin) {
+	if at := datedName.FindStringIndex(name); at != nil && !strings.ContainsAny(name[:at[0]], "0123456789") {
+		return nil
+	}
 	add := func(student, late, id, rest string) {
 		if m := canvasRest.FindStringSubmatch(rest); m != nil {
 			all = append(all, origin{student: student + "_" + id, id: id, upload: m[1], file: m[2] + m[3], late: late != ""})

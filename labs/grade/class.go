@@ -118,7 +118,7 @@ func submissions(folder string, byAddress bool) (all []Submission, err error) {
 		all[i].Paths = append(all[i].Paths, filepath.Join(folder, name))
 		all[i].Late = all[i].Late || o.late
 		if exported && o.id == "" {
-			all[i].Unmatched = "the export does not say whose work " + name + " is"
+			all[i].Unmatched = "the export has no student for " + name
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(roster)) {

@@ -75,3 +75,11 @@ func TestNoFileOfASubmissionOverwritesAnother(t *testing.T) {
 		t.Errorf("an archive that was appended to: %q, %v", why, err)
 	}
 }
+
+func TestADateInANameIsNoIDOfCanvas(t *testing.T) {
+	for name, want := range map[string]int{"bob_hw_2027_01_09": 0, "bob_2027_11_20.zip": 0, "bob_43_504_hw_2027_11_20.zip": 1} {
+		if got := canvasReadings(name); len(got) != want {
+			t.Errorf("%s has the readings %+v, want %d", name, got, want)
+		}
+	}
+}

@@ -37,7 +37,7 @@ func (fb *feedback) findExample(ctx context.Context, l loss) {
 			return
 		}
 	}
-	if l.task.searches && l.verdict == history.Fail && !fb.program.Real {
+	if l.task.searches && l.verdict == history.Fail {
 		fb.showSmallPlan(ctx, l)
 		return
 	}

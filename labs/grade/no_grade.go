@@ -56,7 +56,7 @@ func (g *Grader) doubt(t *Task, s seed, run *labs.Run) error {
 		g.Keep(t.Name, "no grade", run)
 	}
 	if s.secret || g.Show.Public != ShowAll {
-		why = "the run may not be shown; a teacher can save it with --store"
+		why = "the run may not be shown; --public may name the call, and a teacher can save the run with --store"
 	}
 	return fmt.Errorf("%w, because the program made a system call that the simulator lacks, so its run is in doubt:\n%s\n"+
 		"replace that call, and grade again", ErrCannotJudge, clipped(g.cleaned(why), maxReasonChars))

@@ -113,8 +113,10 @@ func TestAKilledBuildGivesNoGrade(t *testing.T) {
 	run := func(_ context.Context, _ string, command, _ []string) (string, error) {
 		return "", exec.Command(command[0], command[1:]...).Run()
 	}
-	b := Build{Run: Command{"sh", "-c", "kill -KILL $$"}, Time: time.Minute}
-	if _, why, err := b.Make(t.Context(), t.TempDir(), nil, run); !errors.Is(err, ErrCannotJudge) {
-		t.Errorf("got %q, %v", why, err)
+	for _, script := range []string{"kill -KILL $$", `sh -c 'kill -KILL $$'; exit $?`} {
+		b := Build{Run: Command{"sh", "-c", script}, Time: time.Minute}
+		if _, why, err := b.Make(t.Context(), t.TempDir(), nil, run); !errors.Is(err, ErrCannotJudge) {
+			t.Errorf("%s: got %q, %v", script, why, err)
+		}
 	}
 }

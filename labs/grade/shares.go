@@ -28,6 +28,9 @@ type pooledShares []pooledShare
 // add adds the shares of a run to the sums of a task, and to those of all runs.
 func (all *pooledShares) add(task string, run *labs.Run) {
 	for _, j := range run.Judged {
+		if j.Verdict == history.Fail { // such a run has its own deduction, which may be only a part of the points
+			continue
+		}
 		for _, s := range j.Shares {
 			all.addTo(task, j.ID, s)
 			all.addTo("", j.ID, s)

@@ -38,6 +38,9 @@ func TestAShareIsTestedOnThePooledRuns(t *testing.T) {
 				g.observe(all, &g.Tasks[i], seed{}, judgedRun(r, history.Passed("held")))
 			}
 		}
+		failed := history.Refuted(nil, "nothing was served") // it does not count for the sum
+		failed.Shares = []history.Share{{What: "requests were served", Total: 200, PerMille: 900}}
+		g.observe(all, &g.Tasks[0], seed{}, judgedRun(failed, history.Passed("held")))
 		got := g.withholding(grade, all).Tasks
 		if got[0].Points != c.task || got[2].Points != c.clean {
 			t.Errorf("%s: the task earns %v and clean %v, want %v and %v", name, got[0].Points, got[2].Points, c.task, c.clean)

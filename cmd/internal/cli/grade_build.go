@@ -83,7 +83,8 @@ func retryWithout(added []string, run grade.Run) grade.Run {
 		}
 		defer root.Close()
 		output, err := run(ctx, folder, command, env)
-		if len(added) == 0 || ctx.Err() != nil || !errors.As(err, new(*exec.ExitError)) {
+		failed, ran := errors.AsType[*exec.ExitError](err)
+		if len(added) == 0 || ctx.Err() != nil || !ran || grade.Killed(failed, output) {
 			return output, err
 		}
 		before, _ := root.Stat(".")

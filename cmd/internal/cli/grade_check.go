@@ -95,7 +95,6 @@ func (m *grader) checkAssignment(ctx context.Context, hasSolution bool) error {
 	summary := phrase.Count(warnings, "warning") + "; no solution was run (add --submission)"
 	if hasSolution {
 		m.assignment = m.assignment.Trial()
-		m.savesExamples = true
 		g, err := m.gradeOne(ctx, grade.Submission{Paths: m.submission}, nil)
 		if ctx.Err() != nil {
 			fmt.Fprintln(m.out, "interrupted: the assignment was not checked")

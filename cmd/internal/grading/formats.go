@@ -156,7 +156,11 @@ func RemoveEarlier(wanted []string) error {
 		if strings.HasPrefix(path, "/dev/") { // /dev/stdout may be a link to a file
 			continue
 		}
-		if err := os.Remove(path); err != nil {
+		target, err := filepath.EvalSymlinks(path)
+		if err == nil {
+			err = os.Remove(target)
+		}
+		if err != nil {
 			return usage.Errorf("cannot replace %s: %w", path, usage.Cause(err))
 		}
 	}

@@ -49,20 +49,16 @@ func (c *Class) identity() *identity {
 	}
 }
 
-// claim selects the folder of the gradebook, and returns an error if that folder has grades of another assignment. It
-// empties an earlier gradebook, which [Class.resume] fills again with the grades that are still valid.
+// claim selects the folder of the gradebook, and returns an error if that folder has grades of another assignment.
 func (c *Class) claim() error {
 	found, other := c.survey()
 	if c.Shared && (!found || other != "") { // otherwise the shared folder itself has this assignment's gradebook
 		c.Dir = filepath.Join(c.Dir, fileName(c.Assignment.Name, map[string]bool{}))
-		found, other = c.survey()
+		_, other = c.survey()
 	}
-	switch {
-	case other != "":
+	if other != "" {
 		return usage.Errorf("%s has the grades of another assignment, %s\nchoose another folder with --to, "+
 			"or move those grades away", c.Dir, other)
-	case found:
-		return c.writeGradebook(nil)
 	}
 	return nil
 }

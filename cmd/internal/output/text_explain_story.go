@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/labs"
 	"faultlab/labs/explain"
 	"faultlab/labs/explain/page"
 )
@@ -39,8 +40,21 @@ func (p *printer) story(x *explain.Explanation, d detail) {
 	} else {
 		p.Paragraph(page.Headline(x))
 	}
+	if !page.Failed(x) && x.Run.Verdict == history.Undetermined {
+		p.hanging(seenLabel, phrase.Sentence(whyUnknown(x.Run)), 0)
+	}
 	p.findings(x.Story.Findings, d)
 	p.steps(x.Story.Steps, d)
+}
+
+// whyUnknown returns the reason of a run whose verdict is unknown, or else that of its first unknown guarantee.
+func whyUnknown(run *labs.Run) string {
+	for _, j := range run.Judged {
+		if run.Reason == "" && j.Verdict == history.Undetermined {
+			return j.ID + " " + j.Name + ": " + j.Reason
+		}
+	}
+	return run.Reason
 }
 
 // hanging prints text after a prefix, and indents continuation lines by the width of the prefix. The lines of the text

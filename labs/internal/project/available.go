@@ -46,7 +46,7 @@ func (s Stage) available() labs.Guarantee {
 		ID: "A1", Name: "available", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("Starting %s after a crash or partition begins, %s of %s are served. "+
 			"That share also applies to each type of request. "+
-			"At each node, no outage of reads or of writes lasts longer than %[1]s. A request counts only if its client can reach its node, "+
+			"At each node, the fault stops reads and writes for at most %[1]s. A request counts only if its client can reach its node, "+
 			"and that node can reach a majority of each replica group that the request needs.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
 		Exercised: labs.Lacks("no crash or steady partition of this run lasts at least "+judging.Limit(shortestOutage),
@@ -95,8 +95,8 @@ func (s Stage) services(op *history.Op, needed []string) []string {
 	if len(s.Cluster) == 1 {
 		return []string{kind, kind + " at " + op.Node}
 	}
-	kind += " for group " + strings.Join(slices.Compact(slices.Sorted(slices.Values(needed))), " and group ")
-	return []string{kind + " at group " + s.Cluster.GroupOf(nodes.ID(op.Node)).Name, kind + " at " + op.Node}
+	groups := " that need group " + strings.Join(slices.Compact(slices.Sorted(slices.Values(needed))), " and group ")
+	return []string{kind + " at group " + s.Cluster.GroupOf(nodes.ID(op.Node)).Name + groups, kind + " at " + op.Node + groups}
 }
 
 // availableTypes fails if the served share of a type of request is significantly too low, during one fault or during

@@ -78,7 +78,7 @@ func (x *index) survivesCut() history.Result {
 }
 
 // takesOver judges the time of a takeover, which the share of all local sends would show only if it were much too long.
-// It considers the requests that reach the new region after takeoverMost, and before its first success.
+// It considers the requests that reach the new region after takeoverMost, and before it first serves a send.
 func (x *index) takesOver(a checker.Availability) history.Result {
 	if x.promote == nil {
 		return history.Skipped("no keyspace was promoted")
@@ -89,7 +89,7 @@ func (x *index) takesOver(a checker.Availability) history.Result {
 	}
 	done := x.h.End
 	for i := range x.h.Ops {
-		if op := &x.h.Ops[i]; op.Call >= x.promote.Call && atNewRegion(op) && a.Served(op) {
+		if op := &x.h.Ops[i]; op.Call >= x.promote.Call && atNewRegion(op) && !isPromote(op) && a.Served(op) {
 			done = min(done, op.Return)
 		}
 	}
@@ -98,7 +98,6 @@ func (x *index) takesOver(a checker.Availability) history.Result {
 		overdue := x.promote.Call+takeoverMost < op.Call && op.Call < done
 		return overdue && atNewRegion(op) && !project.ClientIsCutOff(f, op)
 	}
-	a.Served = func(op *history.Op) bool { return op.Return <= done && served(op) }
 	a.PerMille, a.Counted, a.AtLeast = 1000, true, 1
 	return a.Check(x.h)
 }

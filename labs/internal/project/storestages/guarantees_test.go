@@ -209,28 +209,30 @@ func TestAKeyThatRefusesEveryFinalTryIsLocked(t *testing.T) {
 }
 
 func TestALockMustNotOutliveACrashedMember(t *testing.T) {
+	const crash = time.Second
 	for _, test := range []struct {
 		name     string
 		down     []string
 		from     time.Duration
-		served   bool // the keys are served once after the crash
+		served   time.Duration // when the keys are served once; 0 for never
 		timeouts int
 		want     history.Verdict
 	}{
-		{"a later lock stays", []string{"n2"}, faultGrace, true, stuckAfter, history.Fail},
-		{"a later lock is released", []string{"n2"}, faultGrace, true, stuckAfter - 1, history.Pass},
-		{"the lock of the crash stays", []string{"n2"}, faultGrace, false, stuckSinceCrash, history.Fail},
-		{"the lock of the crash is released", []string{"n2"}, faultGrace, false, stuckSinceCrash - 1, history.Pass},
-		{"the crash is recent", []string{"n2"}, 0, false, stuckAfter, history.Pass},
-		{"a group has no majority", []string{"n4", "n5"}, faultGrace, false, stuckAfter, history.Pass},
+		{"a later lock stays", []string{"n2"}, faultGrace, 2 * crash, stuckAfter, history.Fail},
+		{"a later lock is released", []string{"n2"}, faultGrace, 2 * crash, stuckAfter - 1, history.Pass},
+		{"the lock of the crash stays", []string{"n2"}, faultGrace, crash / 2, stuckSinceCrash, history.Fail},
+		{"the lock of the crash is released", []string{"n2"}, faultGrace, crash / 2, stuckSinceCrash - 1, history.Pass},
+		{"the keys are new", []string{"n2"}, faultGrace, 0, stuckSinceCrash, history.Pass},
+		{"the crash is recent", []string{"n2"}, 0, crash / 2, stuckAfter, history.Pass},
+		{"a group has no majority", []string{"n4", "n5"}, faultGrace, crash / 2, stuckAfter, history.Pass},
 	} {
-		const crash = time.Second
 		s := &script{phase: history.Safety}
 		s.Windows = []history.Window{{Kind: "kill", Start: crash, End: time.Minute, Down: test.down, Took: true}}
-		s.End = crash + test.from
-		if test.served {
+		if test.served > 0 {
+			s.End = test.served
 			s.call(numbered(98, read("A/1"), read("B/1")), committed(nil, nil))
 		}
+		s.End = crash + test.from
 		for n := range test.timeouts {
 			s.call(numbered(n, read("A/1"), read("A/1"), read("B/1")), nil)
 		}

@@ -19,7 +19,7 @@ const (
 	faultGrace = 4 * time.Second        // for a group to get over the start or the end of a fault
 
 	stuckAfter      = 10 // unserved transactions in a row, after which their key counts as locked
-	stuckSinceCrash = 3  // the same, for a key that has not been served since a node crashed
+	stuckSinceCrash = 3  // the same, for a key that was in use at a crash, and has not been served since
 	finalTries      = 5  // the same, in the final phase
 	// Transactions that start within burstWidth count as one. The fault client:conflict sends such bursts, and a store
 	// may abort all but one transaction of a burst.
@@ -109,8 +109,9 @@ func noLockLeft(cluster project.Cluster) labs.Guarantee {
 	return labs.Guarantee{
 		ID: "S6", Name: "no-lock-left", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("No key stays locked. Without faults, and from %s after a crash that leaves "+
-			"both groups a majority, no key has %d unserved transactions in a row, or %d if it has not been served since the crash. "+
-			"Those that start within %s count as one. "+
+			"both groups a majority, no key has %d unserved transactions in a row. "+
+			"The limit is %d for a key that was in use at the crash, and has not been served since. "+
+			"Transactions that start within %s count as one. "+
 			"After the recovery phase, every key accepts an append within %d tries.",
 			judging.Limit(faultGrace), stuckAfter, stuckSinceCrash, judging.Limit(burstWidth), finalTries),
 		Checker: checker.Func(func(h *history.History) history.Result {
@@ -142,8 +143,11 @@ func checkReleased(cluster project.Cluster, h *history.History) history.Result {
 				ops = append(ops, op.Index)
 			}
 			unserved[step.Key] = ops
-			sinceCrash := func(w history.Window) bool { return lastServed[step.Key] < w.Start }
-			if len(ops) == stuckAfter || len(ops) >= stuckSinceCrash && slices.ContainsFunc(faultsNear(h, op), sinceCrash) {
+			sinceCrash := func(w history.Window) bool {
+				mayBeLocked := p.sharedFrom[step.Key] < w.Start && lastServed[step.Key] < w.Start
+				return mayBeLocked && len(ops) >= stuckSinceCrash && h.Ops[ops[len(ops)-stuckSinceCrash]].Call > w.Start
+			}
+			if len(ops) == stuckAfter || slices.ContainsFunc(faultsNear(h, op), sinceCrash) {
 				return history.Refuted(ops, "%d transactions in a row on %s were not served, the last at %s, although both groups had a majority; a transaction may still hold a lock there",
 					len(ops), step.Key, judging.Seconds(op.Call))
 			}

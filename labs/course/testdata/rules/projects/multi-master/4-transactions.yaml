@@ -56,6 +56,9 @@ rules:
     about: Half of the transactions across ranges get error 30, so about 87% of all requests are served.
     edits: [{file: commit.go, from: "if !ours.Committed() {", to: "if t.Number%2 == 0 { return gaveUp }\nif !ours.Committed() {"}]
 correct:
+  some-conflicts:
+    about: A fifth of the transactions across ranges get error 30, so about 94% of all requests are served.
+    edits: [{file: commit.go, from: "if !ours.Committed() {", to: "if t.Number%5 == 0 { return gaveUp }\nif !ours.Committed() {"}]
   aborts-on-conflict:
     about: A transaction that meets a lock in its first range gets error 30, and does not wait.
     edits:
