@@ -45,7 +45,7 @@ func TestTablesAreRegeneratedAndKeepHandWrittenColumns(t *testing.T) {
 func TestTablesThatTheManualDoesNotUse(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for table, rows := range map[string][]string{
-		"flags grade": {"\n| **Submissions** |", "\n| --to folder | ", " | grades |\n"},
+		"flags grade": {"\n| **Submissions** |", "\n| --to folder | ", " | . |\n"},
 		"commands":    {"\n| **Investigate a run** |", "\n| lab replay | Repeat a saved run |\n"},
 		"checkers":    {"\n| unique | no id is issued twice |\n"},
 		"faults":      {"\n| pause | processes are suspended ", " | jump, drift, strobe | offset, drift, every |\n"},
