@@ -71,12 +71,17 @@ func (run *Run) Evidence(r history.Result) (ops []history.Op) {
 
 func moment(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
 
-// formatBody returns a message body as truncated JSON, or only its type if it has no other field.
+// formatBody returns a message body as truncated JSON, or only its type if it has no other field. A body that
+// describes itself appears in its own words.
 func formatBody(codec *wire.Codec, body any) string {
 	const most = 120 // runes
 	text, err := codec.Encode(body)
 	if err != nil {
 		return "?"
+	}
+	if self, describes := body.(nodes.Describer); describes {
+		d := self.Describe()
+		text = []byte(d.Type + " " + d.Text)
 	}
 	members := map[string]json.RawMessage{}
 	if json.Unmarshal(text, &members) == nil && len(members) == 1 { // only the field "type"

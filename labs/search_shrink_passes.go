@@ -118,6 +118,11 @@ func (run *Run) evidenceTime() (last time.Duration) {
 	if crash := run.FirstCrash(); len(run.Violations()) == 0 && crash != nil {
 		return crash.At
 	}
+	if all := run.Violations(); len(all) > 0 && len(all[0].Background) > 0 {
+		if j := all[0]; len(j.Background) == len(j.Ops) && len(j.Times) > 0 { // no operation dates the violation
+			return slices.Max(j.Times)
+		}
+	}
 	for _, op := range slices.DeleteFunc(run.violatingOps(), isFinalRead) {
 		last = max(last, op.Return)
 	}

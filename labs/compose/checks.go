@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -15,15 +16,20 @@ import (
 	"faultlab/nodes"
 )
 
-// This file turns the always and eventually checks of a client into assertions.
+// This file turns the checks of a client into assertions.
 
 // checkTimeouts is the timeout of a check, in timeouts of an operation. A check may read all data of several services.
 const checkTimeouts = 5
 
+// finalTimeout is the default timeout of a final check, which may search for a linearization of the whole history.
+const finalTimeout = 5 * time.Minute
+
 // A checkCall is the request that evaluates a check.
 type checkCall struct {
-	name string
-	args json.RawMessage
+	name    string
+	args    json.RawMessage
+	final   bool
+	started int // the number of operations so far
 }
 
 // addChecks gives each check of the client a guarantee, and makes the runs evaluate the checks.
@@ -39,9 +45,13 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 			continue
 		}
 		c := sdk.Check{Name: f.Name, Kind: sdk.Always, Nodes: len(d.Config.Nodes), Recovered: d.Config.Recovered, Exempt: d.Config.Exempt}
-		if f.Kind == client.Eventually {
+		switch within := time.Duration(f.Within * float64(time.Second)); f.Kind {
+		case client.Eventually:
 			c.Kind = sdk.Eventually
-			c.Wait, c.Why = w.Deadline(d.Config, time.Duration(f.Within*float64(time.Second)))
+			c.Wait, c.Why = w.Deadline(d.Config, within)
+		case client.Final:
+			c.Kind = sdk.Final
+			c.Timeout = cmp.Or(within, finalTimeout)
 		}
 		checks.All = append(checks.All, c)
 		guarantees = append(guarantees, c.Guarantee())
@@ -52,10 +62,11 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 	}
 	checks.AfterLoad = w.DuplicateWait(d.Config)
 	checks.Request = func(c sdk.Check, h *history.History) any {
+		call := checkCall{name: c.Name, final: c.Kind == sdk.Final, started: len(h.Ops)}
 		if takesOps[c.Name] {
-			return checkCall{c.Name, writesOf(lab, h)}
+			call.args = opsArgument(lab, h, call.final)
 		}
-		return checkCall{name: c.Name}
+		return call
 	}
 	lab.Assertions = checks
 	lab.Warnings = append(lab.Warnings, checks.ExplainedErrors)
@@ -66,26 +77,38 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 	}
 }
 
-// writesOf returns the arguments of a check that takes the writes so far. A write in progress has an unknown outcome.
-func writesOf(lab *labs.Lab, h *history.History) json.RawMessage {
-	type write struct {
+// opsArgument returns the arguments of a check that takes the writes so far, or all operations if it is a final check.
+// An operation in progress has an unknown outcome.
+func opsArgument(lab *labs.Lab, h *history.History, final bool) json.RawMessage {
+	type operation struct {
+		ID      int             `json:"id"`
+		Client  string          `json:"client"`
+		Node    string          `json:"node"`
 		F       string          `json:"f"`
 		Value   int64           `json:"value"`
 		Args    json.RawMessage `json:"args"`
 		Outcome client.Outcome  `json:"outcome"`
 		Result  json.RawMessage `json:"result"`
+		Call    time.Duration   `json:"call_ns"`
+		Return  time.Duration   `json:"return_ns"`
 	}
 	outcomes := map[history.Outcome]client.Outcome{history.OK: client.OK, history.Failed: client.Failed}
-	all := []write{}
+	all := []operation{}
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if !lab.Writes(op) {
+		if !final && !lab.Writes(op) {
 			continue
 		}
-		f, args, result := lab.AsCall(op)
+		o := operation{ID: op.Index, Client: op.Client, Node: op.Node, Call: op.Call, Return: op.Return}
+		o.F, o.Args, o.Result = lab.AsCall(op)
 		var named struct{ Value int64 }
-		_ = json.Unmarshal(args, &named) // a value that is not an integer is only in args
-		all = append(all, write{f, named.Value, args, cmp.Or(outcomes[op.Outcome], client.Unknown), result})
+		_ = json.Unmarshal(o.Args, &named) // a value that is not an integer is only in args
+		o.Value = named.Value
+		o.Outcome = cmp.Or(outcomes[op.Outcome], client.Unknown)
+		if o.Outcome == client.Unknown { // it may take effect at any later time
+			o.Return = math.MaxInt64
+		}
+		all = append(all, o)
 	}
 	text, err := json.Marshal(map[string]any{"ops": all})
 	if err != nil {
@@ -94,12 +117,27 @@ func writesOf(lab *labs.Lab, h *history.History) json.RawMessage {
 	return text
 }
 
-// checkReply converts the value that a check returned. A value such as a list of offenders must not count as true.
-func checkReply(request client.Request, reply client.Reply) (any, error) {
+// evaluation converts the reply of a check. A value such as a list of offenders must not count as true.
+func (c checkCall) evaluation(reply client.Reply) (any, error) {
 	value := cmp.Or(reply.Unencodable, string(reply.Value))
 	if !slices.Contains([]string{"null", "true", "false"}, value) {
 		return nil, &ClientError{Problem: fmt.Sprintf("the client's check %q returned %s, but it must return true, false "+
-			"or nothing", request.Function, client.Shorten(value, 80))}
+			"or nothing", c.name, client.Shorten(value, 80))}
 	}
-	return sdk.Assertion{Condition: value != "false" && reply.Violated == "", Details: reply.Violated}, nil
+	e := sdk.Evaluation{Condition: value != "false" && reply.Violated == "", Details: reply.Violated}
+	if e.Condition || reply.Cites == nil {
+		return e, nil
+	}
+	var ids []*int
+	valid := json.Unmarshal(reply.Cites, &ids) == nil
+	for _, id := range ids {
+		if valid = valid && id != nil && *id >= 0 && *id < c.started; valid {
+			e.Cites = append(e.Cites, *id)
+		}
+	}
+	if !valid {
+		return nil, &ClientError{Problem: fmt.Sprintf("the client's check %q cites %s, but it must cite a list of ids "+
+			"from its ops", c.name, client.Shorten(string(reply.Cites), 80))}
+	}
+	return e, nil
 }

@@ -157,8 +157,8 @@ func (s *System) replyBody(body any, request client.Request, reply client.Reply)
 	case client.Unknown:
 		return wire.Error{Code: wire.Crash, Text: reply.Text}, nil
 	}
-	if _, is := body.(checkCall); is {
-		return checkReply(request, reply)
+	if call, is := body.(checkCall); is {
+		return call.evaluation(reply)
 	}
 	if reply.Violated != "" {
 		return workload.Violation(request.Function, reply.Violated), nil

@@ -63,7 +63,14 @@ func (c *simulated) Call(from nodes.Member, to nodes.ID, body any, wait time.Dur
 	if !c.system.simulation.client.SharesMachine { // otherwise the pool knows the process
 		c.TraceCall(machine.ID, from.ID, request.Function == client.Leader)
 	}
+	check, _ := body.(checkCall)
+	if check.final { // it may compute for its whole time limit without a system call
+		c.SetSpinLimit(max(wait, time.Minute))
+	}
 	c.pool.Call(session, machine, request, func(reply client.Reply) {
+		if check.final {
+			c.SetSpinLimit(0)
+		}
 		if reply.Outcome == client.TimedOut {
 			done(nil, false)
 			return

@@ -97,7 +97,7 @@ func failureOf(run *labs.Run) failure {
 // and otherwise "". The reason of any other violation names its own period.
 func duringFault(run *labs.Run, j labs.Judged) string {
 	ops := run.Evidence(j.Result)
-	if !j.Safety() || len(ops) == 0 {
+	if !j.Safety() || len(ops) <= len(j.Background) {
 		return ""
 	}
 	at := slices.MaxFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Return, b.Return) }).Return

@@ -22,6 +22,10 @@ func TestViolationNamesTheActiveFaultAndNoManualAction(t *testing.T) {
 		if got := duringFault(run, violation); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+		violation.Background = violation.Ops
+		if got := duringFault(run, violation); got != "" {
+			t.Errorf("the background of a violation gave %q", got)
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 const (
 	Always     = "always"
 	Eventually = "eventually"
+	Final      = "final"
 	Operation  = "operation"
 )
 
@@ -19,8 +20,8 @@ const (
 type Declaration struct {
 	Name   string  `json:"name"`
 	Kind   string  `json:"kind"`
-	Ops    bool    `json:"ops,omitempty"`    // the check takes the writes so far
-	Within float64 `json:"within,omitempty"` // the bound of an Eventually check in seconds, or 0
+	Ops    bool    `json:"ops,omitempty"`    // the check takes the writes so far; a Final check takes all operations
+	Within float64 `json:"within,omitempty"` // the time limit of an Eventually or Final check in seconds, or 0
 }
 
 // checkDeclared returns an error for the first invalid declaration. The declarations are sorted by name.
@@ -33,10 +34,10 @@ func (h Hello) checkDeclared(all []Declaration) error {
 			problem = "a name must be one line of 1 to 200 bytes"
 		case taken || d.Name == "hello" || i > 0 && all[i-1].Name == d.Name:
 			problem = "another function has that name"
-		case !slices.Contains([]string{Always, Eventually, Operation}, d.Kind):
-			problem = "its kind must be always, eventually or operation"
-		case d.Within != 0 && (d.Kind != Eventually || d.Within < 1 || d.Within > 3600):
-			problem = "within is only for an eventually check, and must be from 1 s to 1 hour"
+		case !slices.Contains([]string{Always, Eventually, Final, Operation}, d.Kind):
+			problem = "its kind must be always, eventually, final or operation"
+		case d.Within != 0 && (d.Kind == Always || d.Kind == Operation || d.Within < 1 || d.Within > 3600):
+			problem = "within is only for an eventually or final check, and must be from 1 s to 1 hour"
 		default:
 			continue
 		}

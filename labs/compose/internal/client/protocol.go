@@ -105,6 +105,8 @@ type Reply struct {
 	Void bool
 	// Violated has the details of an assertion that was false in the function. The outcome is then OK.
 	Violated string
+	// Cites has the ids of the operations that a false check names as its evidence. It is JSON of any type, or nil.
+	Cites json.RawMessage
 
 	id       uint64
 	suspect  bool // the exception is probably a programming error
@@ -156,6 +158,7 @@ func decode(line []byte) (Reply, error) {
 			return r, fmt.Errorf("%q has the wrong type", name)
 		}
 	}
+	r.Cites = fields["cites"]
 	if string(fields["violated"]) == `""` && string(r.Value) == "false" {
 		r.Violated = "no details"
 	}

@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"faultlab/checker"
@@ -14,7 +15,9 @@ import (
 // A Check is an assertion that lab evaluates by calling a function of the client.
 type Check struct {
 	Name string
-	Kind Kind // Always or Eventually
+	Kind Kind // Always, Eventually or Final
+
+	Timeout time.Duration // of one call; 0 means Checks.Timeout
 
 	Nodes int // the number of nodes that lab tries in one round
 	// Recovered reports whether no fault explains the error of a call. lastAnswer is when the check last answered.
@@ -33,15 +36,35 @@ type Evaluation struct {
 	Waited time.Duration `json:"waited_ns,omitempty"` // from the end of the load to the call
 	Last   bool          `json:"last,omitempty"`      // the call followed the workload's final reads
 	Took   time.Duration `json:"took_ns,omitempty"`   // the duration of a call that ended with an error
+	// Cites has the indexes of the operations that a false check names as its evidence.
+	Cites []int `json:"cites,omitempty"`
 }
 
 // Describe presents the event in a trace.
 func (e Evaluation) Describe() nodes.Description {
-	d := e.Assertion.Describe()
-	if !e.Hit {
-		d.Text = fmt.Sprintf("%q was not evaluated: %s", e.Message, e.Details)
+	result := "holds"
+	switch {
+	case !e.Hit:
+		result = "was not evaluated"
+	case e.Violated():
+		result = "is false"
+	case !e.Condition:
+		result = "does not hold yet"
 	}
-	return d
+	text := strings.TrimSuffix(fmt.Sprintf("%q %s: %s", e.Message, result, e.Details), ": ")
+	return nodes.Description{Type: "client check", Text: text, Routine: !e.Violated()}
+}
+
+// refuted returns the violation r with the details and the citations of a false evaluation. The cited operations are
+// only background: a write may be lost long after its return, so the time of the evaluation dates the violation.
+func (e Evaluation) refuted(h *history.History, r history.Result) history.Result {
+	var cited []*history.Op
+	for _, i := range e.Cites {
+		if i >= 0 && i < len(h.Ops) {
+			cited = append(cited, &h.Ops[i])
+		}
+	}
+	return judging.Against(h, e.detailed(r), cited...).As(Name(e.Message))
 }
 
 // Guarantee returns the guarantee that judges the evaluations of the check.
@@ -50,8 +73,11 @@ func (c Check) Guarantee() labs.Guarantee {
 	if len(Name(c.Name)) < len(c.Name) { // the guarantee's name is only a part
 		subject = fmt.Sprintf("The client's check %q", c.Name)
 	}
-	if c.Kind == Eventually {
+	switch c.Kind {
+	case Eventually:
 		claim = " becomes true after the load."
+	case Final:
+		claim = " is true at the end of the run."
 	}
 	return labs.Guarantee{
 		ID: Assertion{Kind: c.Kind, Key: "client " + c.Name}.ID(), Name: Name(c.Name), Under: AllFaults(),
@@ -59,6 +85,9 @@ func (c Check) Guarantee() labs.Guarantee {
 		Checker: checker.Func(func(h *history.History) history.Result { return c.withErrors(h, c.judge(h)) }),
 	}
 }
+
+// outOfTime reports whether a final check ended with an error so late that another call would probably time out too.
+func (c Check) outOfTime(e Evaluation) bool { return c.Kind == Final && !e.Hit && e.Took > c.Timeout/2 }
 
 // judge uses the check's name as the anomaly, so that a signature is more than a hash.
 func (c Check) judge(h *history.History) history.Result {
@@ -73,12 +102,12 @@ func (c Check) judge(h *history.History) history.Result {
 		waited := e.Waited.Truncate(100 * time.Millisecond)
 		switch {
 		case e.Violated():
-			return e.detailed(history.Refuted(nil, "the check was false when lab called it for %s", When(event))).As(Name(c.Name))
+			return e.refuted(h, history.Refuted(nil, "the check was false when lab called it for %s", When(event)))
 		case e.Condition:
 			held++
 		case e.Hit && e.Waited >= c.Wait:
 			r := history.Refuted(nil, "the check was false %s after the load%s", waited, c.Why)
-			return e.detailed(r).As(Name(c.Name)).Late(event.At-e.Waited, event.At, c.Wait/2)
+			return e.refuted(h, r).Late(event.At-e.Waited, event.At, c.Wait/2)
 		case e.Hit:
 			delay = fmt.Sprintf(", and was last false after %s", waited)
 		}
@@ -86,6 +115,8 @@ func (c Check) judge(h *history.History) history.Result {
 		calls++
 	}
 	switch {
+	case calls > 0 && c.outOfTime(last):
+		return history.Doubted("the check did not finish: %s; raise its limit (within), or shorten the run", last.Details)
 	case calls > 0 && !last.Hit:
 		return history.Doubted("the check could not be evaluated at the end: %s", last.Details)
 	case !last.Last || !last.Condition:

@@ -20,7 +20,8 @@ type Checks struct {
 	Retry   time.Duration // for how long lab repeats the last evaluation if it ends with an error
 	// AfterLoad is the least time from the end of the load to the last evaluation, in a run with faults.
 	AfterLoad time.Duration
-	// Request returns the request that calls a check. Its reply is an Assertion with only Condition and Details set.
+	// Request returns the request that calls a check. Its reply is an Evaluation with only Condition, Details and
+	// Cites set.
 	Request func(Check, *history.History) any
 }
 
@@ -38,16 +39,21 @@ type evaluator struct {
 	rounds            int
 	isFalse           map[string]bool          // by check: its last result
 	erringSince       map[string]time.Duration // by check: the first of its consecutive errors after the final reads
+	finals            []Check                  // the final checks that lab has yet to call
 	waiting, done     bool                     // waiting: a result of this round requires another round
 }
 
 const tick = 250 * time.Millisecond
+
+// maxCites is the number of cited operations that an evaluation keeps.
+const maxCites = 100
 
 // Evaluate implements the evaluator of package labs.
 func (c Checks) Evaluate(cluster labs.Cluster, h *history.History, o nodes.Observer,
 	ends func() (load, reads time.Duration)) (done func() bool) {
 	e := &evaluator{Checks: c, cluster: cluster, history: h, observer: o, ends: ends, isFalse: map[string]bool{}}
 	e.erringSince = map[string]time.Duration{}
+	e.finals = slices.DeleteFunc(slices.Clone(c.All), func(c Check) bool { return c.Kind != Final })
 	cluster.After(tick, e.startRound)
 	return func() bool { return e.done }
 }
@@ -84,18 +90,29 @@ func (e *evaluator) startRound() {
 	e.call(round, 0)
 }
 
+// endRound schedules the next round. After the last round, it calls the final checks.
+func (e *evaluator) endRound() {
+	last := e.readsEnd > 0 && !e.waiting
+	earliest := e.loadEnd + e.AfterLoad
+	if last && len(e.history.Windows) > 0 && e.started < earliest {
+		last = false
+		e.due = min(e.due, earliest)
+	}
+	switch finals := e.finals; {
+	case !last:
+		e.cluster.After(tick, e.startRound)
+	case len(finals) > 0:
+		e.finals = nil
+		e.call(finals, 0)
+	default:
+		e.done = true
+	}
+}
+
 // call evaluates the rest of a round. tried is the number of nodes on which its first check has ended with an error.
 func (e *evaluator) call(round []Check, tried int) {
 	if len(round) == 0 {
-		e.done = e.readsEnd > 0 && !e.waiting
-		earliest := e.loadEnd + e.AfterLoad
-		if e.done && len(e.history.Windows) > 0 && e.started < earliest {
-			e.done = false
-			e.due = min(e.due, earliest)
-		}
-		if !e.done {
-			e.cluster.After(tick, e.startRound)
-		}
+		e.endRound()
 		return
 	}
 	c, node := round[0], e.Nodes[(e.rounds+tried)%len(e.Nodes)]
@@ -105,28 +122,34 @@ func (e *evaluator) call(round []Check, tried int) {
 	}
 	from := nodes.Member{ID: "checks", Region: e.history.Members[0].Region, Zone: e.history.Members[0].Zone}
 	called := e.cluster.Now()
-	e.cluster.Call(from, node, e.Request(c, e.history), e.Timeout, func(reply any, _ bool) {
+	timeout := cmp.Or(c.Timeout, e.Timeout)
+	e.cluster.Call(from, node, e.Request(c, e.history), timeout, func(reply any, _ bool) {
 		switch reply := reply.(type) {
-		case Assertion:
+		case Evaluation:
 			result.Hit = true
 			result.Condition, result.Details = reply.Condition, cut(reply.Details, maxDetails)
+			result.Cites = reply.Cites[:min(len(reply.Cites), maxCites)]
 			e.isFalse[c.Name] = !reply.Condition
 			delete(e.erringSince, c.Name)
 		case wire.Error:
 			result.Details = cut(reply.Text, maxDetails)
 		default:
-			result.Details = "no reply within " + e.Timeout.String()
+			result.Details = "no reply within " + timeout.String()
 		}
 		if !result.Hit {
 			result.Took = e.cluster.Now() - called
 		}
 		e.observer.Event(e.cluster.Now(), node, result)
-		if !result.Hit && tried+1 < len(e.Nodes) {
+		repeat := !result.Hit && !c.outOfTime(result)
+		if repeat && tried+1 < len(e.Nodes) {
 			e.call(round, tried+1)
 			return
 		}
 		mayHold := c.Kind == Eventually && e.isFalse[c.Name] && result.Waited < c.Wait
-		mayAnswer := !result.Hit && result.Last && e.retry(c)
+		mayAnswer := repeat && result.Last && e.retry(c)
+		if mayAnswer && c.Kind == Final {
+			e.finals = append(e.finals, c)
+		}
 		e.waiting = e.waiting || mayHold || mayAnswer
 		e.call(round[1:], 0)
 	})

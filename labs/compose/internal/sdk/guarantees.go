@@ -19,9 +19,9 @@ import (
 
 // ID returns the id of the assertion's guarantee. It depends only on the kind and the SDK's id, so it is the same in every
 // run. Its letter is I for an invariant that must be reached, U for one that need not be, E for Eventually,
-// and S for the other kinds.
+// F for Final, and S for the other kinds.
 func (a Assertion) ID() string {
-	letter := map[Kind]string{Always: "I", AlwaysOrUnreachable: "U", Unreachable: "U", Eventually: "E"}[a.Kind]
+	letter := map[Kind]string{Always: "I", AlwaysOrUnreachable: "U", Unreachable: "U", Eventually: "E", Final: "F"}[a.Kind]
 	return HashedID(cmp.Or(letter, "S"), string(a.Kind)+" "+cmp.Or(a.Key, a.Message))
 }
 

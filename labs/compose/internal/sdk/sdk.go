@@ -40,6 +40,7 @@ const (
 	Reachable           Kind = "Reachable"           // it is reached at least once
 	Unreachable         Kind = "Unreachable"         // it is never reached
 	Eventually          Kind = "Eventually"          // it is true after the load; only a [Check] has this kind
+	Final               Kind = "Final"               // it is true at the end of the run; only a [Check] has this kind
 )
 
 // An Assertion is the event that a program has declared or evaluated an assertion.
@@ -55,7 +56,8 @@ type Assertion struct {
 
 // Violated reports whether the event violates its assertion.
 func (a Assertion) Violated() bool {
-	return a.Hit && (a.Kind == Unreachable || !a.Condition && (a.Kind == Always || a.Kind == AlwaysOrUnreachable))
+	mustHold := a.Kind == Always || a.Kind == AlwaysOrUnreachable || a.Kind == Final
+	return a.Hit && (a.Kind == Unreachable || mustHold && !a.Condition)
 }
 
 // Satisfied reports whether the event satisfies an assertion of the kind Sometimes or Reachable.
@@ -80,7 +82,7 @@ func (a Assertion) Describe() nodes.Description {
 	switch {
 	case a.Violated():
 		result = strings.TrimSpace("is violated " + a.Details)
-	case a.Hit && (a.Kind == Sometimes || a.Kind == Eventually) && !a.Condition:
+	case a.Hit && a.Kind == Sometimes && !a.Condition:
 		result = "does not hold yet"
 	case a.Hit:
 		result = "holds"

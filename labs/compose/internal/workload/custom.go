@@ -65,8 +65,8 @@ func (d definition) validateDeclared(c Config) error {
 	case d.name != Custom && len(own) > 0:
 		return fmt.Errorf("the client declares the operation %s, which only workload custom calls", own[0])
 	case d.name == Custom && c.Defined != nil && (len(own) == 0 || len(own) == len(c.Declared)):
-		return errors.New("workload custom needs an operation and a check: use @lab.operation, and @lab.always or " +
-			"@lab.eventually (in Go: Operation, Always, Eventually)")
+		return errors.New("workload custom needs an operation and a check: use @lab.operation, and @lab.always, " +
+			"@lab.eventually or @lab.final (in Go: Operation, Always, Eventually, Final)")
 	}
 	return nil
 }

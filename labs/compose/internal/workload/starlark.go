@@ -25,9 +25,19 @@ type modelCall struct {
 	Polled bool `json:"polled,omitempty"`
 }
 
+// Describe presents the call in a trace under the name of the client's function.
+func (c modelCall) Describe() nodes.Description {
+	return nodes.Description{Type: c.F, Text: string(c.Args), Body: c.Args}
+}
+
 // modelResult is the reply to a modelCall.
 type modelResult struct {
 	Value json.RawMessage `json:"value"`
+}
+
+// Describe presents the value that the client's function returned.
+func (r modelResult) Describe() nodes.Description {
+	return nodes.Description{Type: "result", Text: string(r.Value), Body: json.RawMessage(encode(r))}
 }
 
 // A starModel is the workload of a Starlark file.

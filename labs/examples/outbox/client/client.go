@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 )
 
 func main() {
@@ -36,24 +37,24 @@ func noneLost(ctx context.Context, node string, ops []Op) error {
 	}
 	for _, op := range ops {
 		if op.Outcome == "ok" && orders[op.Value] == "" {
-			return Violated("order %d was accepted, but does not exist", op.Value)
+			return Violated("order %d was accepted, but does not exist", op.Value, op)
 		}
 	}
 	return nil
 }
 
-func noneChargedTwice(ctx context.Context, _ string) error {
+func noneChargedTwice(ctx context.Context, _ string, ops []Op) error {
 	charges, err := getCharges(ctx)
 	for id, n := range charges {
 		if n > 1 {
-			return Violated("order %d has %d charges", id, n)
+			return Violated("order %d has %d charges", id, n, requestsFor(id, ops))
 		}
 	}
 	return err
 }
 
 // allSettled checks that no order is pending, and that exactly the paid orders were charged.
-func allSettled(ctx context.Context, node string) error {
+func allSettled(ctx context.Context, node string, ops []Op) error {
 	orders, err := getOrders(ctx, node)
 	if err != nil {
 		return err
@@ -64,15 +65,20 @@ func allSettled(ctx context.Context, node string) error {
 	}
 	for id, status := range orders {
 		if status == "pending" || status == "paid" && charges[id] == 0 {
-			return Violated("order %d is %s (charges: %d)", id, status, charges[id])
+			return Violated("order %d is %s (charges: %d)", id, status, charges[id], requestsFor(id, ops))
 		}
 	}
 	for id := range charges {
 		if orders[id] != "paid" {
-			return Violated("order %d was charged, but its status is %q", id, orders[id])
+			return Violated("order %d was charged, but its status is %q", id, orders[id], requestsFor(id, ops))
 		}
 	}
 	return nil
+}
+
+// requestsFor returns the operations that placed an order, for Violated to cite.
+func requestsFor(id int64, ops []Op) []Op {
+	return slices.DeleteFunc(slices.Clone(ops), func(op Op) bool { return op.Value != id })
 }
 
 func getOrders(ctx context.Context, node string) (statuses map[int64]string, err error) {

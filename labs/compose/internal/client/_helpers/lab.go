@@ -17,6 +17,7 @@ import (
 	"os"
 	"reflect"
 	"runtime/debug"
+	"strings"
 	"time"
 )
 
@@ -54,6 +55,9 @@ func Always(check any) Declared { return Declared{"always", check, 0} }
 // Eventually is like Always, for a check that must become true after the faults and the load have ended.
 func Eventually(check any) Declared { return Declared{"eventually", check, 0} }
 
+// Final is like Always, for a check that lab calls once, at the end of the run. Its ops are the whole history.
+func Final(check any) Declared { return Declared{"final", check, 0} }
+
 // Operation declares an entry of Functions as an operation of the workload custom. Its parameter is a unique integer.
 func Operation(function any) Declared { return Declared{"operation", function, 0} }
 
@@ -64,19 +68,75 @@ type Declared struct {
 	within   time.Duration
 }
 
-// Within limits the time from the end of the load until an Eventually check holds.
+// Within limits the time from the end of the load until an Eventually check holds, or the duration of a Final check.
 func (d Declared) Within(bound time.Duration) Declared { return Declared{d.kind, d.function, bound} }
 
-// An Op is a write that started before a check was called.
+// An Op is an operation that started before a check was called. Only a Final check gets the reads too.
 type Op struct {
-	F            string
+	ID           int    // its index in the run's history
+	Client, Node string // a client has one operation at a time, and gets a new name after an unknown outcome
+	F            string // the name of the function
 	Value        int64  // the integer argument "value", or 0
 	Outcome      string // "ok", "fail" or "unknown"
 	Args, Result json.RawMessage
+
+	Call   time.Duration `json:"call_ns"`   // since the start of the run
+	Return time.Duration `json:"return_ns"` // math.MaxInt64 if the outcome is unknown
 }
 
-// Violated returns the error with which a check or an operation fails the run. The text has the details.
-func Violated(format string, args ...any) error { return labViolation{fmt.Errorf(format, args...)} }
+// labOp also makes a type that embeds an Op citable.
+func (op Op) labOp() Op { return op }
+
+// Violated returns the error with which a check or an operation fails the run. The text has the details. Each Op among
+// the arguments, and each slice of them, is cited as the evidence. Those at the end need no verb in the format.
+func Violated(format string, args ...any) error {
+	var v labViolation
+	args = append([]any(nil), args...)
+	trailing := 0 // the number of citations at the end of args
+	for i, arg := range args {
+		ops, cites := labOpsIn(reflect.ValueOf(arg))
+		if !cites {
+			trailing = 0
+			continue
+		}
+		trailing++
+		var names []string
+		for _, op := range ops {
+			if op.Client == "" {
+				panic("Violated cites an Op that is not from the check's ops, such as the zero value of a map")
+			}
+			v.cites = append(v.cites, op.ID)
+			names = append(names, fmt.Sprintf("%s (#%d)", op.F, op.ID))
+		}
+		args[i] = strings.Join(names, ", ")
+	}
+	v.error = fmt.Errorf(format, args...)
+	for ; trailing > 0 && strings.Contains(v.Error(), "%!(EXTRA "); trailing-- {
+		args = args[:len(args)-1]
+		v.error = fmt.Errorf(format, args...)
+	}
+	return v
+}
+
+// labOpsIn returns the operations in an argument of Violated. cites is false if its type cannot hold any.
+func labOpsIn(arg reflect.Value) (ops []Op, cites bool) {
+	type citable interface{ labOp() Op }
+	holdsOp := func(t reflect.Type) bool { return t.Implements(reflect.TypeOf(new(citable)).Elem()) }
+	switch kind := arg.Kind(); {
+	case kind == reflect.Invalid:
+	case holdsOp(arg.Type()) && kind == reflect.Pointer && arg.IsNil():
+		return []Op{{}}, true
+	case holdsOp(arg.Type()):
+		return []Op{arg.Interface().(citable).labOp()}, true
+	case (kind == reflect.Slice || kind == reflect.Array) && holdsOp(arg.Type().Elem()):
+		for i := 0; i < arg.Len(); i++ {
+			element, _ := labOpsIn(arg.Index(i))
+			ops = append(ops, element...)
+		}
+		return ops, true
+	}
+	return nil, false
+}
 
 // Fail marks an error as definite: the operation had no effect, and never will have.
 func Fail(err error) error {
@@ -174,7 +234,10 @@ var labStdout = func() *os.File {
 // labDrops drop the cached connections of the current operation.
 var labDrops []func()
 
-type labViolation struct{ error }
+type labViolation struct {
+	error
+	cites []int // the IDs of operations
+}
 
 type labFailure struct{ error }
 
@@ -231,8 +294,8 @@ func (r labRequest) answer(functions Functions) (reply map[string]any) {
 	labAttempts.sent, labAttempts.connectErr = false, nil
 	results := function.Call(args)
 	if err, _ := results[len(results)-1].Interface().(error); err != nil {
-		if errors.As(err, new(labViolation)) {
-			return map[string]any{"ok": false, "violated": err.Error()}
+		if v := new(labViolation); errors.As(err, v) {
+			return map[string]any{"ok": false, "violated": err.Error(), "cites": v.cites}
 		}
 		for _, drop := range labDrops {
 			drop()

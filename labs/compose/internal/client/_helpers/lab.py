@@ -28,7 +28,7 @@ import types
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, NamedTuple, NoReturn, TypeVar, cast, overload
 
 __all__ = ["Fail", "addresses", "consent", "fails_if_unsent", "fails_on", "nodes", "per_node", "ports", "set", "timeout"]
-__all__ += ["Op", "always", "eventually", "operation"]
+__all__ += ["Op", "Violated", "always", "eventually", "final", "operation"]
 
 if not TYPE_CHECKING:
     _public = globals().pop("__all__")
@@ -90,14 +90,40 @@ def consent(*, value_bytes: int = 0, boundaries: bool = False) -> None:
     _consent["consent"] = {"value_bytes": value_bytes, "boundaries": boundaries}
 
 
-class Op(NamedTuple):
-    """A write that started before a check was called."""
-
+class _OpTuple(NamedTuple):
     f: str
     value: int  # the integer argument "value", or 0
     args: dict[str, Any]
     outcome: str  # "ok", "fail" or "unknown"
     result: Any
+
+
+class Op(_OpTuple):
+    """An operation that started before a check was called. Only a final check gets the reads too."""
+
+    id: int = -1  # its index in the run's history
+    client: str  # a client has one operation at a time, and gets a new name after an unknown outcome
+    node: str
+    call_ns: int  # since the start of the run
+    return_ns: int  # 2**63 - 1 if the outcome is unknown
+
+
+class Violated(AssertionError):
+    """Makes a check false, or fails an operation. Raise or return it. The operations are cited as the evidence."""
+
+    def __init__(self, details: str, *ops: Op | collections.abc.Iterable[Op]) -> None:
+        cited: list[Any] = []
+        for op in ops:
+            if isinstance(op, collections.abc.Iterable) and not isinstance(op, (Op, str, dict)):
+                cited.extend(op)
+            else:
+                cited.append(op)
+        for op in cited:
+            if not isinstance(op, Op):
+                raise _Bug(f"lab.Violated cites {op!r:.80}, which is not one of the check's ops")
+        super().__init__(details, *cited)
+        caller = sys._getframe(1)
+        self.place = f"{os.path.basename(caller.f_code.co_filename)}:{caller.f_lineno}"
 
 
 def always(check: _Function) -> _Function:
@@ -115,6 +141,16 @@ def eventually(*, within: float) -> Callable[[_Function], _Function]: ...
 def eventually(check: Any = None, *, within: float = 0) -> Any:
     """Like always, for a check that must become true after the load has ended. within is a bound in seconds."""
     declare = functools.partial(_declare, kind="eventually", within=within)
+    return declare if check is None else declare(check)
+
+
+@overload
+def final(check: _Function) -> _Function: ...
+@overload
+def final(*, within: float) -> Callable[[_Function], _Function]: ...
+def final(check: Any = None, *, within: float = 0) -> Any:
+    """Like always, for a check that lab calls once at the end, with the whole history. It may take within seconds."""
+    declare = functools.partial(_declare, kind="final", within=within)
     return declare if check is None else declare(check)
 
 
@@ -185,7 +221,7 @@ _declared: dict[str, tuple[Callable[..., Any], _Message]] = {}  # by name, a fun
 
 def _declare(function: _Function, kind: str, within: float = 0) -> _Function:
     if not hasattr(function, "__code__") or not isinstance(within, (int, float)):
-        raise _Bug("write @lab.always, @lab.operation, @lab.eventually or @lab.eventually(within=SECONDS) above a def")
+        raise _Bug("write @lab.always, @lab.final, @lab.operation, @lab.eventually or @lab.eventually(within=SECONDS) above a def")
     name, params = function.__name__, len(inspect.signature(function).parameters)
     if params != 2 and (params != 1 or kind == "operation"):
         raise _Bug(f"{name} must take " + ("(node, value)" if kind == "operation" else "(node) or (node, ops)"))
@@ -197,13 +233,33 @@ def _declare(function: _Function, kind: str, within: float = 0) -> _Function:
     return function
 
 
-def _violation(error: BaseException) -> str:
-    """Returns the details of a failed assert, or "" for another exception. A fault may trip an assert in a driver."""
+def _op(fields: _Message) -> Op:
+    op = Op(*(fields.pop(name) for name in Op._fields))
+    vars(op).update(fields)
+    return op
+
+
+def _parts(message: Any) -> list[Any]:
+    """Splits the message of an assert, such as ("sold twice", a, b), into its operations and its other values."""
+    if isinstance(message, (list, tuple)) and not isinstance(message, Op):
+        parts = [part for item in message for part in _parts(item)]
+        if any(isinstance(part, Op) for part in parts):
+            return parts
+    return [message]
+
+
+def _violation(error: BaseException) -> _Message | None:
+    """Returns the reply for a failed assert, or None for another exception. A fault may trip an assert in a driver."""
     frame = [f for f in traceback.extract_tb(error.__traceback__) if "/unittest/" not in f.filename][-1]
     libraries = (os.path.dirname(os.__file__) + os.sep, "site-packages", "dist-packages")
-    if not isinstance(error, AssertionError) or any(folder in frame.filename for folder in libraries):
-        return ""
-    return f"{str(error) or frame.line} ({os.path.basename(frame.filename)}:{frame.lineno})"
+    in_driver = not isinstance(error, Violated) and any(folder in frame.filename for folder in libraries)
+    if not isinstance(error, AssertionError) or in_driver:
+        return None
+    parts = [part for arg in error.args for part in _parts(arg)]
+    ops = [part for part in parts if isinstance(part, Op)]
+    text = " ".join(str(part) for part in parts if not isinstance(part, Op)) if ops else str(error)
+    place = error.place if isinstance(error, Violated) else f"{os.path.basename(frame.filename)}:{frame.lineno}"
+    return {"ok": False, "violated": f"{text or frame.line} ({place})", "cites": [op.id for op in ops]}
 
 
 class _Attempts:
@@ -357,9 +413,11 @@ def _call(function: Callable[..., Any], request: _Message) -> str:
     reply: _Message
     declared = _declared.get(request["f"])
     if declared and declared[1]["ops"]:
-        request["args"]["ops"] = [Op(*(op[field] for field in Op._fields)) for op in request["args"]["ops"]]
+        request["args"]["ops"] = [_op(fields) for fields in request["args"]["ops"]]
     try:
         value = _finish(function(request["node"], *request["args"].values()))
+        if isinstance(value, Violated):
+            raise value
         if value is None and inspect.isfunction(function) and _is_void(function):
             return json.dumps({"id": request["id"], "ok": None, "void": True})
         try:
@@ -374,8 +432,8 @@ def _call(function: Callable[..., Any], request: _Message) -> str:
     except (SystemExit, *_BUGS) as error:
         reply = _report("bug", error)
     except BaseException as error:
-        details = declared and _violation(error)
-        reply = {"ok": False, "violated": details} if details else _report("unknown", error)
+        violation = _violation(error) if declared or isinstance(error, Violated) else None
+        reply = violation or _report("unknown", error)
         if isinstance(error, (TypeError, AttributeError)):  # a fault can cause these too, so lab looks for a pattern
             reply["suspect"] = True
         _drop_connections()

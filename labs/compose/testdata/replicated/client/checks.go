@@ -13,6 +13,40 @@ var checked = Functions{
 	"values stay": Always(valuesStay), "arrives": Eventually(arrives), "arrives soon": Eventually(elapsed).Within(10 * time.Second),
 }
 
+// citing has the functions of "client cites". Set["check"] selects what the final check does.
+var citing = Functions{"add": add, "read": read, "at the end": Final(atTheEnd).Within(30 * time.Second)}
+
+func atTheEnd(node string, ops []Op) error {
+	type wrapped struct{ Op }
+	switch Set["check"] {
+	case "verbs":
+		return Violated("%v and %s, %d", ops[2], &ops[1], 7)
+	case "trailing":
+		return Violated("seat %d", 12, wrapped{ops[5]}, ops[1:3], ops[1])
+	case "zero":
+		return Violated("nothing", Op{})
+	case "hang":
+		time.Sleep(time.Hour)
+	case "slow":
+		time.Sleep(25 * time.Second)
+	case "compute": // for about 7 s, without a scheduling point
+		x := uint64(len(ops))
+		for range 3 << 30 {
+			x = (x*x + 1) * (x | 3)
+		}
+		fmt.Println(x)
+	case "error":
+		return errors.New("planted error")
+	case "flaky":
+		if attempts++; attempts < 3 {
+			return errors.New("planted error")
+		}
+	}
+	return nil
+}
+
+var attempts int
+
 func valuesStay(node string, ops []Op) error {
 	values, err := read(node)
 	switch {
@@ -29,7 +63,7 @@ func valuesStay(node string, ops []Op) error {
 	}
 	for _, op := range ops {
 		if op.Outcome == "ok" && !slices.Contains(values, fmt.Sprint(op.Value)) {
-			return Violated("%s %d is gone", op.F, op.Value)
+			return Violated("%s %d is gone", op.F, op.Value, op)
 		}
 	}
 	return nil

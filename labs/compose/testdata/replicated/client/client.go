@@ -19,6 +19,9 @@ func main() {
 	if slices.Contains(os.Args, "checks") {
 		Serve(checked)
 	}
+	if slices.Contains(os.Args, "cites") {
+		Serve(citing)
+	}
 	if slices.Contains(os.Args, "admin") {
 		Serve(Functions{"add": add, "read": read, "leader": leader, "ping": ping, "refuse": refuse, "hang": hang})
 	}
