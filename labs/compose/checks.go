@@ -129,15 +129,14 @@ func (c checkCall) evaluation(reply client.Reply) (any, error) {
 		return e, nil
 	}
 	var ids []*int
-	valid := json.Unmarshal(reply.Cites, &ids) == nil
-	for _, id := range ids {
-		if valid = valid && id != nil && *id >= 0 && *id < c.started; valid {
-			e.Cites = append(e.Cites, *id)
-		}
-	}
-	if !valid {
+	err := json.Unmarshal(reply.Cites, &ids)
+	invalid := func(id *int) bool { return id == nil || *id < 0 || *id >= c.started }
+	if err != nil || slices.ContainsFunc(ids, invalid) {
 		return nil, &ClientError{Problem: fmt.Sprintf("the client's check %q cites %s, but it must cite a list of ids "+
 			"from its ops", c.name, client.Shorten(string(reply.Cites), 80))}
+	}
+	for _, id := range ids {
+		e.Cites = append(e.Cites, *id)
 	}
 	return e, nil
 }

@@ -178,7 +178,8 @@ func TestFinalCheckPassesOnlyIfItReturnsTrueInTime(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if run.Judge(saved); run.Verdict != history.Undetermined {
+		run.Judge(saved)
+		if run.Verdict != history.Undetermined {
 			t.Errorf("%s: the verdict without a call is %s", mode, run.Verdict)
 		}
 	}
