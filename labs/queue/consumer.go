@@ -62,7 +62,7 @@ type member struct {
 
 func (w *workload) newMember(c *labs.Client, group string, n uint64) *member {
 	return &member{
-		group: group, name: fmt.Sprintf("%s-%d", c.ID, n), joinEvery: w.joinEvery(),
+		group: group, name: fmt.Sprintf("m%s-%d", c.ID[1:], n), joinEvery: w.joinEvery(),
 		at: map[q.Shard]uint64{}, ended: map[q.Shard]uint64{},
 	}
 }

@@ -20,10 +20,10 @@ func invalidRequests(w *workload, c *labs.Client) []any {
 	home := c.Region
 	stranger := w.topology.In(w.other(c))[0]
 	return []any{
-		q.Send{Home: nowhere, Key: "k", Producer: fmt.Sprintf("%s lost %d", c.ID, c.Number), Number: 1, Values: []string{"lost"}},
-		q.Send{Home: home, Key: "k", Producer: fmt.Sprintf("%s lost %d", c.ID, c.Number), Values: []string{"no number"}},
-		q.Send{Home: home, Key: "k", Producer: fmt.Sprintf("%s lost %d", c.ID, c.Number), Number: 1},
-		q.Send{Home: home, Key: "k", Producer: fmt.Sprintf("%s lost %d", c.ID, c.Number), Number: 1<<62 + 1, Values: []string{"too high"}},
+		q.Send{Home: nowhere, Key: "k", Producer: fmt.Sprintf("%s lost %d", producerOf(c), c.Number), Number: 1, Values: []string{"lost"}},
+		q.Send{Home: home, Key: "k", Producer: fmt.Sprintf("%s lost %d", producerOf(c), c.Number), Values: []string{"no number"}},
+		q.Send{Home: home, Key: "k", Producer: fmt.Sprintf("%s lost %d", producerOf(c), c.Number), Number: 1},
+		q.Send{Home: home, Key: "k", Producer: fmt.Sprintf("%s lost %d", producerOf(c), c.Number), Number: 1<<62 + 1, Values: []string{"too high"}},
 		q.Describe{Home: nowhere},
 		q.Reconcile{Home: nowhere},
 		q.Report{Home: nowhere},

@@ -28,7 +28,7 @@ func (w *workload) Manual(c *labs.Client, words []string) (labs.Request, error) 
 	case w.rank(c)%2 == 1: // a consumer
 	case words[0] == "send":
 		value := fmt.Sprintf("%s-%d", c.ID, c.Number)
-		r.Body = q.Send{Home: home, Key: k, Producer: string(c.ID) + "-by-hand", Number: c.Number, Values: []string{value}}
+		r.Body = q.Send{Home: home, Key: k, Producer: producerOf(c) + "-by-hand", Number: c.Number, Values: []string{value}}
 	default:
 		r.Body = q.Read{Shard: q.First(home)[quarterOf(k)], Max: readMax}
 	}

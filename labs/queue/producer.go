@@ -13,6 +13,9 @@ import (
 	q "faultlab/nodes/queue"
 )
 
+// producerOf returns the name of a client's first producer. That of client c1 is p1, because c1 is also a node.
+func producerOf(c *labs.Client) string { return "p" + string(c.ID[1:]) }
+
 // A producer sends values under its own name, numbered from 1. It retries a send that got no reply under the same numbers,
 // at once or later. It repeats no send for longer than bounds.retryFor.
 type producer struct {
@@ -79,7 +82,7 @@ func (p *producer) retry(w *workload, c *labs.Client) any {
 	case p.tries > 4 || n == 0:
 		p.late, p.owed = append(p.late, issued{*p.owed, p.newest}), nil
 	case n == 1: // the producer crashes, and its successor has another name
-		*p = producer{name: fmt.Sprintf("%s-%d", c.ID, c.Number)}
+		*p = producer{name: fmt.Sprintf("%s-%d", producerOf(c), c.Number)}
 	default:
 		return *p.owed
 	}
@@ -161,12 +164,12 @@ func (w *workload) unusual(c *labs.Client) any {
 		return w.wakeDormant(c.Region)
 	case w.phase != history.Safety:
 	case r.IntN(12) == 0:
-		return single(string(c.ID)+" "+lonely, c.Number+1, lonely)
+		return single(producerOf(c)+" "+lonely, c.Number+1, lonely)
 	case w.foreign:
 	case r.IntN(40) == 0:
 		return w.glimpse(c)
 	case r.IntN(40) == 0:
-		return single(fmt.Sprintf("%s %s %d", c.ID, dormant, c.Number), 1, dormant)
+		return single(fmt.Sprintf("%s %s %d", producerOf(c), dormant, c.Number), 1, dormant)
 	}
 	return nil
 }
@@ -254,7 +257,7 @@ func (p *producer) shape(w *workload, c *labs.Client, s *q.Send) (values int, re
 	case r.IntN(40) == 0 && w.phase == history.Safety:
 		s.Key = edgeKey(s.Home, r)
 	case r.IntN(40) == 0:
-		s.Key = fmt.Sprintf("%s/once %s", s.Home, name(p.name, s.Number))
+		s.Key = fmt.Sprintf("%s/once c%s", s.Home, name(p.name[1:], s.Number)) // stored seeds depend on the hash of this text
 	case size == 0:
 		return 2 + r.IntN(batchMax-2), true
 	case size < 3:

@@ -36,7 +36,7 @@ func (w *workload) reuse(c *labs.Client) any {
 		return nil
 	case w.phase == history.WarmUp && w.now < 2*time.Second && r.IntN(originalShare) == 0:
 		return q.Send{
-			Home: c.Region, Key: key(c.Region, r.IntN(keys)), Producer: fmt.Sprintf("%s %s %d", c.ID, original, c.Number),
+			Home: c.Region, Key: key(c.Region, r.IntN(keys)), Producer: fmt.Sprintf("%s %s %d", producerOf(c), original, c.Number),
 			Number: 1, Values: slices.Repeat([]string{original}, 1+r.IntN(4)),
 		}
 	case len(known) == 0 || r.IntN(reuseShare) > 0:

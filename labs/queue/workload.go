@@ -309,7 +309,7 @@ func (w *workload) described(d q.Described, op *history.Op) {
 func (w *workload) producer(c *labs.Client) *producer {
 	p := w.producers[c.ID]
 	if p == nil {
-		p = &producer{name: string(c.ID)}
+		p = &producer{name: producerOf(c)}
 		w.producers[c.ID] = p
 	}
 	return p
