@@ -27,12 +27,21 @@ const (
 	RemovalUndone  = "its removal or replacement was undone"
 )
 
+// Torn ends the Detail of a lost write of which some bytes remain in the file.
+const Torn = ", and torn"
+
 // PowerLoss is the Detail of a crash event for a power loss.
 const PowerLoss = "power loss"
 
 // Traceback is the Type of a log event that has several lines. Its Body has the lines, and its Text is the line with the
 // error message.
 const Traceback = "traceback"
+
+// ClientCheck is the Type of the event that lab has called a check of the client. Its Node is the argument of that call.
+const ClientCheck = "client check"
+
+// Checks is the name of the client that runs the checks.
+const Checks = "checks"
 
 // The Details of file events.
 const (

@@ -14,26 +14,29 @@ import (
 
 // A slice is the part of a trace that a story may show. It has:
 //
-//   - the operations of the violation (slice_focus.go);
+//   - the operations of the violation (slice_focus.go, and slice_check.go for a user's check);
 //   - the life of their requests and of the violated key: the events that mention them, on any node (slice_life.go);
 //   - the faults, admin actions, leaders and uncommon events of that period (slice_context.go).
 //
 // The role of a step decides its rank (story_rank.go). The weight of an event only orders the steps of one role.
 type slice struct {
 	*index
-	matcher *matcher
-	ops     []*operation         // the most important first
-	weights map[trace.ID]float64 // of the events in the slice
-	roles   map[trace.ID]role    // of the events whose role does not follow from their kind
-	groups  map[string]service   // that served the cited operations
-	keys    []string             // of the violation
-	numbers []string             // in the text of the violation; its keys may lack them
-	remarks map[trace.ID]string  // facts to add to the step of an event
-	names   []string             // the keys, values and ids that the slice follows, the most specific first
-	key     string               // see Story.Key
-	faults  []candidate
-	evident trace.ID // the event at which the violation showed
-	horizon trace.ID // the last event that can matter
+	matcher  *matcher
+	ops      []*operation         // the most important first
+	weights  map[trace.ID]float64 // of the events in the slice
+	roles    map[trace.ID]role    // of the events whose role does not follow from their kind
+	groups   map[string]service   // that served the cited operations
+	keys     []string             // of the violation
+	numbers  []string             // in the text of the violation; its keys may lack them
+	own      bool                 // see incident.own
+	marks    []mark               // in the message of the user's check
+	remarks  map[trace.ID]string  // facts to add to the step of an event
+	names    []string             // the keys, values and ids that the slice follows, the most specific first
+	key      string               // see Story.Key
+	faults   []candidate
+	passedOn *trace.Event // the message that another node passed on as the wrong reply, or nil
+	evident  trace.ID     // the event at which the violation showed
+	horizon  trace.ID     // the last event that can matter
 }
 
 // The weights of events. Some are then reduced for distance or repetition.
@@ -46,6 +49,7 @@ const (
 
 // An incident describes the violation or node crash to explain.
 type incident struct {
+	own    bool // the user wrote the check
 	reason string
 	keys   []string // see history.Result
 	times  []time.Duration
@@ -72,6 +76,9 @@ func emptySlice(t *trace.Trace) *slice {
 // newSlice returns the slice of an incident. The trace must have events.
 func newSlice(t *trace.Trace, in incident) *slice {
 	s := emptySlice(t)
+	if s.own = in.own; s.own {
+		in = s.readMessage(in)
+	}
 	s.ops = s.focus(in)
 	s.findHorizon(in)
 	if len(in.keys) == 0 && len(s.ops) > 0 { // the checker gave only a text
@@ -82,7 +89,9 @@ func newSlice(t *trace.Trace, in incident) *slice {
 	s.addOperations(in.keys)
 	s.addFurtherCited(in.evidence)
 	s.addKeys(in.keys)
-	s.addNumbered(in.keys)
+	if s.own {
+		s.addCheck()
+	}
 	s.addOrigin()
 	s.addResends()
 	s.noteHiddenDifference()
@@ -113,10 +122,11 @@ func (s *slice) findHorizon(in incident) {
 	for _, f := range in.faults {
 		w, at := f.Window, s.Event(s.horizon).At
 		switch {
-		case !f.Kept || !f.Need.mayBeNeeded():
+		case !f.Kept || f.Need == Unnecessary:
+		case w.Start > at && f.Need == Untested:
 		case w.Start > at: // it may have destroyed the cited data
 			s.horizon = min(s.lastAt(max(w.Start, w.End))+1, trace.ID(len(s.Events)))
-		case w.End > at && len(s.ops) == 0 && in.broken == nil: // the violation names only the start of its cause
+		case w.End > at && len(s.ops) == 0 && in.broken == nil && !in.own: // the violation names only the start of its cause
 			s.horizon = s.lastAt(w.End + aftermath)
 			s.evident = s.horizon
 		}

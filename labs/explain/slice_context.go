@@ -23,12 +23,14 @@ const aftermath = 5 * time.Second
 type scope struct {
 	nodes, groups []string
 	first         trace.ID
+	named         bool // the violation has named the nodes, and their peers matter only as leaders
 }
 
 // covers reports whether an event is in a group of the scope or, if it has no group, on one of its nodes.
 func (sc scope) covers(e *trace.Event) bool {
 	if e.Group != "" && len(sc.groups) > 0 {
-		return slices.Contains(sc.groups, e.Group)
+		takesPart := !sc.named || e.Kind == trace.Leader || slices.Contains(sc.nodes, e.Node) || slices.Contains(sc.nodes, e.Peer)
+		return takesPart && slices.Contains(sc.groups, e.Group)
 	}
 	return slices.Contains(sc.nodes, e.Node)
 }
@@ -42,10 +44,29 @@ func (s *slice) scope() scope {
 	if len(core) > 0 {
 		sc.first = core[0].ID
 	}
+	if len(s.ops) == 0 && !s.own {
+		if groups := s.named(s.isGroup); len(groups) > 0 {
+			sc.groups = groups
+		}
+		if named := s.named(s.isNode); len(named) > 0 && len(sc.nodes) == 0 {
+			sc.nodes, sc.named = named, true
+		}
+	}
 	if len(sc.nodes) == 0 || s.Source == trace.Containers { // nothing says which nodes took part
 		sc.nodes = s.Nodes
 	}
 	return sc
+}
+
+// named returns the keys of the violation that are of a kind, such as nodes or groups.
+func (s *slice) named(is func(key string) bool) []string {
+	return slices.DeleteFunc(slices.Clone(s.keys), func(key string) bool { return !is(key) })
+}
+
+func (x *index) isNode(name string) bool { return slices.Contains(x.Nodes, name) }
+
+func (x *index) isGroup(name string) bool {
+	return slices.ContainsFunc(x.bands, func(b trace.Band) bool { return b.Group == name })
 }
 
 // A service says which cited operations a consensus group has served.
@@ -57,7 +78,7 @@ const (
 )
 
 // findGroups sets s.groups to the groups that handled a cited request before its end. If the trace does not show any
-// for a request, those with a replica on the node that replied count.
+// for a request, those with a replica on the node that replied count. Without requests, the groups that the violation names count.
 func (s *slice) findGroups(replicas []replica) {
 	s.groups = map[string]service{}
 	for i, op := range slices.Backward(s.ops) {
@@ -75,6 +96,11 @@ func (s *slice) findGroups(replicas []replica) {
 			} else if op.cited {
 				s.groups[group] = servesOther
 			}
+		}
+	}
+	if len(s.ops) == 0 {
+		for _, group := range s.named(s.isGroup) {
+			s.groups[group] = servesFirst
 		}
 	}
 }

@@ -2,7 +2,6 @@ package explain
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,7 +9,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs/trace"
-	"faultlab/nodes"
 )
 
 // This file chooses the operations and keys that a story follows.
@@ -36,7 +34,7 @@ func (x *index) focus(in incident) []*operation {
 		if op == nil {
 			continue
 		}
-		op.timed = isNamed(op.invoke) || isNamed(op.last())
+		op.timed = in.own || isNamed(op.invoke) || isNamed(op.last())
 		switch {
 		case len(in.evidence) > 0 && in.evidence[0].Index == i:
 			named = slices.Insert(named, 0, op)
@@ -193,7 +191,7 @@ func (s *slice) related(cited []*operation, keys []string, users map[string][]*o
 		}
 	}
 	core := s.core()
-	needsWrite := len(cited) > 0 && !slices.ContainsFunc(cited, (*operation).isStored) &&
+	needsWrite := len(cited) > 0 && !s.own && !slices.ContainsFunc(cited, (*operation).isStored) &&
 		!slices.ContainsFunc(keys, isPosition) // the write at that position is the one to follow
 	for _, op := range slices.Backward(s.index.ops) {
 		inTime := op.invoke.ID < s.evident || op.invoke.ID < s.horizon && scores[op] > minor
@@ -239,10 +237,7 @@ func (s *slice) namesByFate() []string {
 func (s *slice) addKeys(keys []string) {
 	const fewTexts = 60
 	core := s.core()
-	isGroup := func(key string) bool {
-		return slices.ContainsFunc(s.bands, func(b trace.Band) bool { return b.Group == key })
-	}
-	clues := slices.DeleteFunc(s.clues(keys), isGroup)
+	clues := slices.DeleteFunc(s.clues(keys), s.isGroup)
 	if len(clues) == 0 && len(s.ops) > 0 {
 		clues = s.clues(s.ops[0].invoke.Keys)
 	}
@@ -252,14 +247,14 @@ func (s *slice) addKeys(keys []string) {
 	}
 	slices.SortStableFunc(clues, func(a, b string) int { return counts[b] - counts[a] })
 	for _, name := range s.namesByFate() { // those of the cited requests come first
-		best := len(clues) == 0 || !isNumber(name) && !isGroup(name) && counts[name] >= counts[clues[0]]
+		best := len(clues) == 0 || !isNumber(name) && !s.isGroup(name) && counts[name] >= counts[clues[0]]
 		if best && counts[name] > 0 && (!isNumber(name) || s.matcher.raw) {
 			s.key = cmp.Or(s.key, name)
 		}
 	}
 	for _, name := range clues {
 		found := s.mentioning(name)
-		if isPosition(name) && slices.ContainsFunc(keys, isGroup) {
+		if isPosition(name) && slices.ContainsFunc(keys, s.isGroup) {
 			found = slices.DeleteFunc(found, func(e *trace.Event) bool { return !slices.Contains(keys, e.Group) })
 		}
 		if len(found) == 0 {
@@ -305,34 +300,6 @@ func (s *slice) addKeys(keys []string) {
 	if rest := slices.Concat(clues, s.names); len(rest) > 0 {
 		s.key = cmp.Or(s.key, strings.TrimPrefix(rest[0], "key "))
 		s.names = slices.Insert(s.names, 0, s.key)
-	}
-}
-
-// addNumbered follows the first number of a violation that identifies a request, as in "order 23 has 2 charges". It does
-// so only if the violation of a user's program cites no operation and has no other name.
-func (s *slice) addNumbered(keys []string) {
-	if len(s.ops) > 0 || s.key != "" || s.exactCauses() {
-		return
-	}
-	for _, key := range keys {
-		if !isNumber(key) {
-			continue
-		}
-		ops := slices.DeleteFunc(slices.Clone(s.index.ops), func(op *operation) bool {
-			return !slices.ContainsFunc(s.matcher.fields(op), func(f field) bool { return f.value == key })
-		})
-		if len(ops) == 0 || len(ops) > maxRetries {
-			continue
-		}
-		s.key, s.names, s.ops = key, []string{key}, ops[:1]
-		ops[0].cited = true
-		s.add(essential, ops[0].invoke, ops[0].end, s.reply(ops[0]))
-		isKey := func(word string) bool { return path.Base(word) == key } // also at the end of a URL
-		found := slices.DeleteFunc(s.mentioning(key), func(e *trace.Event) bool {
-			return e.Kind == nodes.ActionWrite || !slices.ContainsFunc(words(textOf(e)), isKey) // a file has all small numbers
-		})
-		s.addLife(found, func(*trace.Event) float64 { return 1 })
-		return
 	}
 }
 

@@ -33,7 +33,7 @@ type operation struct {
 	// These fields are set only for the operations that are being explained.
 	carriers []*trace.Event // messages between nodes, writes and events that contain the request
 	cited    bool           // by the violation
-	timed    bool           // the violation gives the time of its start or end
+	timed    bool           // the violation gives the time of its start or end, or a user's check cites it
 	related  bool           // it is followed, although the violation does not cite it
 }
 

@@ -57,16 +57,26 @@ func (s *slice) findCarriers(op *operation) {
 	if op.ok() && len(op.invoke.Keys) > 0 && len(signature.fields) <= 2 && !slices.ContainsFunc(signature.fields, isValue) {
 		until = min(until, op.end.ID) // it only names a key, which later requests name too
 	}
-	if signature.attempts == 0 || op.carriers != nil {
+	if op.carriers != nil {
 		return
 	}
-	op.carriers = s.matching(op.invoke.ID, until, func(e *trace.Event) bool {
-		return mayCarry(e) && s.matcher.carries(e, signature)
-	})
-	if op.carriers == nil && s.matcher.raw { // the values are not in strings
+	if signature.attempts > 0 {
+		op.carriers = s.matching(op.invoke.ID, until, func(e *trace.Event) bool {
+			return mayCarry(e) && s.matcher.carries(e, signature)
+		})
+	}
+	if !s.matcher.raw {
+		return
+	}
+	if op.carriers == nil && signature.attempts > 0 { // the values are not in strings
 		op.carriers = s.matching(op.invoke.ID, until, func(e *trace.Event) bool {
 			return mayCarry(e) && s.matcher.inText(textOf(e), signature)
 		})
+	}
+	if op.carriers = s.withoutNamesakes(op, op.carriers); op.cited && s.own {
+		op.carriers = append(op.carriers, s.byMarks(op)...)
+		slices.SortFunc(op.carriers, byID)
+		op.carriers = slices.Compact(op.carriers)
 	}
 }
 
@@ -208,7 +218,7 @@ func (s *slice) addMoments(times []time.Duration, keys []string) {
 	}
 	for _, at := range times[:min(len(times), maxFocus)] {
 		near := s.matching(s.lastAt(at-tolerance-1), s.lastAt(at+tolerance), func(e *trace.Event) bool {
-			return (e.Kind == trace.Emit || e.Kind == trace.Leader) && slices.Contains(keys, e.Node)
+			return (e.Kind == trace.Emit && e.Type != tracetext.ClientCheck || e.Kind == trace.Leader) && slices.Contains(keys, e.Node)
 		})
 		if near == nil {
 			continue

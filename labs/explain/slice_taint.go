@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -85,7 +86,7 @@ func mayCarry(e *trace.Event) bool {
 	case nodes.ActionSend:
 		return !e.Routine && !isClient(e.Node) && !isClient(e.Peer)
 	case nodes.ActionWrite, trace.Emit, trace.Log:
-		return !e.Routine
+		return !e.Routine && e.Type != tracetext.ClientCheck
 	}
 	return false
 }

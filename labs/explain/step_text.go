@@ -178,7 +178,7 @@ func (s *slice) wordMessage(st *Step, d *draft) {
 	}
 	if op := s.byIndex[h.Op]; op != nil && isClient(h.Node) && len(op.own) > 0 && op.own[0].Text == h.Text {
 		st.Label = "the same request again"
-	} else if s.roles[h.ID] == requestRole { // see addOrigin
+	} else if h == s.passedOn {
 		st.Label = "the reply that " + name(s.ops[0].invoke.Node) + " then gets"
 	}
 	st.Text = s.list(st.Lanes) + " -> " + to + s.trigger(d) + s.deliveries(d) + ": " + st.Label

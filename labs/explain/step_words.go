@@ -8,12 +8,15 @@ import (
 	"unicode/utf8"
 
 	"faultlab/internal/spelling"
+	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
 )
 
 // name formats the name of a node or client for use in a sentence.
 func name(lane string) string {
-	if client, ok := trace.Client(lane); ok {
+	if client, ok := trace.Client(lane); ok && client == tracetext.Checks {
+		return checkWord
+	} else if ok {
 		return spelling.Client(client)
 	}
 	return lane
@@ -119,11 +122,11 @@ func (s *slice) content(e *trace.Event) string {
 }
 
 // The words with which a subject starts, unless it is the name of a node.
-const clientWord, nodeWord, nodesWord, allWord = "client ", "node ", "nodes ", "all "
+const clientWord, checkWord, nodeWord, nodesWord, allWord = "client ", "the check", "node ", "nodes ", "all "
 
 // sentence starts a text with a capital letter, unless it starts with the name of a node.
 func sentence(text string) string {
-	for _, word := range []string{clientWord, nodeWord, nodesWord, allWord} {
+	for _, word := range []string{clientWord, checkWord, nodeWord, nodesWord, allWord} {
 		if strings.HasPrefix(text, word) {
 			return strings.ToUpper(text[:1]) + text[1:]
 		}

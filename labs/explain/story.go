@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/internal/spelling"
 	"faultlab/labs/trace"
 )
 
@@ -17,7 +18,7 @@ type Story struct {
 	Lanes    []string   // the lanes that the slice touches, in the order for a picture
 
 	// Key and Node are the key or other name that the violation is about, and the node that made the wrong reply or
-	// crashed. Each is "" if it is not known. Forwarder is the node that only passed the result of Node on, or "".
+	// crashed, or else the first that the violation names. Each is "" if it is not known. Forwarder is the node that only passed the result of Node on, or "".
 	Key, Node, Forwarder string
 }
 
@@ -65,7 +66,7 @@ func (x *Explanation) incident() incident {
 	run, v := x.Run, x.Violation
 	in := incident{
 		keys: v.Keys, times: v.Times, cited: v.Ops, evidence: run.Evidence(v.Result), run: run, faults: x.Faults,
-		reason: v.Reason, crashes: unexcused(run.Broken), progress: v.Recovery || v.Liveness || v.Timed,
+		own: spelling.IsGenerated(v.ID), reason: v.Reason, crashes: unexcused(run.Broken), progress: v.Recovery || v.Liveness || v.Timed,
 	}
 	if v.ID == "" {
 		in.broken = run.FirstCrash()
@@ -78,7 +79,7 @@ func tellIncident(t *trace.Trace, in incident) Story {
 		return Story{}
 	}
 	s := newSlice(t, in)
-	story := s.story(slices.Concat(s.recovery(in), s.losses(in), s.uniqueLogLines(in.passing, in.run)), in)
+	story := s.story(slices.Concat(s.recovery(in), s.tornTail(in), s.losses(in), s.uniqueLogLines(in.passing, in.run)), in)
 	story.Key = s.key
 	story.Node, story.Forwarder = s.suspect(in)
 	return story

@@ -22,6 +22,9 @@ func (s *slice) suspect(in incident) (node, forwarder string) {
 			return reply.Node, ""
 		}
 	}
+	if named := s.named(s.isNode); len(named) > 0 {
+		return named[0], ""
+	}
 	return "", ""
 }
 
@@ -33,6 +36,9 @@ func (s *slice) addOrigin() {
 	}
 	reply := s.reply(s.ops[0])
 	origin := s.origin(s.ops[0], reply)
+	if origin != reply {
+		s.passedOn = origin
+	}
 	made := call{origin.Node, origin.At}
 	for _, e := range slices.Concat(s.instant(made, nodes.ActionClock), s.instant(made, trace.Probe), []*trace.Event{origin}) {
 		if e != reply {

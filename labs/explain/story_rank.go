@@ -89,7 +89,9 @@ func (s *slice) candidates(in incident) []candidate {
 			c.weight = max(c.weight, s.weights[e.ID])
 		}
 		c.role = s.roleOf(d, len(in.transitions) > 0)
-		if described && c.role == contextRole && s.isUnrelated(d) {
+		if described && c.role == contextRole && h.Routine && !isRaft(h) {
+			continue // an idle system sends it too
+		} else if described && c.role == contextRole && s.isUnrelated(d) {
 			c.role = unrelatedRole
 		}
 		if op := s.operationOf(d); op != nil && (c.role != citedRole || !s.onlyReads(op) || s.exactCauses()) {

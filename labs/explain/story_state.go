@@ -72,7 +72,9 @@ func (s *slice) stateSteps(in incident) (all []candidate) {
 		case !ordinary[t.form()] && (t.at >= start || len(t.names(in.keys)) > 0):
 			c.role = uncommonRole
 		}
-		if !s.involves(t.group) || t.group == "" && !s.replied(t.node) || isCopy[t] && c.role != anomalyRole {
+		if !s.involves(t.group) && isCopy[t] && c.role != anomalyRole {
+			c.role = unrelatedRole
+		} else if !s.involves(t.group) || t.group == "" && !s.replied(t.node) || isCopy[t] && c.role != anomalyRole {
 			c.role = max(c.role, backgroundRole)
 		} else if s.groups[t.group] == servesFirst {
 			c.weight++

@@ -196,7 +196,7 @@ func TestStoryOfADoubleChargeHasBothCharges(t *testing.T) {
 	s.do(trace.Emit, "n1", nodes.Action{Body: json.RawMessage(`{"type":"assertion"}`)})
 	tr := s.trace()
 	tr.Source = trace.GoPrograms
-	story := tellIncident(tr, incident{keys: []string{"n1", "23", "2"}, times: []time.Duration{s.now}})
+	story := tellIncident(tr, incident{own: true, reason: "order 23 has 2 charges", keys: []string{"n1", "23", "2"}, times: []time.Duration{s.now}})
 	wantSteps(t, keyStory(story), "order:23", "order 23 with key A", "order 23 with key B")
 }
 

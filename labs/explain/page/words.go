@@ -27,7 +27,7 @@ func Failed(x *explain.Explanation) bool { return x.Original.Failed() }
 func Headline(x *explain.Explanation) string {
 	switch v := x.Violation; {
 	case v.ID != "":
-		return v.ID + " " + v.Name + " was violated."
+		return spelling.Spoken(v.ID, v.Name) + " was violated."
 	case !Failed(x) && x.Run.Failed():
 		return "The saved run did not fail, but its replay on this build fails."
 	case !Failed(x) && x.Run.Verdict == history.Undetermined:

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/tracetext"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -52,7 +53,7 @@ func (e Evaluation) Describe() nodes.Description {
 		result = "does not hold yet"
 	}
 	text := strings.TrimSuffix(fmt.Sprintf("%q %s: %s", e.Message, result, e.Details), ": ")
-	return nodes.Description{Type: "client check", Text: text, Routine: !e.Violated()}
+	return nodes.Description{Type: tracetext.ClientCheck, Text: text, Routine: !e.Violated()}
 }
 
 // refuted returns the violation r with the details and the citations of a false evaluation. The cited operations are

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/tracetext"
 	"faultlab/labs"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
@@ -120,7 +121,7 @@ func (e *evaluator) call(round []Check, tried int) {
 	if e.loadEnd > 0 {
 		result.Waited = e.cluster.Now() - e.loadEnd
 	}
-	from := nodes.Member{ID: "checks", Region: e.history.Members[0].Region, Zone: e.history.Members[0].Zone}
+	from := nodes.Member{ID: tracetext.Checks, Region: e.history.Members[0].Region, Zone: e.history.Members[0].Zone}
 	called := e.cluster.Now()
 	timeout := cmp.Or(c.Timeout, e.Timeout)
 	e.cluster.Call(from, node, e.Request(c, e.history), timeout, func(reply any, _ bool) {

@@ -157,7 +157,7 @@ func (f *File) AfterPowerLoss() {
 		case w.failed:
 			detail = "its fsync failed"
 		case now != w.old && !w.overlaps && now != crc32.ChecksumIEEE(make([]byte, w.size)):
-			detail = nodes.NotSynced + ", and torn"
+			detail = nodes.NotSynced + tracetext.Torn
 		}
 		f.machine.record(nodes.Action{Kind: nodes.ActionLost, Name: w.name, Cause: w.id, Detail: detail})
 	}
