@@ -68,7 +68,7 @@ func TestFailuresUnknownRunsAndSetsFitOnOneScreen(t *testing.T) {
 func TestRunSetAndExplainChooseTheSameViolation(t *testing.T) {
 	store := t.TempDir()
 	run := strings.Fields("run multi-master --bug one-log-for-all --nemesis partition --time 30s")
-	explain := strings.Fields("explain --no-shrink --no-certainty --budget 0.01")
+	explain := strings.Fields("explain --no-shrink --budget 0.01")
 	violated := regexp.MustCompile(`(?m)^(\S+ \S+) was violated`)
 	var chosen []string
 	var out []byte

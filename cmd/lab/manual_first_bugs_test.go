@@ -53,7 +53,7 @@ func TestManualsFirstBugsNeedTheirFaults(t *testing.T) {
 				t.Errorf("the run does not print the page's excerpt:\n%s", out)
 			}
 			kind, _, _ := strings.Cut(fault, ":")
-			out = lab(1, "explain --no-certainty --budget 0.3")
+			out = lab(1, "explain --budget 0.3")
 			if leadingViolation(out) != want || !strings.Contains(out, "The failure needs "+kind) {
 				t.Errorf("explain does not attribute %s to %s:\n%s", want, kind, out)
 			}
@@ -69,7 +69,7 @@ func TestStaleReadLeadsWithLinearizability(t *testing.T) {
 	)
 	store := t.TempDir()
 	lab := labInStore(t, store)
-	for _, command := range []string{run + " --time 20s --seeds 2", run, "explain --no-shrink --no-certainty --budget 0.01"} {
+	for _, command := range []string{run + " --time 20s --seeds 2", run, "explain --no-shrink --budget 0.01"} {
 		if out := lab(1, command); leadingViolation(out) != want || strings.Contains(out, "--check O14") {
 			t.Errorf("lab %s does not lead with %s alone:\n%s", command, want, out)
 		}

@@ -130,7 +130,7 @@ func TestComposeSimulatedPostgreSQLFailureBecomesRegression(t *testing.T) {
 	p := simulatedImages{name: "postgres-replica"}.newProject(t)
 	p.failInSimulator("images/postgres-replica-slow", "--nemesis failover,slow --time 10s")
 	p.lab(failed, "shrink", "--attempts", "5", "--budget", "30s", "--save", "bug.yaml")
-	p.contains(p.lab(failed, "explain", "--no-shrink", "--no-certainty", "--budget", "0.1"), "custom:failover starts")
+	p.contains(p.lab(failed, "explain", "--no-shrink", "--budget", "0.1"), "custom:failover starts")
 	if !p.catches("bug.yaml") {
 		t.Errorf("the regression file does not catch the lost writes:\n%s", p.read("bug.yaml"))
 	}

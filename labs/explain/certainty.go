@@ -43,6 +43,9 @@ func (s Share) all() bool { return s.Failed == s.Runs }
 
 func (s Share) rate() float64 { return float64(s.Failed) / float64(max(s.Runs, 1)) }
 
+// certaintyFactor is the budget of the measurement, as a multiple of the budget of all other stages.
+const certaintyFactor = 3
+
 const (
 	firstMoments = 8                     // at most, before the bisection
 	bisections   = 10                    // at most
@@ -52,14 +55,16 @@ const (
 )
 
 // measurable reports whether certainty is wanted, and the run lasted long enough to have any.
-func (r *replayer) measurable() bool { return !r.o.NoCertainty && r.x.Run.History.End > 0 }
+func (r *replayer) measurable() bool { return r.o.Certainty && r.x.Run.History.End > 0 }
 
 // measureCertainty continues the run from several moments, and then bisects the interval in which the share of failures
-// rises most. It uses the rest of the budget, and no more than the bisection needs.
+// rises most. It starts a budget of its own, and uses no more than the bisection needs.
 func (r *replayer) measureCertainty() error {
 	if !r.measurable() {
 		return nil
 	}
+	r.budget *= certaintyFactor
+	r.left = r.budget
 	m := curve{replayer: r, lastFault: -1}
 	for _, f := range r.x.Faults {
 		if f.Kept {

@@ -1,6 +1,6 @@
 // Package explain shows why a run failed. It replays the run with tracing, and tells the story of the events that led to
-// the violation. Further replays shrink the run, and find out which faults are necessary and when the failure became
-// certain.
+// the violation. Further replays shrink the run, and find out which faults are necessary. On request, they also measure
+// when the failure became certain.
 package explain
 
 import (
@@ -13,6 +13,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/spelling"
+	"faultlab/internal/tracetext"
 	"faultlab/labs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -33,8 +34,8 @@ type Options struct {
 	Budget float64
 	// NoShrink explains the run as it is.
 	NoShrink bool
-	// NoCertainty skips the extra replays that show when the failure became certain; see [Certainty].
-	NoCertainty bool
+	// Certainty adds the replays that show when the failure became certain. They have a budget of their own.
+	Certainty bool
 	// Progress is called as the work proceeds, from one goroutine at a time. It may be nil.
 	Progress func(Progress)
 	// First is called with the explanation of the failed run as it is, before further replays refine it. It is not called
@@ -86,6 +87,7 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 	}
 	if failed {
 		x.Faults, x.Bug = untested(lab, run), knownBug(lab, run.Options.Bug)
+		x.noteMissingCitations()
 	}
 	if o.Start == nil {
 		if failed {
@@ -135,6 +137,18 @@ func (r *replayer) reportFirst() error {
 	return nil
 }
 
+// noteMissingCitations says how to cite operations, if a check of the client has cited none.
+func (x *Explanation) noteMissingCitations() {
+	ofClient := func(e history.Event) bool {
+		d, ok := e.Event.(nodes.Describer)
+		return ok && slices.Contains(x.Violation.Times, e.At) && d.Describe().Type == tracetext.ClientCheck
+	}
+	if spelling.IsGenerated(x.Violation.ID) && len(x.Violation.Ops) == 0 && slices.ContainsFunc(x.Run.History.Events, ofClient) {
+		x.Notes = slices.Insert(x.Notes, 0, "The check cites no operation. Pass the operations that show the violation to "+
+			"Violated, and the story will follow them.")
+	}
+}
+
 func (x *Explanation) noteSettings() {
 	if knobs := x.Run.Knobs(); len(knobs) > 0 {
 		x.note("The run has these settings: %s.", strings.Join(knobs, ", "))
@@ -152,14 +166,14 @@ func (x *Explanation) choose(check, command string) (failed bool, err error) {
 			if len(main.Ops) > 0 || len(main.Times) > 0 {
 				relation = "later violated %s, which may be an effect"
 			}
-			x.note("The original run "+relation+hint, spelling.Guarantee(main.ID, main.Name), command, main.ID)
+			x.note("The original run "+relation+hint, spelling.Spoken(main.ID, main.Name), command, main.ID)
 		} else {
 			check = main.ID
 		}
 		i := slices.IndexFunc(all, func(j labs.Judged) bool { return j.ID == earliest })
 		if i > 0 && !(main.Basic && x.Run.Gravest(earliest)) { // a basic violation explains the others of its class
 			x.note("The original run violated %s earlier, which may be the cause"+hint,
-				spelling.Guarantee(earliest, all[i].Name), command, earliest)
+				spelling.Spoken(earliest, all[i].Name), command, earliest)
 		}
 	}
 	i := slices.IndexFunc(all, func(j labs.Judged) bool { return j.ID == check })

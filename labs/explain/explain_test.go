@@ -74,7 +74,7 @@ func TestExplainFindsTheFaultAndTheMomentOnAnyNumberOfProcessors(t *testing.T) {
 	run := registerRun(t, "ack-before-sync", "pause", "power-loss", "kill")
 	explain := func(processors int) *Explanation {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(processors))
-		return mustExplain(t, run, Options{Check: "R3"})
+		return mustExplain(t, run, Options{Check: "R3", Certainty: true})
 	}
 	x := explain(1)
 	wantNeeds(t, x, Unnecessary, Necessary, Unnecessary)
@@ -124,14 +124,14 @@ func runWithTwoSufficientFaults(t *testing.T) *labs.Run {
 
 func TestIndividuallySufficientFaultsAreNoted(t *testing.T) {
 	run := runWithTwoSufficientFaults(t)
-	x := mustExplain(t, run, Options{NoShrink: true, NoCertainty: true})
+	x := mustExplain(t, run, Options{NoShrink: true})
 	wantNeeds(t, x, Unnecessary, Unnecessary)
 	wantNote(t, x, "can stand in for another")
-	wantNote(t, mustExplain(t, run, Options{NoCertainty: true}), "The original run also fails without")
+	wantNote(t, mustExplain(t, run, Options{}), "The original run also fails without")
 }
 
 func TestCrashWithoutFaultIsExplained(t *testing.T) {
-	x := mustExplain(t, registerRun(t, "panic-at-1000", "pause"), Options{NoCertainty: true})
+	x := mustExplain(t, registerRun(t, "panic-at-1000", "pause"), Options{})
 	wantNeeds(t, x, Unnecessary)
 	if len(x.Run.Schedule) > 0 || x.Violation.ID != "" || len(x.Run.Broken) == 0 {
 		t.Errorf("the faults are %v, the violation is %q, and the crashes are %v", x.Run.Schedule, x.Violation.ID, x.Run.Broken)
@@ -143,7 +143,7 @@ func TestPartialExplanationStatesItsReason(t *testing.T) {
 	if x := mustExplain(t, registerRun(t, "", "power-loss"), Options{}); x.Trace == nil || x.Faults != nil || x.Certainty != nil {
 		t.Errorf("a passing run has faults %v and certainty %v; trace: %t", x.Faults, x.Certainty, x.Trace != nil)
 	}
-	x := mustExplain(t, run, Options{Budget: 1e-6})
+	x := mustExplain(t, run, Options{Budget: 1e-6, Certainty: true})
 	wantNeeds(t, x, Untested)
 	wantNote(t, x, "The budget was too small to measure")
 
@@ -170,7 +170,7 @@ func TestInterruptKeepsPartialExplanation(t *testing.T) {
 	for i, stage := range []string{"tracing", "shrinking", "tracing", "comparing", "testing faults", "continuing"} {
 		ctx, cancel := context.WithCancel(t.Context())
 		begun := 0
-		x, err := Explain(ctx, register.Lab(), run, Options{Start: startSim, Progress: func(p Progress) {
+		x, err := Explain(ctx, register.Lab(), run, Options{Start: startSim, Certainty: true, Progress: func(p Progress) {
 			if p.Done > 0 {
 				return
 			}
@@ -199,9 +199,8 @@ func TestFirstExplanationNeedsOneReplayAndStaysUnchanged(t *testing.T) {
 	var replays atomic.Int64
 	var spent []float64
 	x, err := Explain(t.Context(), register.Lab(), run, Options{
-		NoCertainty: true,
-		Start:       func(s nodes.Spec) (labs.Cluster, error) { replays.Add(1); return startSim(s) },
-		Progress:    func(p Progress) { spent = append(spent, p.Spent) },
+		Start:    func(s nodes.Spec) (labs.Cluster, error) { replays.Add(1); return startSim(s) },
+		Progress: func(p Progress) { spent = append(spent, p.Spent) },
 		First: func(x *Explanation) {
 			if first = x; replays.Load() != 1 {
 				t.Errorf("the first explanation came after %d replays", replays.Load())
@@ -252,7 +251,7 @@ func TestRefinedStoryHasLogLinesThatPassingReplaysLack(t *testing.T) {
 	const bug = "ack-before-sync"
 	run := registerRun(t, bug, "power-loss")
 	o := Options{
-		NoShrink: true, NoCertainty: true, Budget: 4 * run.Work().Seconds() / designBudget.Seconds(),
+		NoShrink: true, Budget: 4 * run.Work().Seconds() / designBudget.Seconds(),
 		First: func(first *Explanation) {
 			if hasFinding(first) {
 				t.Errorf("the first explanation has the findings %+v", first.Story.Findings)
@@ -331,8 +330,11 @@ func TestAFullTraceStartsAgainBeforeTheViolation(t *testing.T) {
 	}
 }
 
-func TestManyFaultsAreTestedBeforeCertaintyGetsItsShare(t *testing.T) {
+func TestSmallBudgetTestsEachFaultOnceAndMeasuresNoCertainty(t *testing.T) {
 	run := registerRun(t, "ack-before-sync", "power-loss", "pause", "pause", "pause", "pause")
 	x := mustExplain(t, run, Options{NoShrink: true, Budget: 10 * run.Work().Seconds() / designBudget.Seconds()})
 	wantNeeds(t, x, Unclear, Unnecessary, Unnecessary, Unnecessary, Unnecessary)
+	if x.Certainty != nil {
+		t.Error("the certainty was measured without a request")
+	}
 }

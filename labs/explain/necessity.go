@@ -108,8 +108,7 @@ func (r *replayer) withoutAction(kind string) labs.Options {
 	return o
 }
 
-// testFaults tests whether the failure needs each remaining fault and kind of admin action. It leaves two thirds
-// of the remaining budget for measureCertainty, unless one replay for each fault needs more.
+// testFaults tests whether the failure needs each remaining fault and kind of admin action.
 func (r *replayer) testFaults() error {
 	r.x.Faults = append(r.x.Faults, adminActions(r.x.Run)...)
 	var kept []*Fault
@@ -121,26 +120,21 @@ func (r *replayer) testFaults() error {
 	if len(kept) == 0 {
 		return nil
 	}
-	reserve := min(r.affordable()*2/3, max(0, r.affordable()-len(kept)))
-	if r.o.NoCertainty {
-		reserve = 0
-	}
-	spare := func() int { return r.affordable() - reserve }
 	isAction := func(f *Fault) bool { return f.action() != "" }
-	if spare() < len(kept) && !isAction(kept[0]) {
+	if r.affordable() < len(kept) && !isAction(kept[0]) {
 		kept = slices.DeleteFunc(kept, isAction)
 	}
-	if spare() < len(kept) {
+	if r.affordable() < len(kept) {
 		r.x.note("The budget was too small to test the faults of the explained run.")
 		return nil
 	}
-	r.begin("testing faults", min(spare(), len(kept)*(1+2*usualSamples)))
+	r.begin("testing faults", min(r.affordable(), len(kept)*(1+2*usualSamples)))
 	open, err := r.omitEach(kept)
 	if err != nil {
 		return err
 	}
 	for done := 0; len(open) > 0 && done < mostSamples; {
-		n := min(max(usualSamples, 2*done), done+spare()/(2*len(open)))
+		n := min(max(usualSamples, 2*done), done+r.affordable()/(2*len(open)))
 		if n <= done || n < leastSamples {
 			break
 		}

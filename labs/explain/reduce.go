@@ -15,11 +15,12 @@ import (
 // This file makes the run that the story is about: first the original run, and then a shrunk one, each with a trace.
 
 const (
-	shrinkPercent = 35 // of the budget
+	shrinkPercent = 70 // of the budget
 	usualAttempts = 30 // of the shrinker, for the progress report
 	// briefEvents limits the traces of a design that serve only for a while. Each event takes about 1 KB.
 	briefEvents = 1 << 16
-	tracings    = 3 // at most, to get the violation into a trace of limited size
+	briefSpan   = 6 * time.Second // what such a trace usually covers, at least
+	tracings    = 3               // at most, to get the violation into a trace of limited size
 )
 
 // traceOriginal explains the run as it is. It tags each fault with its position in the original schedule, and the faults
@@ -64,7 +65,7 @@ func (r *replayer) shrink() error {
 	case err != nil:
 		x.note("Shrinking ended early, because an attempt could not be run: %v.", err)
 	case spent >= budget:
-		x.note("Shrinking used up its part of the budget, so a smaller run may have the same violation.")
+		x.note("Shrinking used up its part of the budget; a larger --budget may find a smaller run.")
 	}
 	if least == x.Run && x.Trace != nil {
 		return nil
@@ -167,6 +168,9 @@ func (r *replayer) traceOnly() error {
 func (r *replayer) trace(failed *labs.Run, limit int) (last *labs.Run, err error) {
 	r.begin("tracing", 1)
 	id, from := r.x.Violation.ID, time.Duration(0)
+	if limit < trace.MaxEvents {
+		from = traceStart(r.x.evidence(), 0, briefSpan)
+	}
 	for range tracings {
 		run, err := r.traced(failed, labs.TraceOptions{From: from, Limit: limit})
 		if err != nil {

@@ -12,9 +12,9 @@ import (
 
 // The default budgets, in the estimated CPU time of [labs.Run.Work].
 const (
-	designBudget   = 50 * time.Second
-	programBudget  = 2 * time.Minute // nodes that are a user's program
-	servicesBudget = 8 * time.Minute // the simulated services of a compose file
+	designBudget   = 15 * time.Second
+	programBudget  = 30 * time.Second // nodes that are a user's program
+	servicesBudget = time.Minute      // the simulated services of a compose file
 )
 
 // A replayer does the stages of Explain that need replays, and fills in the explanation.

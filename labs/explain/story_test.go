@@ -126,7 +126,7 @@ func TestKeyStepsShowMechanismOfKnownBug(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		x, err := Explain(t.Context(), test.lab, run, Options{Start: startSim, NoShrink: true, NoCertainty: true, Budget: 1e-6})
+		x, err := Explain(t.Context(), test.lab, run, Options{Start: startSim, NoShrink: true, Budget: 1e-6})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -151,7 +151,7 @@ func TestAdminActionsAreTestedByReplays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x, err := Explain(t.Context(), lab, run, Options{Start: startSim, NoShrink: true, NoCertainty: true, Budget: 0.1})
+	x, err := Explain(t.Context(), lab, run, Options{Start: startSim, NoShrink: true, Budget: 1.0 / 3})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -71,9 +71,6 @@ func explainFlags(l loss) (flags []string) {
 	if l.kind != crashed && l.verdict == history.Fail {
 		flags = append(flags, "--check", l.id)
 	}
-	if !l.run.Options.Real {
-		flags = append(flags, "--no-certainty") // which would take most of the time
-	}
 	return flags
 }
 

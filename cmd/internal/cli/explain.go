@@ -40,12 +40,15 @@ func (a *app) explainCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "explain [RUN]",
 		Short: "Show why a saved run failed",
-		Long: `explain shrinks a failed run, and prints in at most 40 lines the operations of its main failure,
+		Long: `explain tells the story of a failed run in at most 40 lines: the operations of its main failure,
 what happened to their data, and the faults and admin actions that the failure needs.
-It drops steps to fit, and never cuts the violation.
-lab inspect answers further questions. explain.html adds a
-space-time diagram, the changes of each node's state, and when the failure became certain. A first
-page is written after one replay. Ctrl-C prints and keeps what was found so far.
+It drops steps to fit, and never cuts the violation. lab inspect answers further questions.
+explain.html adds a space-time diagram, and the changes of each node's state.
+
+A terminal gets a first story after one replay. explain then shrinks the run and tests its faults,
+and prints the story again if it has changed. Piped output and --json get only the last story.
+The budget is about 15 CPU-seconds for a design, 30 for your own node, and 60 for a compose file.
+Ctrl-C prints and keeps what was found so far.
 
 RUN is a run folder; the default is the last run. For a multi-seed run, explain takes the first run
 that failed. The first page is written into RUN, and the shrunk run gets a new run folder. A
@@ -57,7 +60,7 @@ build in which the bug is fixed.`,
 		Example: `  lab run LAB --bug BUG --nemesis all
   lab explain
   lab explain store/LAB/20260102T150405Z-7 --verbose
-  lab explain --no-shrink --budget 0.5`,
+  lab explain --certainty --budget 2`,
 		Args:              atMost(1, "one run folder"),
 		ValidArgsFunction: completeFolders,
 		PreRunE: func(*cobra.Command, []string) error {
@@ -75,9 +78,11 @@ build in which the bug is fixed.`,
 	}
 	flags := c.Flags()
 	flags.StringVar(&f.Check, "check", "", "explain the violation with this `id` (default: the one that lab run printed)")
-	flags.Float64Var(&f.Budget, "budget", 1, "scale the number of replays by this `factor`; more replays give a finer plot")
+	flags.Float64Var(&f.Budget, "budget", 1, "scale the number of replays by this `factor`")
 	flags.BoolVar(&f.NoShrink, "no-shrink", false, "explain the run without shrinking it")
-	flags.BoolVar(&f.NoCertainty, "no-certainty", false, "do not measure when the failure became certain")
+	flags.BoolVar(&f.Certainty, "certainty", false, "also measure when the failure became certain, which takes longer")
+	flags.Bool("no-certainty", false, "has no effect")
+	flags.MarkHidden("no-certainty")
 	flags.BoolVar(&out.Verbose, "verbose", false, "print all steps with their state changes, and all other parts of the page")
 	flags.BoolVar(&out.Quiet, "quiet", false, "print no progress, and the result in one line")
 	flags.BoolVar(&f.json, "json", false, "print the explanation as one JSON object")
@@ -137,7 +142,7 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 	pages := explanationPages{app: a, store: st, runner: runner, folder: runFolder{dir, saved, lab, origin.Build}}
 	f.First = func(first *explain.Explanation) {
 		bar.Clear()
-		out.PrintRefining(pages.writeFirst(first))
+		out.PrintFirstStory(first, func() string { return pages.writeFirst(first) })
 	}
 	x, err := explain.Explain(ctx, runner, from, f.Options)
 	bar.Clear()
@@ -187,7 +192,7 @@ func (a *app) nextQuestions(x *explain.Explanation, lab labs.Lab, st store.Store
 		return []string{"--from", max(0, from).Truncate(time.Millisecond).String(), "--to", end.String()}
 	}
 	start := steps[keySteps[0]].At
-	key, node := x.Story.Key, cmp.Or(x.Story.Node, string(x.Run.Topology.IDs()[0]))
+	key, node := x.Story.Key, cmp.Or(x.Story.Node, leadingNode(x))
 	isRead := func(op history.Op) bool { return lab.Writes == nil || !lab.Writes(&op) }
 	inState := key != "" && !strings.Contains(key, " ") // a phrase such as "ledger entry 7" occurs only in events
 	switch design := traits.Deterministic && !traits.UserCode(); {
@@ -205,6 +210,17 @@ func (a *app) nextQuestions(x *explain.Explanation, lab labs.Lab, st store.Store
 	const longest = 2 * time.Second // for a question about all events of a node
 	add("events", append([]string{"--node", node}, period(max(start, end-longest))...)...)
 	return commands
+}
+
+// leadingNode returns the node of the most important step that happens on a node, or else the first node.
+func leadingNode(x *explain.Explanation) string {
+	members := x.Run.Topology.IDs()
+	for _, step := range slices.SortedFunc(slices.Values(x.Story.Steps), func(a, b explain.Step) int { return a.Rank - b.Rank }) {
+		if len(step.Lanes) > 0 && slices.Contains(members, nodes.ID(step.Lanes[0])) {
+			return step.Lanes[0]
+		}
+	}
+	return string(members[0])
 }
 
 // sameFile reports whether two paths name the same file or folder.

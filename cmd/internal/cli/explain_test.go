@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 )
@@ -97,12 +98,17 @@ func TestExplainFailedRun(t *testing.T) {
 	out := explainTyped(t, Failed, "explain --no-shrink --no-certainty --budget 0.1 --check "+check+" "+original)
 	wantAll(t, out, j.Violation.ID+" "+j.Violation.Name+" was violated.", "Known bug ack-before-sync", "next: ./lab inspect ",
 		"page: "+filepath.Join(original, "explain.html"))
-	for _, once := range []string{"was violated.", "  seen: ", "\nKey steps", "first page: ", "\npage: ", "Ctrl-C prints"} {
+	if first, _, found := strings.Cut(out, "first page: "); !found || !strings.Contains(first, "\nKey steps") {
+		t.Errorf("the terminal gets no first story:\n%s", out)
+	}
+	piped := terminal.Screen{Width: 80, Piped: true}
+	_, out, _ = labOf(t, t.Context(), register.Lab(), piped, "explain", "--no-shrink", "--budget", "0.1", original)
+	for _, once := range []string{"was violated.", "  seen: ", "\nKey steps", "page: "} {
 		if n := strings.Count(out, once); n != 1 {
 			t.Errorf("%q occurs %d times in:\n%s", once, n, out)
 		}
 	}
-	if n := strings.Count(out, "\n"); n > 40 {
+	if n := strings.Count(out, "\n"); n > 40 || strings.Contains(out, "Certainty") {
 		t.Errorf("%d lines:\n%s", n, out)
 	}
 	for line := range strings.Lines(out) {
@@ -112,7 +118,8 @@ func TestExplainFailedRun(t *testing.T) {
 			}
 		}
 	}
-	wantAll(t, explainTyped(t, Failed, "explain --verbose --no-shrink --no-certainty --budget 0.1 "+original),
+	wantAll(t, explainTyped(t, Failed, "explain --no-shrink --certainty --budget 0.1 "+original), "Certainty: ")
+	wantAll(t, explainTyped(t, Failed, "explain --verbose --no-shrink --budget 0.1 "+original),
 		"First effect of the bug", ": in register.")
 	if out := explainTyped(t, Failed, "explain --quiet --no-shrink --budget 0.01 "+original); strings.Count(out, "\n") != 1 {
 		t.Errorf("--quiet printed:\n%s", out)
@@ -169,7 +176,7 @@ func TestExplainIntoUnwritableFolder(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(original, "explain.html", "taken"), 0o777); err != nil {
 		t.Fatal(err)
 	}
-	out := explainTyped(t, Failed, "explain --no-certainty --budget 0.1")
+	out := explainTyped(t, Failed, "explain --budget 0.1")
 	if strings.Contains(out, "first page") || lastRun(t) == original {
 		t.Errorf("the last run is %s after:\n%s", lastRun(t), out)
 	}

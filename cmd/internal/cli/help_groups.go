@@ -64,7 +64,7 @@ var flagGroups = map[string][]group{
 		{"Output", "pictures format quiet verbose"},
 	},
 	"explain": {
-		{"Analysis", "check budget no-shrink no-certainty jobs"},
+		{"Analysis", "check budget no-shrink certainty jobs"},
 		{"System under test", "allow-host-access trust"},
 		{"Output", "store json quiet verbose"},
 	},

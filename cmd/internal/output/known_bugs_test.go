@@ -68,8 +68,7 @@ func failedRun(t *testing.T, lab labs.Lab, bug nodes.Bug, stored string) *labs.R
 
 func checkExplanation(t *testing.T, lab labs.Lab, run *labs.Run) {
 	was := run.Violations()[0]
-	cheap := explain.Options{Start: simulate, Check: was.ID, Budget: 0.5, NoCertainty: true}
-	x, err := explain.Explain(t.Context(), lab, run, cheap)
+	x, err := explain.Explain(t.Context(), lab, run, explain.Options{Start: simulate, Check: was.ID})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -72,6 +72,7 @@ type Writer struct {
 	human  bool         // standard output has a human-readable format
 	stream *eventStream // see StreamGoTests
 	shown  *textStream
+	told   []string // the statements of a first story; see PrintFirstStory
 }
 
 // A sink is one format and its destination.

@@ -30,21 +30,25 @@ type detail struct {
 	textLines int // the most lines for a finding, a fault, a note or a line of quoted output
 }
 
-// PrintRefining names the page of a first explanation, unless output is quiet or machine-readable. The page is in
-// folder, which is "" if there is no page.
-func (o *Writer) PrintRefining(folder string) {
-	if !o.human || o.Quiet {
+// PrintFirstStory prints the story of a first explanation, if a person is waiting for it at a terminal. It then calls
+// writePage, which returns the folder of the page, or "" if there is no page.
+func (o *Writer) PrintFirstStory(x *explain.Explanation, writePage func() (folder string)) {
+	if !o.human || o.Quiet || o.screen.Piped {
+		writePage()
 		return
 	}
 	p := newPrinter(o.stdout, o.screen)
-	if folder != "" {
+	const others = 4 // the lines that name the run and the page, and announce the refinement
+	o.told = statements(x, p.fitted(explanationLines-others, o.Verbose, func(p *printer, d detail) { p.story(x, d) }))
+	p.Line("")
+	if folder := writePage(); folder != "" {
 		p.Line("first page: " + filepath.Join(folder, report.ExplanationFile))
 	}
 	p.Paragraph("Refining with more replays. Ctrl-C prints what is known so far.")
 }
 
 // PrintExplanation prints x, whose page is in folder. folder is "" if the page could not be written. next has the
-// commands to try next.
+// commands to try next. The story is left out if it adds nothing to that of [Writer.PrintFirstStory].
 func (o *Writer) PrintExplanation(x *explain.Explanation, folder string, next []string) error {
 	if !o.human {
 		j := newExplanationJSON(x, folder)
@@ -58,9 +62,8 @@ func (o *Writer) PrintExplanation(x *explain.Explanation, folder string, next []
 			phrase.Aside(phrase.OneLine(verdictReason(run, true)))))
 		return p.Err
 	}
-	const above = 3 // the lines that name the run and the first page
-	p.fitted(explanationLines-above, o.Verbose, func(p *printer, d detail) {
-		p.explanation(x, d)
+	p.fitted(explanationLines-1, o.Verbose, func(p *printer, d detail) { // one line names the run
+		p.explanation(x, d, o.told)
 		if folder != "" {
 			p.Line("page: " + path)
 		}
@@ -89,10 +92,11 @@ func (o *Writer) PrintNotReproduced(dir, replay string) error {
 }
 
 // fitted calls print with the most detail that fits into that many lines, or with every detail if verbose is set.
-func (p *printer) fitted(lines int, verbose bool, print func(*printer, detail)) {
+// It returns that detail.
+func (p *printer) fitted(lines int, verbose bool, print func(*printer, detail)) detail {
 	if verbose {
 		print(p, detail{})
-		return
+		return detail{}
 	}
 	const fewSteps = 5 // below this, the other parts are shortened first
 	d := detail{findings: 2, steps: lines, stepLines: 3, textLines: 4}
@@ -107,10 +111,12 @@ func (p *printer) fitted(lines int, verbose bool, print func(*printer, detail)) 
 		}
 	}
 	print(p, d)
+	return d
 }
 
-// explanation prints x. The contrast and the certainty are printed only with every detail.
-func (p *printer) explanation(x *explain.Explanation, d detail) {
+// explanation prints x, and its story unless that has only the statements in told. The contrast is printed only with
+// every detail.
+func (p *printer) explanation(x *explain.Explanation, d detail, told []string) {
 	verbose := d == detail{}
 	if x.Original != nil && tooBusy(x.Original) {
 		p.Paragraph(busyLead + "this run, so the nodes may be correct; " + busyRemedy + ".")
@@ -118,7 +124,9 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 	if reduction := page.Reduction(x); reduction != "" {
 		p.Text(reduction)
 	}
-	p.story(x, d)
+	if slices.ContainsFunc(statements(x, d), func(s string) bool { return !slices.Contains(told, s) }) {
+		p.story(x, d)
+	}
 	p.Line("")
 	if verbose {
 		p.contrast(x.Contrast)
@@ -127,9 +135,7 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 	if tested || !x.Incomplete {
 		p.needs(x, d)
 	}
-	if verbose {
-		p.certainty(x.Certainty)
-	}
+	p.certainty(x.Certainty)
 	p.knownBug(x.Bug, d)
 	notes := page.Notes(x)
 	if verbose {

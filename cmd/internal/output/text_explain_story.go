@@ -1,6 +1,7 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 	"faultlab/labs/explain"
 	"faultlab/labs/explain/page"
@@ -51,7 +53,7 @@ func (p *printer) story(x *explain.Explanation, d detail) {
 func whyUnknown(run *labs.Run) string {
 	for _, j := range run.Judged {
 		if run.Reason == "" && j.Verdict == history.Undetermined {
-			return j.ID + " " + j.Name + ": " + j.Reason
+			return spelling.Spoken(j.ID, j.Name) + ": " + j.Reason
 		}
 	}
 	return run.Reason
@@ -126,19 +128,40 @@ func (p *printer) findings(all []explain.Finding, d detail) {
 	}
 }
 
+// bestSteps returns the indexes of the steps that are printed with a detail, in the order of time.
+func bestSteps(all []explain.Step, d detail) (best []int) {
+	for i := range all {
+		best = append(best, i)
+	}
+	slices.SortStableFunc(best, func(a, b int) int { return all[a].Rank - all[b].Rank })
+	return slices.Sorted(slices.Values(best[:min(len(best), cmp.Or(d.steps, len(best)))]))
+}
+
+// statements returns what the story of x says with a detail, without its layout.
+func statements(x *explain.Explanation, d detail) []string {
+	all := []string{page.Reason(x)}
+	for _, f := range x.Story.Findings {
+		if !f.Circumstance || d == (detail{}) {
+			all = append(all, f.Text)
+		}
+	}
+	for _, i := range bestSteps(x.Story.Steps, d) {
+		step := x.Story.Steps[i]
+		if all = append(all, page.Clock(step.At)+step.Text); d == (detail{}) {
+			all = append(all, step.Changes...)
+		}
+	}
+	return all
+}
+
 // steps prints the steps of a story that have the best ranks, or all steps with every detail.
 func (p *printer) steps(all []explain.Step, d detail) {
 	if len(all) == 0 {
 		return
 	}
-	var shown []int
-	for i := range all {
-		shown = append(shown, i)
-	}
+	shown := bestSteps(all, d)
 	p.Line("")
 	if d.steps > 0 {
-		slices.SortStableFunc(shown, func(a, b int) int { return all[a].Rank - all[b].Rank })
-		shown = slices.Sorted(slices.Values(shown[:min(len(shown), d.steps)]))
 		p.Text(fmt.Sprintf("Key steps (%d of the page's %d; times in seconds):", len(shown), len(all)))
 	} else {
 		p.Text("Steps:")

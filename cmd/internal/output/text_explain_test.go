@@ -2,6 +2,8 @@ package output
 
 import (
 	"bytes"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -37,7 +39,7 @@ func TestExplanationFitsTheScreen(t *testing.T) {
 			t.Fatal(err)
 		}
 		lines := strings.Split(text.String(), "\n")
-		if !verbose && len(lines) > explanationLines-2 || verbose && len(lines) < 3*len(x.Faults) {
+		if !verbose && len(lines) > explanationLines || verbose && len(lines) < 3*len(x.Faults) {
 			t.Errorf("verbose %t: %d lines\n%s", verbose, len(lines), &text)
 		}
 		if !strings.HasSuffix(text.String(), "\n      lab inspect c\n") {
@@ -49,9 +51,36 @@ func TestExplanationFitsTheScreen(t *testing.T) {
 			}
 		}
 		for _, plot := range []string{"▅█ 1.0000 s", "_█ 1.0000 s"} {
-			if strings.Contains(text.String(), plot) != verbose {
+			if !strings.Contains(text.String(), plot) {
 				t.Errorf("verbose %t: the plot %q in:\n%s", verbose, plot, &text)
 			}
+		}
+	}
+}
+
+func TestTerminalGetsAFirstStoryAndThenOnlyADifferentOne(t *testing.T) {
+	run := &labs.Run{Verdict: history.Fail, Reason: "a node broke"}
+	withStep := func(text string) *explain.Explanation {
+		return &explain.Explanation{Original: run, Run: run, Story: explain.Story{Steps: []explain.Step{{Text: text}}}}
+	}
+	for _, c := range []struct {
+		piped bool
+		last  string
+		want  []string
+	}{
+		{false, "long way", []string{"long way", "PAGE"}},
+		{false, "short way", []string{"long way", "PAGE", "short way"}},
+		{true, "long way", []string{"PAGE", "long way"}},
+		{true, "short way", []string{"PAGE", "short way"}},
+	} {
+		var text bytes.Buffer
+		o := &Writer{stdout: &text, screen: terminal.Screen{Width: 80, Piped: c.piped}, human: true}
+		o.PrintFirstStory(withStep("long way"), func() string { text.WriteString("PAGE\n"); return "" })
+		if err := o.PrintExplanation(withStep(c.last), "", nil); err != nil {
+			t.Fatal(err)
+		}
+		if got := regexp.MustCompile(`\w+ way|PAGE`).FindAllString(text.String(), -1); !slices.Equal(got, c.want) {
+			t.Errorf("piped %t: got %q, want %q", c.piped, got, c.want)
 		}
 	}
 }
