@@ -8,6 +8,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -257,6 +258,41 @@ func TestBuildGoTestsAndPrintEvents(t *testing.T) {
 		"fail TestSubtests/fails,fail TestSubtests,run TestPanics,fail TestPanics,run TestRunsGit,fail TestRunsGit,fail "
 	if strings.Join(got, ",") != want {
 		t.Errorf("the events are %q", got)
+	}
+}
+
+func TestBuildGoTestsWithTheEventsOfGoTest(t *testing.T) {
+	inGoModule(t)
+	// events returns the events of the tests, without durations and lab's own lines.
+	events := func(text string) (all []string) {
+		for line := range strings.Lines(text) {
+			var e struct{ Action, Test, Output, OutputType, Key, Value string }
+			if err := json.Unmarshal([]byte(line), &e); err != nil {
+				t.Fatalf("%s: %v", line, err)
+			}
+			e.Output = regexp.MustCompile(`\(\d+\.\d+s\)`).ReplaceAllString(e.Output, "")
+			if e.Test != "" && !strings.HasPrefix(e.Output, "    lab: ") {
+				all = append(all, fmt.Sprintf("%q", e))
+			}
+		}
+		return all
+	}
+	real, _ := exec.Command("go", "test", "-vet=off", "-json", "./_more/events").Output() // the tests fail
+	got, want := events(goLab(t, "go test -json ./_more/events --seeds 1", Failed)), events(string(real))
+	if len(want) == 0 || !slices.Equal(got, want) {
+		t.Errorf("the events are\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+	goLab(t, "go test ./_more/events -run Markers --seeds 1", Failed, "was lost after the restart")
+}
+
+func TestBuildGoTestsThatReadTheDiagnosticsOfTheRuntime(t *testing.T) {
+	inGoModule(t)
+	goLab(t, "go test ./_more/runtime -run Procs --seeds 10", Held)
+	checksum := func() string {
+		return regexp.MustCompile(`checksum \d+`).FindString(goLab(t, "go test ./_more/runtime -run Trace -v --seed 5", Held))
+	}
+	if first, second := checksum(), checksum(); first == "" || first != second {
+		t.Errorf("the execution traces of one seed have the %s and the %s", first, second)
 	}
 }
 

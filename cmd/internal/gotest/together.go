@@ -163,7 +163,7 @@ func (t *transcript) only(test string) *transcript {
 	part.errors = slices.DeleteFunc(slices.Clone(t.errors), func(m message) bool { return other(m.test) })
 	for i, l := range part.lines {
 		if other(l.Test) {
-			part.lines[i] = Line{Text: l.Text}
+			part.lines[i] = Line{Text: l.Text, Partial: l.Partial}
 		}
 	}
 	return part

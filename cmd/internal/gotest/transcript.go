@@ -13,8 +13,20 @@ import (
 
 // This file reads the output of a test binary that runs with -test.v=test2json.
 
-// frame starts the lines with which package testing reports the progress of tests.
-const frame = "\x16"
+// The markers of package testing.
+const (
+	frame      = '\x16' // starts a line that reports the progress of tests; it may interrupt another line
+	errorStart = '\x0f'
+	errorEnd   = '\x0e'
+	escape     = '\x1b' // precedes each marker in a message
+)
+
+// The values of Line.Type, which are those of OutputType in go test -json.
+const (
+	frameType         = "frame"
+	errorType         = "error"
+	errorContinueType = "error-continue"
+)
 
 // An outputBuffer collects the output of a run. Of an endless output it keeps the start and the end.
 type outputBuffer []byte
@@ -32,6 +44,60 @@ type Line struct {
 	Test    string        // the test or subtest that was running; "" outside of tests
 	Action  string        // run, pause, cont, pass, fail or skip, as in go test -json; "" for other output
 	Elapsed time.Duration // of a test that has ended
+	Type    string        // the OutputType of go test -json
+	Partial bool          // the program printed no line end
+}
+
+// Note returns the action "attr" or "artifacts" and its arguments, if the line reports a call of T.Attr or T.ArtifactDir.
+func (l Line) Note() (action, arguments string) {
+	if match := noteLine.FindStringSubmatch(l.Text); match != nil && l.Type == frameType {
+		return strings.ToLower(match[1]), match[3]
+	}
+	return "", ""
+}
+
+// splitOutput returns the lines of some output without their markers. It sets only Text, Type and Partial.
+func splitOutput(output []byte) (lines []Line) {
+	var text []byte
+	kind := ""
+	end := func(partial bool) {
+		if len(text) > 0 || !partial {
+			lines = append(lines, Line{Text: string(bytes.ToValidUTF8(text, []byte("\uFFFD"))), Type: kind, Partial: partial})
+		}
+		text = text[:0]
+	}
+	for i := 0; i < len(output); i++ {
+		next := byte(0)
+		if i+1 < len(output) {
+			next = output[i+1]
+		}
+		switch c := output[i]; {
+		case c == escape && slices.Contains([]byte{frame, errorStart, errorEnd, escape}, next):
+			text = append(text, next) // any other escape is the program's own, as in a colour code
+			i++
+		case c == frame:
+			end(true)
+			kind = frameType
+		case c == errorStart:
+			end(true)
+			kind = errorType
+		case c == errorEnd:
+			if end(next != '\n'); next == '\n' {
+				i++
+			}
+			kind = ""
+		case c == '\n' && (kind == errorType || kind == errorContinueType):
+			end(false)
+			kind = errorContinueType
+		case c == '\n':
+			end(false)
+			kind = ""
+		default:
+			text = append(text, c)
+		}
+	}
+	end(true)
+	return lines
 }
 
 // A transcript is the output of one run.
@@ -72,6 +138,7 @@ func (m message) isEmpty() bool {
 
 var (
 	progressLine  = regexp.MustCompile(`^\s*(?:=== (RUN|PAUSE|CONT|NAME) *(\S*)|--- (PASS|FAIL|SKIP): (\S+) \((\S+)\))$`)
+	noteLine      = regexp.MustCompile(`^=== (ATTR|ARTIFACTS) +(\S+) (.*)$`)
 	messageStart  = regexp.MustCompile(`^    (\S+\.go:\d+): `)
 	messageInLine = regexp.MustCompile(`    \S+\.go:\d+: `)
 )
@@ -79,31 +146,22 @@ var (
 // readTranscript reads the output of the package in the folder dir.
 func readTranscript(dir string, output []byte) *transcript {
 	t := &transcript{last: map[string]message{}, dir: dir, failedAt: map[string]string{}, logs: map[string]bool{}}
-	// A frame may interrupt a line. Since Go 1.27, the characters ^O and ^N enclose an error.
-	text := strings.NewReplacer("\n"+frame, "\n"+frame, frame, "\n"+frame, "\x0f", "", "\x0e", "").
-		Replace(string(bytes.ToValidUTF8(output, []byte("\uFFFD"))))
 	var test string
 	inMessage := false
-	for line := range strings.Lines(strings.TrimPrefix(text, "\n")) {
-		line = strings.TrimSuffix(line, "\n")
-		if program, missing := strings.CutPrefix(line, gosim.MissingMark); missing {
-			t.addMissing(program)
+	for _, l := range splitOutput(output) {
+		l.Test = test
+		if l.Type == frameType {
+			if !t.addMark(string(frame) + l.Text) {
+				test, inMessage = t.addProgress(l), false
+			}
 			continue
 		}
-		if mark, failed := strings.CutPrefix(line, gosim.FailureMark); failed {
-			fields := strings.Split(mark, "\t")
-			t.addFailure(fields[0], fields[1:])
-			continue
+		if at := messageInLine.FindStringIndex(l.Text); at != nil && !strings.HasPrefix(l.Text, "    ") {
+			t.lines = append(t.lines, Line{Text: l.Text[:at[0]], Test: test, Partial: true})
+			t.printed = append(t.printed, l.Text[:at[0]])
+			l.Text = l.Text[at[0]:]
 		}
-		if framed, ok := strings.CutPrefix(line, frame); ok {
-			test, inMessage = t.addProgress(framed, test), false
-			continue
-		}
-		if at := messageInLine.FindStringIndex(line); at != nil && !strings.HasPrefix(line, "    ") {
-			t.lines = append(t.lines, Line{Text: line[:at[0]], Test: test}) // output without a final newline
-			t.printed = append(t.printed, line[:at[0]])
-			line = line[at[0]:]
-		}
+		line := l.Text
 		if match := messageStart.FindStringSubmatch(line); match != nil {
 			t.last[test] = message{test: test, place: match[1], lines: []string{line}, after: len(t.printed)}
 			inMessage = true
@@ -114,9 +172,23 @@ func readTranscript(dir string, output []byte) *transcript {
 		} else {
 			t.printed = append(t.printed, line)
 		}
-		t.lines = append(t.lines, Line{Text: line, Test: test})
+		t.lines = append(t.lines, l)
 	}
 	return t
+}
+
+// addMark adds a line that lab's runtime has printed, and reports whether the line is one.
+func (t *transcript) addMark(line string) bool {
+	program, missing := strings.CutPrefix(line, gosim.MissingMark)
+	if missing {
+		t.addMissing(program)
+	}
+	mark, failed := strings.CutPrefix(line, gosim.FailureMark)
+	if failed {
+		fields := strings.Split(mark, "\t")
+		t.addFailure(fields[0], fields[1:])
+	}
+	return missing || failed
 }
 
 func (t *transcript) addMissing(program string) {
@@ -127,18 +199,21 @@ func (t *transcript) addMissing(program string) {
 }
 
 // addProgress adds a framed line, and returns the test to which the next lines belong.
-func (t *transcript) addProgress(text, test string) string {
-	match := progressLine.FindStringSubmatch(text)
+func (t *transcript) addProgress(l Line) string {
+	match := progressLine.FindStringSubmatch(l.Text)
 	switch {
-	case text == "PASS" || text == "FAIL": // the result of the whole binary
+	case l.Text == "PASS" || l.Text == "FAIL": // the result of the whole binary
 		return ""
 	case match == nil:
-		t.lines = append(t.lines, Line{Text: text, Test: test})
-		return test
+		if note := noteLine.FindStringSubmatch(l.Text); note != nil {
+			l.Test = note[2]
+		}
+		t.lines = append(t.lines, l)
+		return l.Test
 	case match[1] == "NAME":
 		return match[2]
 	}
-	l := Line{Text: text, Test: match[2] + match[4], Action: strings.ToLower(match[1] + match[3])}
+	l.Test, l.Action = match[2]+match[4], strings.ToLower(match[1]+match[3])
 	l.Elapsed, _ = time.ParseDuration(match[5]) // 0 for a test that has not ended
 	t.lines = append(t.lines, l)
 	t.reported = len(t.printed)

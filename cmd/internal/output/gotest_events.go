@@ -26,7 +26,10 @@ type testEvent struct {
 	Test        string   `json:",omitempty"`
 	Elapsed     *float64 `json:",omitempty"`
 	Output      string   `json:",omitempty"`
+	OutputType  string   `json:",omitempty"`
 	FailedBuild string   `json:",omitempty"`
+	Key, Value  string   `json:",omitempty"`
+	Path        string   `json:",omitempty"`
 }
 
 // An eventStream prints the first run of each test, and its first failure. The format has no action for an unknown result
@@ -80,7 +83,11 @@ func testEvents(w io.Writer, _ terminal.Screen, r GoTests) error {
 				end.Action = "fail"
 			}
 		}
-		s.emit(pkg, testEvent{Action: "output", Output: testWord(pkg.Verdict) + "\t" + pkg.ImportPath + "\t" + aboutPackage(pkg) + "\n"})
+		last := testEvent{Action: "output", Output: testWord(pkg.Verdict) + "\t" + pkg.ImportPath + "\t" + aboutPackage(pkg) + "\n"}
+		if pkg.Verdict == history.Fail {
+			last.OutputType = "frame"
+		}
+		s.emit(pkg, last)
 		s.emit(pkg, end)
 	}
 	return s.Err
@@ -102,14 +109,29 @@ func (s *eventStream) Output(pkg *gotest.Package, t *gotest.Test, lines []gotest
 		emit(testEvent{Action: "run", Test: t.Name})
 	}
 	var open []string
-	for _, l := range lines {
+	unfinished := "" // the start of an output event
+	for i, l := range lines {
 		name := cmp.Or(l.Test, t.Name)
 		isEnd := l.Action == "pass" || l.Action == "fail" || l.Action == "skip"
-		if l.Action != "" && !isEnd && (l.Action != "run" || name != t.Name) {
+		switch note, arguments := l.Note(); {
+		case note == "attr":
+			key, value, _ := strings.Cut(arguments, " ")
+			emit(testEvent{Action: note, Test: name, Key: key, Value: value})
+		case note != "":
+			emit(testEvent{Action: note, Test: name, Path: arguments})
+		case l.Action == "cont", l.Action == "run" && name != t.Name:
 			emit(testEvent{Action: l.Action, Test: name})
 		}
-		emit(testEvent{Action: "output", Test: name, Output: l.Text + "\n"})
+		if unfinished += l.Text; !l.Partial {
+			unfinished += "\n"
+		}
+		if continued := l.Partial && i+1 < len(lines) && l.Type == "" && lines[i+1].Type == ""; !continued {
+			emit(testEvent{Action: "output", Test: name, Output: unfinished, OutputType: l.Type})
+			unfinished = ""
+		}
 		switch {
+		case l.Action == "pause":
+			emit(testEvent{Action: l.Action, Test: name})
 		case name == t.Name:
 		case l.Action == "run":
 			open = append(open, name)

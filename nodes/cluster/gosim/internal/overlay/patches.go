@@ -90,6 +90,7 @@ func syscallBody(mayPark, lastArguments string) string {
 type replacement struct{ file, old, new string }
 
 func replacements() []replacement {
+	const gettid = "TEXT runtime·gettid(SB),NOSPLIT,$0-4\n\t"
 	return []replacement{
 		{"runtime/proc.go", "const haveSysmon = ", "const haveSysmon = false && "},
 		{"runtime/proc.go", "\tgcenable()\n", "\tgcenable(); labStart()\n"},
@@ -106,6 +107,9 @@ func replacements() []replacement {
 		{"runtime/sys_linux_arm64.s", "TEXT runtime·exit(", "TEXT runtime·labUnusedExit("},
 		{"runtime/sys_linux_arm64.s", "TEXT runtime·usleep(", "TEXT runtime·labUnusedSleep("},
 		{"runtime/os_linux_arm64.go", "func cputicks(", "func labUnusedTicks("},
+		// Execution traces show the id of the thread. The new instructions have the lengths of the old ones.
+		{"runtime/sys_linux_amd64.s", gettid + "MOVL\t$SYS_gettid, AX\n\tSYSCALL", gettid + "MOVL\t$1, AX\n\tORL\tAX, AX"},
+		{"runtime/sys_linux_arm64.s", gettid + "MOVD\t$SYS_gettid, R8\n\tSVC", gettid + "MOVD\t$1, R0\n\tNOOP"},
 		// On arm64 too, keep the heap below 1<<46, where lab's own mappings start.
 		{"runtime/malloc.go", "heapAddrBits - 1 - (goarch.IsAmd64 * 1)", "heapAddrBits - 2"},
 		{"time/embed.go", "//go:build timetzdata", ""}, // a machine has no zoneinfo files

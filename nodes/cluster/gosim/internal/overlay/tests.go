@@ -37,6 +37,7 @@ func (e *editor) addTests() {
 		{"runtime/runtime2.go", "labPinned bool", "labPinned, labOfTest bool"},
 		{"runtime/proc.go", "newg.parentGoid = callergp.goid", "newg.parentGoid = callergp.goid; labInherit(newg, callergp)"},
 		{"runtime/symtab.go", "return gostringnocopy(&datap.filetab[fileoff])", "return labSourcePath(&datap.filetab[fileoff])"},
+		{"runtime/metrics.go", "uint64(gomaxprocs)", "uint64(labMaxProcs(0))"},
 		{"os/exec/lp_unix.go", notFound, "labMissing(file); " + notFound},
 	})
 	for _, p := range []prologue{
