@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -13,6 +12,7 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
@@ -82,8 +82,8 @@ The exit status is 0 if the simulator works, which is all that most runs need, a
 does not. With --on, the status refers to that runtime.`,
 		Args: atMost(0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			if format != "text" && format != "json" {
-				return usage.Errorf("%s", usage.Unknown("format", format, []string{"text", "json"}))
+			if err := checkTextOrJSON(format); err != nil {
+				return err
 			}
 			if on != "" {
 				if _, err := runtimeNamed(on); err != nil {
@@ -158,10 +158,14 @@ func (a *app) examine(ctx context.Context, p nodeRuntime) runtimeSupport {
 			f.OrdinaryPrograms = &support{Name: f.OrdinaryPrograms.Name, Why: e.Why, Fix: e.Fix}
 		}
 	}
-	for _, k := range nemesis.Kinds {
+	for _, k := range faultKinds() {
 		one := support{Name: k.Name, Can: f.Can}
 		switch {
-		case k.OnlyGo && f.GoPrograms == nil:
+		case k.OnlyGo && f.GoPrograms == nil, k.Name == wrongHint && p.real: // only the simulator has these faults
+			continue
+		case k.Name == wrongHint:
+			one.Why = "only for built-in nodes"
+			f.Faults = append(f.Faults, one)
 			continue
 		case k.OnlyGo:
 			f.Faults = append(f.Faults,
@@ -303,14 +307,26 @@ func leftoverWarning(n int, noun string) string {
 	return "earlier runs left " + phrase.Count(n, noun) + " behind (lab doctor --clean)"
 }
 
+// checkTextOrJSON returns a usage error for any other value of --format.
+func checkTextOrJSON(format string) error {
+	if format != "text" && format != "json" {
+		return usage.Errorf("%s", usage.Unknown("format", format, []string{"text", "json"}))
+	}
+	return nil
+}
+
+func (a *app) printJSON(v any) error {
+	text, err := labs.JSON(v)
+	if err == nil {
+		_, err = a.out.Write(text)
+	}
+	return err
+}
+
 // printDiagnosis prints a diagnosis. Unless verbose is set, the text has only the problems and the summary.
 func (a *app) printDiagnosis(d diagnosis, format string, clean, verbose bool) error {
 	if format == "json" {
-		text, err := json.MarshalIndent(d, "", "  ")
-		if err == nil {
-			_, err = fmt.Fprintf(a.out, "%s\n", text)
-		}
-		return err
+		return a.printJSON(d)
 	}
 	p := terminal.NewPrinter(a.out, a.screen)
 	for _, thing := range d.Removed {

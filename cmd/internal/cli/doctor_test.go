@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
@@ -61,5 +62,14 @@ func TestDoctorKeepsWarningsInJSONDescription(t *testing.T) {
 	}
 	if problems := r.problems(); len(problems) != 1 || problems[0].About != "no FUSE" {
 		t.Errorf("the problems are %q, want only the warning", problems)
+	}
+}
+
+func TestDoctorListsEveryFault(t *testing.T) {
+	faults := (&app{}).examine(t.Context(), runtimes[0]).Faults
+	for _, k := range faultKinds() {
+		if !slices.ContainsFunc(faults, func(f support) bool { return f.Name == k.Name }) {
+			t.Errorf("the simulator has no entry for %s", k.Name)
+		}
 	}
 }

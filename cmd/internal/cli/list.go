@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/compose"
 	"faultlab/nemesis"
+	"faultlab/nodes"
 )
 
 // checkers describes the checkers of guarantees, for lab list.
@@ -59,31 +61,30 @@ var checkers = []terminal.Entry{
 // lists holds the listings of lab list.
 var lists = []struct {
 	name string
+	add  func(a *app, d listing)
 	show func(a *app, p *terminal.Printer)
 }{
-	{"designs", func(a *app, p *terminal.Printer) {
+	{"designs", (*app).addDesigns, func(a *app, p *terminal.Printer) {
 		var rows []terminal.Entry
-		for _, l := range a.labs {
-			if question := l.Question(); question != "" && len(l.System.Bugs) > 0 {
-				about := question
-				if g, any := l.Weakest(); any {
-					about += " The guarantee that its known bugs violate most often is " + g.ID + " " + g.Name + "."
-				}
-				rows = append(rows, terminal.Entry{Name: l.Name, About: about})
+		for _, l := range a.designs() {
+			about := l.Question()
+			if g, any := l.Weakest(); any {
+				about += " The guarantee that its known bugs violate most often is " + g.ID + " " + g.Name + "."
 			}
+			rows = append(rows, terminal.Entry{Name: l.Name, About: about})
 		}
 		p.Entries(rows)
 	}},
-	{"labs", (*app).listLabs},
-	{"stages", (*app).listStages},
-	{"workloads", func(_ *app, p *terminal.Printer) {
+	{"labs", (*app).addLabs, (*app).listLabs},
+	{"stages", (*app).addStages, (*app).listStages},
+	{"workloads", (*app).addWorkloads, func(_ *app, p *terminal.Printer) {
 		var rows []terminal.Entry
 		for name, about := range compose.Workloads() {
 			rows = append(rows, terminal.Entry{Name: name, About: about})
 		}
 		p.Entries(rows)
 	}},
-	{"faults", func(a *app, p *terminal.Printer) {
+	{"faults", (*app).addFaults, func(a *app, p *terminal.Printer) {
 		var rows []terminal.Entry
 		for _, k := range faultKinds() {
 			about := k.About
@@ -101,7 +102,7 @@ var lists = []struct {
 		}
 		p.Entries(rows)
 		p.Line("")
-		a.listOperations(p)
+		a.listOperations(p, "")
 		p.Paragraph("Every fault also takes for=, its duration, and hard=, " +
 			"its intensity as a percentage of the randomly chosen one. Example: pause:one:for=4s")
 		p.Line("")
@@ -112,13 +113,13 @@ var lists = []struct {
 		}
 		p.Entries(rows)
 	}},
-	{"plans", func(_ *app, p *terminal.Printer) {
+	{"plans", (*app).addPlans, func(_ *app, p *terminal.Printer) {
 		p.Paragraph("A plan for --plan is a YAML or JSON file with format: 1 and a list faults, sorted by start time. " +
 			"The optional field actions restricts the admin actions of a design, as --actions does.")
 		listFields(p, "Fields of a fault:", nemesis.FaultMembers())
 		listFields(p, "Fields of a step:", nemesis.StepMembers())
 	}},
-	{"checkers", func(_ *app, p *terminal.Printer) {
+	{"checkers", (*app).addCheckers, func(_ *app, p *terminal.Printer) {
 		p.Entries(checkers)
 		p.Line("")
 		p.Paragraph("Models for lab check --model, with their operations:")
@@ -132,8 +133,29 @@ var lists = []struct {
 			". Elle's and Adya's other names, such as PL-3, also work. The models causal and prefix include the " +
 			"order of each process; causal-cerone and prefix-cerone do not.")
 	}},
-	{"bugs", (*app).listBugs},
-	{"system-calls", (*app).listSystemCalls},
+	{"bugs", (*app).addBugs, (*app).listBugs},
+	{"system-calls", (*app).addSystemCalls, (*app).listSystemCalls},
+}
+
+// designs returns the labs that answer a question and have known bugs.
+func (a *app) designs() []labs.Lab {
+	return slices.DeleteFunc(slices.Clone(a.labs), func(l labs.Lab) bool { return l.Question() == "" || len(l.System.Bugs) == 0 })
+}
+
+// listFault prints one kind of fault with its forms and options.
+func (a *app) listFault(p *terminal.Printer, k nemesis.Kind) {
+	p.Text(k.Name + ": " + k.About)
+	if len(k.Forms) > 0 {
+		p.Text("Forms (" + k.Name + ":FORM): " + strings.Join(k.Forms, ", "))
+	}
+	p.Line("")
+	a.listOperations(p, k.Name)
+	p.Line("Options:")
+	var rows []terminal.Entry
+	for _, o := range faultItem(k).Options {
+		rows = append(rows, terminal.Entry{Name: "  " + o.Name + "=", About: o.About})
+	}
+	p.Entries(rows)
 }
 
 // listFields prints an empty line, a heading and the fields of a YAML mapping.
@@ -172,11 +194,13 @@ func faultOptions() (all []faultOption) {
 	return all
 }
 
+const wrongHint = "wrong-hint"
+
 // faultKinds returns the built-in faults that --nemesis accepts. [nemesis.Kinds] lacks wrong-hint and start-crash.
 func faultKinds() []nemesis.Kind {
-	wrongHint, _ := nemesis.Find("wrong-hint")
+	hint, _ := nemesis.Find(wrongHint)
 	startCrash, _ := nemesis.Find(nemesis.StartCrash)
-	return append(slices.Clip(nemesis.Kinds), wrongHint, startCrash)
+	return append(slices.Clip(nemesis.Kinds), hint, startCrash)
 }
 
 // listLabs prints each lab with its guarantees and messages.
@@ -239,13 +263,7 @@ func (a *app) listBugs(p *terminal.Printer) {
 		var rows []terminal.Entry
 		guarantees := guaranteesOf(l)
 		for _, b := range l.System.Bugs {
-			how := "lab run " + l.Name + " --bug " + b.Name
-			if b.Nemesis != "" {
-				how += " --nemesis " + b.Nemesis
-			}
-			if b.Seeds > 1 {
-				how += fmt.Sprintf(" --seeds %d", b.Seeds)
-			}
+			how := bugCommand(l, b)
 			if b.Set != "" {
 				how += "; the bug sets " + strings.ReplaceAll(b.Set, ",", ", ")
 			}
@@ -256,15 +274,35 @@ func (a *app) listBugs(p *terminal.Printer) {
 	}
 }
 
-// listOperations prints the admin operations of each lab. They are the forms of the fault kinds ops and membership.
-func (a *app) listOperations(p *terminal.Printer) {
-	for _, l := range a.labs {
-		if len(l.Operations) == 0 {
-			continue
-		}
-		var rows []terminal.Entry
-		for _, o := range l.Operations {
+// bugCommand returns the command that catches a known bug.
+func bugCommand(l labs.Lab, b nodes.Bug) string {
+	command := "lab run " + l.Name + " --bug " + b.Name
+	if b.Nemesis != "" {
+		command += " --nemesis " + b.Nemesis
+	}
+	if b.Seeds > 1 {
+		command += fmt.Sprintf(" --seeds %d", b.Seeds)
+	}
+	return command
+}
+
+// operationsOf returns a lab's admin operations of a kind of fault, or of all kinds if that is "". They are the forms of
+// the kinds ops and membership.
+func operationsOf(l labs.Lab, kind string) (rows []terminal.Entry) {
+	for _, o := range l.Operations {
+		if kind == "" || kind == o.Kind {
 			rows = append(rows, terminal.Entry{Name: o.Kind + ":" + o.Name, About: o.About})
+		}
+	}
+	return rows
+}
+
+// listOperations prints the [operationsOf] each lab.
+func (a *app) listOperations(p *terminal.Printer, kind string) {
+	for _, l := range a.labs {
+		rows := operationsOf(l, kind)
+		if len(rows) == 0 {
+			continue
 		}
 		p.Paragraph("Admin operations of " + l.Name + ":")
 		p.Entries(rows)
@@ -284,18 +322,21 @@ func listNames() (names []string) {
 }
 
 func (a *app) listCommand() *cobra.Command {
+	var format string
 	c := &cobra.Command{
 		Use:   "list [LIST] [LAB]",
 		Short: "List the labs, their guarantees, the faults, the checkers and the known bugs",
 		Long: `Without arguments, list prints an overview of the labs. With the name of a lab, it prints that lab's
 guarantees, messages, knobs and known bugs. If those are long, it starts with a summary, and on a terminal
 it prints only the summary. With the id or name of a guarantee, alone or after a lab, it explains that
-guarantee. A lab after the name of a list limits the list to that lab.
+guarantee. With the name of a fault, it prints that fault's forms and options. A lab after the name of a
+list limits the list to that lab.
 The lists are ` + strings.Join(listNames(), ", ") + ".",
 		Example: `  lab list
   lab list LAB
   lab list LAB R1
-  lab list faults
+  lab list faults --format json
+  lab list power-loss
   lab list bugs LAB`,
 		Args: atMost(2, "a list and a lab"),
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
@@ -308,41 +349,60 @@ The lists are ` + strings.Join(listNames(), ", ") + ".",
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
-			p := terminal.NewPrinter(a.out, a.screen)
-			if err := a.list(p, args); err != nil {
+			if err := checkTextOrJSON(format); err != nil {
 				return err
+			}
+			p, d := terminal.NewPrinter(a.out, a.screen), listing{"format": 1}
+			if format == "json" {
+				p = terminal.NewPrinter(io.Discard, a.screen)
+			}
+			if err := a.list(p, d, args); err != nil {
+				return err
+			}
+			if format == "json" {
+				return a.printJSON(d)
 			}
 			return p.Err
 		},
 	}
+	c.Flags().StringVar(&format, "format", "text", "the output `format`: text or json")
 	c.Flags().BoolVar(&a.verboseList, "verbose", false,
 		"print all details of a lab, with the statement of each implementation check")
 	return c
 }
 
-// list prints the listing that the arguments of lab list select.
-func (a *app) list(p *terminal.Printer, args []string) error {
+// list prints the listing that the arguments of lab list select, and adds its items to d.
+func (a *app) list(p *terminal.Printer, d listing, args []string) error {
 	if len(args) == 0 {
 		a.overview(p)
+		d.add("labs", itemsOf(a.labs, func(l labs.Lab) listItem { return listItem{Name: l.Name, About: l.About} })...)
 		return nil
 	}
 	if !slices.Contains(listNames(), args[0]) {
 		l, err := a.lab(args[0])
+		fault := slices.IndexFunc(faultKinds(), func(k nemesis.Kind) bool { return k.Name == args[0] })
 		switch {
 		case err == nil && len(args) == 1:
 			a.describeLab(p, l)
+			d.add("labs", labItem(l))
+			d.add("bugs", bugItems(l)...)
 			return nil
 		case err == nil && slices.Contains(listNames(), args[1]):
 			return usage.Errorf("name the list before the lab, as in: %s list %s %s", a.program(), args[1], l.Name)
 		case err == nil:
-			return a.listGuarantee(p, l, args[1])
+			return a.listGuarantee(p, d, l, args[1])
+		case len(args) == 1 && fault >= 0:
+			a.listFault(p, faultKinds()[fault])
+			d.add("faults", faultItem(faultKinds()[fault]))
+			a.addOperations(d, args[0])
+			return nil
 		case len(args) == 1 && len(a.labsWith(args[0])) > 0:
-			return a.findGuarantee(p, args[0])
+			return a.findGuarantee(p, d, args[0])
 		case len(args) == 1 && !usage.Suggests("list", args[0], listNames()) &&
 			usage.Suggests("lab", args[0], a.labChoices(args[0])):
 			return err
 		}
-		return usage.Errorf("%s; a lab or the id of a guarantee also works", usage.Unknown("list", args[0], listNames()))
+		return usage.Errorf("%s; a lab, a fault or the id of a guarantee also works", usage.Unknown("list", args[0], listNames()))
 	}
 	selected := *a
 	selected.verboseList = a.verboseList || args[0] == everything
@@ -363,6 +423,7 @@ func (a *app) list(p *terminal.Printer, args []string) error {
 			continue
 		}
 		l.show(&selected, p)
+		l.add(&selected, d)
 	}
 	if len(args) > 1 && p.Lines == 0 {
 		p.Line(args[1] + " has none")

@@ -54,15 +54,16 @@ func (a *app) labsWith(word string) []labs.Lab {
 }
 
 // findGuarantee explains the guarantee whose id or name is word. If several labs have one, it lists those labs.
-func (a *app) findGuarantee(p *terminal.Printer, word string) error {
+func (a *app) findGuarantee(p *terminal.Printer, d listing, word string) error {
 	all := a.labsWith(word)
 	if len(all) == 1 {
-		return a.listGuarantee(p, all[0], word)
+		return a.listGuarantee(p, d, all[0], word)
 	}
 	p.Text("Several labs have a guarantee " + word + ". These commands explain each:")
 	var rows []terminal.Entry
 	for _, l := range all {
 		g, _ := guaranteeNamed(l, word)
+		d.addGuarantee(l, g.ID)
 		rows = append(rows, terminal.Entry{Name: "  " + a.program() + " list " + l.Name + " " + g.ID, About: g.Name})
 	}
 	p.Entries(rows)
@@ -70,7 +71,7 @@ func (a *app) findGuarantee(p *terminal.Printer, word string) error {
 }
 
 // listGuarantee prints the statement of the lab's guarantee whose id or name is word, and the bugs that violate it.
-func (a *app) listGuarantee(p *terminal.Printer, l labs.Lab, word string) error {
+func (a *app) listGuarantee(p *terminal.Printer, d listing, l labs.Lab, word string) error {
 	g, found := guaranteeNamed(l, word)
 	if !found {
 		var names []string
@@ -79,6 +80,7 @@ func (a *app) listGuarantee(p *terminal.Printer, l labs.Lab, word string) error 
 		}
 		return usage.Errorf("lab %s has no guarantee %q (%s)", l.Name, word, usage.Choices(names))
 	}
+	d.addGuarantee(l, g.ID)
 	kind := "a guarantee"
 	switch g.Tier {
 	case labs.TierImplementation:

@@ -40,6 +40,7 @@ func (a *app) overview(p *terminal.Printer) {
 		{Name: command + "stages", About: "the stages of the course projects, for --stage"},
 		{Name: command + "workloads", About: "the workloads for a compose file, and their functions"},
 		{Name: command + "faults", About: "the faults for --nemesis, with forms and options"},
+		{Name: command + "FAULT", About: "the forms and options of one fault"},
 		{Name: command + "plans", About: "the fields of a plan file, for --plan"},
 		{Name: command + "checkers", About: "the checkers, and the models for checking a history"},
 		{Name: command + "bugs", About: "the known bugs for --bug, and how to catch each"},

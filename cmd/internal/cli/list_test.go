@@ -3,6 +3,9 @@ package cli
 import (
 	"bytes"
 	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -43,12 +46,47 @@ func TestListCanBeRestrictedToOneLab(t *testing.T) {
 		{[]string{"list", "register", "R1"}, Held, "lab run register --bug ack-before-sync", "R2"},
 		{[]string{"list", "register", "R9"}, Usage, `has no guarantee "R9" (choices: R1 keeps, R2 answers`, "It states"},
 		{[]string{"list", "bugs", "register"}, Held, "violates R1 keeps (", "violates R1 ("},
+		{[]string{"list", "power-loss"}, Held, "Forms (power-loss:FORM): one, minority", "partition"},
+		{[]string{"list", "start-crash"}, Held, "for=", "partition"},
+		{[]string{"list", "--format", "yaml"}, Usage, `unknown format "yaml"`, "Details"},
 		{[]string{"list", "other", "bugs"}, Usage, "lab list bugs other", "R1 keeps"},
 	} {
 		var out bytes.Buffer
 		a := &app{labs: []labs.Lab{register.Lab(), other}, name: "lab", out: &out, err: &out, screen: terminal.Screen{Width: 200}}
 		if status := a.run(context.Background(), c.args); status != c.status || !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), c.not) {
 			t.Errorf("%v: status %d: %s", c.args, status, &out)
+		}
+	}
+}
+
+func TestListPrintsTheSelectedItemsAsJSON(t *testing.T) {
+	for args, want := range map[string]string{
+		"":             `labs:register`,
+		"register":     `bugs:ack-before-sync labs:register`,
+		"register R1":  `bugs:ack-before-sync labs:register`,
+		"bugs":         `bugs:ack-before-sync`,
+		"faults":       `faults:partition operations:`,
+		"wrong-hint":   `faults:wrong-hint operations:`,
+		"plans":        `fault_fields:kind step_fields:name`,
+		"system-calls": `system_calls:` + regexp.MustCompile(`(\w+)\t`).FindStringSubmatch(systemCalls)[1],
+	} {
+		var out bytes.Buffer
+		a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &out, err: &out, screen: terminal.Screen{Width: 80}}
+		status := a.run(t.Context(), strings.Fields("list --format json "+args))
+		var fields map[string]any
+		if err := json.Unmarshal(out.Bytes(), &fields); status != Held || err != nil || fields["format"] != 1.0 {
+			t.Fatalf("%s: status %d, %v: %s", args, status, err, &out)
+		}
+		var got []string // the first item of each list
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
+			if items, isList := fields[name].([]any); len(items) > 0 {
+				got = append(got, fmt.Sprint(name, ":", items[0].(map[string]any)["name"]))
+			} else if isList {
+				got = append(got, name+":")
+			}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: got %s, want %s", args, got, want)
 		}
 	}
 }
