@@ -61,7 +61,7 @@ func (p Pattern) Matches(e Event) bool {
 	}
 	whole, _ := path.Match(p.Target, s.Target)
 	last, _ := path.Match(p.Target, path.Base(s.Target))
-	called := func(f Frame) bool { return f.Function == p.Function }
+	called := func(f Frame) bool { return f.Function == p.Function || f.Former == p.Function }
 	return (p.Target == "" || whole || last) && (p.Function == "" || slices.ContainsFunc(s.Stack, called))
 }
 

@@ -38,16 +38,8 @@ type Site struct {
 type Frame struct {
 	Function string `json:"function"`
 	Source   string `json:"source,omitempty"` // FOLDER/FILE:LINE
-}
-
-// name returns the function for display. The name of a generic function can end in a long remainder of its type arguments,
-// because the program reports only the first 256 bytes. Function keeps that remainder, because saved plans may contain it.
-func (f Frame) name() string {
-	const longest = 60
-	if len(f.Function) > longest {
-		return f.Function[:longest] + "..."
-	}
-	return f.Function
+	// Former is the wrong name that earlier versions gave a generic function, or "". Saved plans may contain it.
+	Former string `json:"-"`
 }
 
 // Key returns a text that is equal for the same site in all runs of one build.
@@ -195,10 +187,10 @@ func (s *Site) source() string {
 func (s Site) String() string {
 	text := strings.TrimSpace(s.source() + " " + s.Call + ":" + s.Target)
 	if len(s.Stack) > 0 {
-		text += " in " + s.Stack[0].name()
+		text += " in " + s.Stack[0].Function
 	}
 	if len(s.Stack) > 1 {
-		text += " from " + s.Stack[len(s.Stack)-1].name()
+		text += " from " + s.Stack[len(s.Stack)-1].Function
 	}
 	return text
 }

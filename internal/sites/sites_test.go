@@ -3,7 +3,6 @@ package sites
 import (
 	"fmt"
 	"reflect"
-	"strings"
 	"testing"
 	"time"
 )
@@ -31,11 +30,12 @@ func TestPatternNamesTheFunctionThatSetsASiteApart(t *testing.T) {
 	}
 }
 
-func TestSiteShortensTheNameOfAGenericFunction(t *testing.T) {
-	function := ("wal.Log[go.shape.struct?{?" + strings.Repeat("Field?int;?", 30))[:250]
-	site := siteIn(Sync, "log", function, "main.main")
-	if got, want := site.String(), "sync:log in "+function[:60]+"... from main.main"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+func TestPatternMatchesTheFormerNameOfAGenericFunction(t *testing.T) {
+	site := &Site{Call: Sync, Stack: []Frame{{Function: "wal.Log.Append", Former: "wal.Log[go.shape.struc"}}}
+	for function, want := range map[string]bool{"wal.Log.Append": true, "wal.Log[go.shape.struc": true, "wal.Log": false} {
+		if got := (Pattern{Call: Sync, Function: function}).Matches(Event{Site: site}); got != want {
+			t.Errorf("the pattern with %s matches: %t", function, got)
+		}
 	}
 }
 

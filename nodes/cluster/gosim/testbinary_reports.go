@@ -25,15 +25,15 @@ func (e *TestExit) readReports(p *kernel.Process, boot time.Duration) {
 	if p.Real.Shared == nil { // the real process has failed
 		return
 	}
-	test := &p.Real.Shared.Test
+	test, tables := &p.Real.Shared.Test, functionTables{}
 	describe := func(g abi.Goroutine) StackGroup {
-		group, _ := parseGoroutine(traceback(p, g))
+		group, _ := parseGoroutine(tables.traceback(p, g))
 		return group
 	}
 	e.ProposedStall, e.Stalled = test.Proposed, describe(test.Stalled)
 	var leaks strings.Builder
 	for _, g := range test.Leaks[:min(int(test.LeakCount), len(test.Leaks))] {
-		leaks.WriteString(traceback(p, g) + "\n")
+		leaks.WriteString(tables.traceback(p, g) + "\n")
 	}
 	e.Leaks, e.LeakCount = Dump{Text: leaks.String()}.Groups(), int(test.LeakCount)
 	e.Undecided = int(test.Undecided)
@@ -45,28 +45,27 @@ func (e *TestExit) readReports(p *kernel.Process, boot time.Duration) {
 
 // traceback returns a goroutine's stack as Go prints it, or "" for the zero value. It omits the innermost calls in the
 // standard library.
-func traceback(p *kernel.Process, g abi.Goroutine) string {
+func (tables functionTables) traceback(p *kernel.Process, g abi.Goroutine) string {
 	if g.ID == 0 {
 		return ""
 	}
-	frames := p.Real.Describe(g.Stack)
-	isStandard := func(f abi.Frame) bool {
-		first, _, _ := strings.Cut(printable(f.File[:]), "/") // the module's own files have absolute paths
+	frames := tables.describe(p, g.Stack)
+	isStandard := func(f frame) bool {
+		first, _, _ := strings.Cut(f.file, "/") // the module's own files have absolute paths
 		return !strings.Contains(first, ".") && first != ""
 	}
-	frames = frames[max(0, slices.IndexFunc(frames, func(f abi.Frame) bool { return !isStandard(f) })):]
+	frames = frames[max(0, slices.IndexFunc(frames, func(f frame) bool { return !isStandard(f) })):]
 	out := fmt.Sprintf("goroutine %d [%s]:\n", g.ID, cmp.Or(strings.TrimRight(string(g.State[:]), "\x00"), "runnable"))
-	add := func(prefix string, f abi.Frame) {
-		function := printable(f.Function[:])
+	add := func(prefix string, f frame) {
 		// The wrapper of a go statement is the only frame of the module if the statement calls the standard library.
-		if function != "runtime.goexit" && (!strings.Contains(function, ".gowrap") || slices.Index(frames, f) == 0) {
-			out += fmt.Sprintf("%s%s\n\t%s:%d\n", prefix, function, printable(f.File[:]), f.Line)
+		if f.function != "runtime.goexit" && (!strings.Contains(f.function, ".gowrap") || slices.Index(frames, f) == 0) {
+			out += fmt.Sprintf("%s%s\n\t%s:%d\n", prefix, f.function, f.file, f.line)
 		}
 	}
 	for _, f := range frames {
 		add("", f)
 	}
-	if creator := p.Real.Describe(abi.Stack{g.Creator}); len(creator) > 0 {
+	if creator := tables.describe(p, abi.Stack{g.Creator}); len(creator) > 0 {
 		add("created by ", creator[0])
 	}
 	return out
