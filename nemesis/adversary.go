@@ -63,6 +63,9 @@ func (a *adversary) repeat(rows []situation) Schedule {
 			a.disturb(noise)
 		}
 		a.row.round(a)
+		if len(rows) == 1 && a.tearsLogs(n) {
+			a.tearLogs()
+		}
 		if a.stop(a.active...); a.now == a.end {
 			a.sleep(a.short())
 		}

@@ -73,6 +73,38 @@ func (a *adversary) crash() {
 	}
 }
 
+// tearsLogs reports whether [adversary.tearLogs] follows the round n of a run with a single row. That needs a row whose
+// power losses hit all servers.
+func (a *adversary) tearsLogs(n int) bool {
+	const period = 3 // rounds
+	ofAll := a.row.all || len(a.g.Topology.Members) == 1
+	return a.row.tears && ofAll && a.g.policy().Servers && (n+1)%period == 0
+}
+
+// tearLogs repeatedly cuts the power of a group before an fsync completes, most likely that of the busiest file. A program
+// that mishandles a torn record loses data only at a later start, and only if the logs of a quorum were torn since their
+// last compaction. So only a few writes separate the power losses, and slow disks keep several nodes in an fsync at once.
+func (a *adversary) tearLogs() {
+	for range within(a.r, 8, 16) {
+		a.stop(a.active...)
+		a.wait(cueAck)
+		slow, delay := a.on(disk.Name, a.group...), a.duration(16*time.Millisecond, 128*time.Millisecond)
+		if slow.Damage != nil {
+			slow.Damage.Delay = delay
+		}
+		slowed := a.start(slow)
+		a.wait(upTo(within(a.r, 1, 3*len(a.group)), cueFsync, time.Second))
+		if slowed >= 0 { // the peers start their fsyncs meanwhile
+			a.stopAfter(slowed, delay/2)
+		}
+		if a.hit(a.row.kind, a.group...) < 0 {
+			a.hit(a.row.kind, a.group[0])
+		}
+		a.sleep(a.duration(time.Millisecond, 64*time.Millisecond))
+	}
+	a.recover(4)
+}
+
 func (a *adversary) hasHelpers() bool { return len(a.g.Helpers) > 0 }
 
 // crashAtMessage crashes a node just when it has sent or received a message of a service, or sent one to a peer. The

@@ -21,6 +21,7 @@ type situation struct {
 	all      bool     // the target is the whole group, and not one node
 	widener  string   // a kind of fault that widens the window in which memory and disk disagree
 	restarts int      // the percentage of the runs in which nodes also restart
+	tears    bool     // see [adversary.tearsLogs]
 
 	nodes int                   // the fewest nodes that it needs
 	when  func(*adversary) bool // a further condition; may be nil
@@ -46,11 +47,11 @@ func table() map[string][]situation {
 		situations.Timed: {{name: "timed faults", schedule: a.timed}},
 		situations.Steps: {{name: "protocol steps", schedule: a.drill}},
 		situations.Simple: {
-			{name: "power loss of all", round: a.crash, kinds: power, all: true, nodes: 2, weight: 2},
+			{name: "power loss of all", round: a.crash, kinds: power, all: true, tears: true, nodes: 2, weight: 2},
 			{name: "paused leader", round: a.outlast, kinds: of("pause"), nodes: 2, weight: 2},
 			{name: "power loss of all, starved", round: a.crash, kinds: power, all: true, widener: "starve", weight: 2},
 			{name: "leader's disk stalls", round: a.outlast, kinds: of("disk"), nodes: 2, weight: 2},
-			{name: "power loss", round: a.crash, kinds: power},
+			{name: "power loss", round: a.crash, kinds: power, tears: true},
 			{name: "read at a stale leader", round: a.strand, kinds: cutoffs, nodes: 2, weight: 3},
 			{name: "power loss of all, slow disks", round: a.crash, kinds: power, all: true, widener: "disk"},
 			{name: "crashed first start", round: a.crashFromStart, kinds: power, when: a.canCrashStart, weight: 3},

@@ -1,8 +1,11 @@
 package nemesis
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -68,7 +71,10 @@ func TestEveryRowWritesValidPlansForAnyNumberOfNodes(t *testing.T) {
 func TestSimpleRowRepeatsOneFault(t *testing.T) {
 	g, specs := simulated()
 	for name, matches := range map[string]func(Fault) bool{
-		"power loss of all":    func(f Fault) bool { return f.Kind == powerLoss.Name && len(f.Nodes) == 3 },
+		"power loss of all": func(f Fault) bool {
+			widensFsync := f.Kind == disk.Name && f.For < 200*time.Millisecond // see adversary.tearLogs
+			return (f.Kind == powerLoss.Name || widensFsync) && len(f.Nodes) == 3
+		},
 		"leader's disk stalls": func(f Fault) bool { return f.Kind == disk.Name && f.Damage.Delay >= 2*time.Second },
 	} {
 		for seed := range uint64(5) {
@@ -76,6 +82,41 @@ func TestSimpleRowRepeatsOneFault(t *testing.T) {
 			s = only(s, func(f Fault) bool { return f.Kind != slow.Name && f.Kind != starve.Name })
 			if len(s) < 4 || len(only(s, matches)) < len(s) {
 				t.Errorf("%s, seed %d: %v", name, seed, s)
+			}
+		}
+	}
+}
+
+func TestPowerLossesOfAllServersRepeatedlyInterruptAnFsync(t *testing.T) {
+	_, specs := simulated()
+	// longestSeries counts the consecutive power losses of all nodes whose wait has an fsync.
+	longestSeries := func(s Schedule, g Ground) (longest int) {
+		series, cued := 0, false
+		for _, f := range s {
+			cued = cued || strings.Contains(fmt.Sprint(f.When, f.Until), cueFsync)
+			if f.Kind != powerLoss.Name {
+				continue
+			}
+			if series++; !cued || len(f.Nodes) < len(g.Topology.Members) {
+				series = 0
+			}
+			longest, cued = max(longest, series), false
+		}
+		return longest
+	}
+	for _, c := range []struct {
+		row, names string
+		tears      bool
+	}{{"power loss of all", "a b c", true}, {"power loss", "a", true}, {"power loss", "a b c", false}} {
+		g := services(c.names)
+		g.Services.Simulated = true
+		for seed := range uint64(5) {
+			s := scheduleOf(c.row, seed, g, specs, 30*time.Second, newComposed())
+			if n := longestSeries(s, g); n >= 8 != c.tears {
+				t.Errorf("%s on %s, seed %d: %d consecutive power losses interrupt an fsync", c.row, c.names, seed, n)
+			}
+			if !reflect.DeepEqual(s, scheduleOf(c.row, seed, g, specs, 30*time.Second, newComposed())) {
+				t.Errorf("%s on %s: seed %d has two schedules", c.row, c.names, seed)
 			}
 		}
 	}
