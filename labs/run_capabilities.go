@@ -26,6 +26,9 @@ type powerLossCounter interface {
 	PowerLosses() (all, discarding int)
 }
 
+// An ext4Observer is a simulated cluster that notices when a program relies on ext4; see [Activity].
+type ext4Observer interface{ RelianceOnExt4() string }
+
 // A reseeder is a simulated cluster whose random generators can be reseeded during a run; see [Branch].
 type reseeder interface{ Reseed(seed uint64) }
 

@@ -21,6 +21,9 @@ type Activity struct {
 	PowerLosses   int  `json:"power_losses,omitempty"`   // of single nodes
 	DiscardedData *int `json:"discarded_data,omitempty"` // the part of PowerLosses that discarded unsynced data
 
+	// ReliedOnExt4 describes a file that the disk model "strict" would not protect from a power loss, or is "".
+	ReliedOnExt4 string `json:"relied_on_ext4,omitempty"`
+
 	DuringFaults Operations `json:"during_faults,omitzero"` // the operations that started and ended within one fault
 
 	// Untried lists the kinds of fault that apply to the system and never took effect, as values of --nemesis. It has
@@ -74,6 +77,7 @@ func (a *Activity) plus(b *Activity) *Activity {
 		Restarts:      a.Restarts + b.Restarts,
 		PowerLosses:   a.PowerLosses + b.PowerLosses,
 		DiscardedData: addObserved(a.DiscardedData, b.DiscardedData),
+		ReliedOnExt4:  max(a.ReliedOnExt4, b.ReliedOnExt4), // the same in any order
 		DuringFaults:  a.DuringFaults,
 		Sites:         a.Sites.Plus(b.Sites),
 		TimeBound:     a.TimeBound && b.TimeBound,
@@ -132,6 +136,9 @@ func (run *Run) activity() Activity {
 	}
 	for _, w := range faults {
 		a.mostDown[w.Kind] = max(a.mostDown[w.Kind], len(w.Down))
+	}
+	if c, ok := run.Cluster.(ext4Observer); ok {
+		a.ReliedOnExt4 = c.RelianceOnExt4()
 	}
 	if c, ok := run.Cluster.(powerLossCounter); ok {
 		a.DiscardedData = new(0)

@@ -78,3 +78,16 @@ func TestUntriedFaultsOfAllStayApartWhenPartsAreAdded(t *testing.T) {
 		t.Errorf("got %q", sum.UntriedOfAll)
 	}
 }
+
+type relyingCluster struct{ Cluster }
+
+func (relyingCluster) RelianceOnExt4() string { return "/wal is unsynced" }
+
+func TestSetReportsTheRelianceOnExt4OfAnyRun(t *testing.T) {
+	relying := (&Run{History: &history.History{}, Cluster: relyingCluster{}}).activity()
+	for _, sum := range []*Activity{relying.plus(&Activity{}), new(Activity).plus(&relying), relying.plus(&relying)} {
+		if sum.ReliedOnExt4 != "/wal is unsynced" {
+			t.Errorf("the sum has %q", sum.ReliedOnExt4)
+		}
+	}
+}

@@ -41,6 +41,9 @@ func activityLines(v history.Verdict, a *labs.Activity) (lines []string) {
 		lines = append(lines,
 			fmt.Sprintf("during faults: %d of %s succeeded", ops.OK, phrase.Count(ops.Asked, "operation")))
 	}
+	if a.ReliedOnExt4 != "" {
+		lines = append(lines, "relied on ext4: "+a.ReliedOnExt4+"; to test without ext4's guarantees, use --disk-model strict")
+	}
 	if len(a.LeftOut) > 0 {
 		lines = append(lines, "not tried: "+strings.Join(a.LeftOut, ", "))
 	}

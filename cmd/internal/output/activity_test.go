@@ -18,6 +18,9 @@ func TestActivityOmitsFiguresThatWereNotObserved(t *testing.T) {
 		"during faults: 0 of 5 operations succeeded":                     {DuringFaults: labs.Operations{Asked: 5}},
 		"faults not tried: clock, wipe; to try one, use --nemesis clock": {Untried: []string{"clock", "wipe"}},
 		"not tried: random knobs (set Lab.RandomKnobs)":                  {LeftOut: []string{"random knobs (set Lab.RandomKnobs)"}},
+		"relied on ext4: /wal is unsynced; to test without ext4's guarantees, use --disk-model strict": {
+			ReliedOnExt4: "/wal is unsynced",
+		},
 		"faults not tried: wipe, http; to test timeouts and 5xx replies, set x-lab.dependencies": {
 			Untried: []string{"wipe", "http"}, NoDependencies: true,
 		},

@@ -28,6 +28,8 @@ type disk interface {
 	// impair starts a fault that lasts until it is healed, or ends it if sign is -1.
 	impair(d nodes.Damage, sign int)
 	sync()
+	Reliance() (file, why string)
+	ForgetReliance()
 	hashMounts(io.Writer) error
 	readDir(name string) map[string]fs.FileMode
 	save(to *os.Root, dir string) (omitted int, err error)
@@ -136,6 +138,20 @@ func (c *Cluster) settleDisks() {
 	if mode, _ := crashfs.ParseMode(c.spec.DiskModel); mode == crashfs.Ext4 || c.options.DurableStart {
 		for _, m := range c.machines {
 			m.disk.sync()
+			if c.options.DurableStart {
+				m.disk.ForgetReliance()
+			}
 		}
 	}
+}
+
+// RelianceOnExt4 describes a file of a service that only ext4 protects from a power loss, or returns "". Call it at the
+// end of a run, or after Close.
+func (c *Cluster) RelianceOnExt4() string {
+	for _, m := range c.machines[:len(c.services)] {
+		if file, why := m.disk.Reliance(); file != "" {
+			return printable([]byte(file)) + " " + why
+		}
+	}
+	return ""
 }

@@ -120,6 +120,42 @@ func TestAKillKeepsUnsyncedFilesAndAPowerLossKeepsOnlySyncedOnes(t *testing.T) {
 	}
 }
 
+func TestRelianceOnExt4NeedsAMissingFsync(t *testing.T) {
+	const (
+		synced  = "open f log; write f one; fsync f; "
+		syncDir = "open d . read; fsync d; "
+	)
+	const unnamed, unsynced = " got its name without a later fsync of its directory", " was replaced by a file that had no fsync"
+	busy := synced + strings.Repeat("fsync f; ", 8)
+	for _, c := range []struct {
+		model, script string
+		losesPower    bool
+		want          string
+	}{
+		{script: synced + syncDir},
+		{script: "create debug text"},
+		{script: synced + "remove log"},
+		{script: synced + "create state old; rename log state; " + syncDir},
+		{script: synced, model: "strict"},
+		{script: synced, losesPower: true}, // the program may have been about to sync the directory
+		{script: synced, want: "/work/log" + unnamed},
+		{script: busy, losesPower: true, want: "/work/log" + unnamed},
+		{script: synced + syncDir + "rename log state", want: "/work/state" + unnamed},
+		{script: "mkdir wal; open f wal/1; fsync f; open d wal read; fsync d", want: "/work/wal" + unnamed},
+		{script: "create state old; create new text; rename new state; " + syncDir, want: "/work/state" + unsynced},
+	} {
+		d := newDiskTest(t, 1, c.model)
+		d.play(c.script)
+		d.runFor(time.Second)
+		if c.losesPower {
+			d.loseAll()
+		}
+		if got := d.RelianceOnExt4(); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
 func TestAPowerLossKeepsASeededPartOfAnAppendAndLogsTheLoss(t *testing.T) {
 	outcome := func(seed uint64) string {
 		d := newDiskTest(t, seed, "")

@@ -46,6 +46,8 @@ func (fs *FS) Sync() {
 // files and directories that still exist. The machine must have no processes.
 func (fs *FS) PowerLoss(random *rand.Rand) (descriptions []string) {
 	fs.advance()
+	fs.findUnsyncedName(logSyncs)
+	fs.reliance.settledAt = fs.machine.Loop.Now()
 	traced := fs.tracedFiles()
 	for _, f := range traced {
 		f.BeforePowerLoss()

@@ -120,6 +120,8 @@ func (c call) beginSync(result int, dataOnly bool, files ...*file) *pendingSync 
 	pending := &pendingSync{result: result}
 	for _, f := range files {
 		if f.node.durable() {
+			f.node.syncedAt = c.fs.machine.Loop.Now()
+			f.node.syncs++
 			changes := c.fs.disk.BeginSync(f.node.number, crashfs.KindOfSync(f.node.isDir(), dataOnly))
 			pending.files, pending.changes = append(pending.files, f), append(pending.changes, changes)
 			if n := f.node; n.isTraced() {
@@ -170,6 +172,7 @@ func (c call) await(pending *pendingSync) (result int, err error) {
 		err = fs.injected(unix.EIO)
 	case pending.everything:
 		must(fs.disk.SyncAll())
+		fs.reliance.settledAt = fs.machine.Loop.Now()
 	}
 	if err != nil {
 		return 0, err
