@@ -97,7 +97,8 @@ func TestPowerLossesOfAllServersRepeatedlyInterruptAnFsync(t *testing.T) {
 			if f.Kind != powerLoss.Name {
 				continue
 			}
-			if series++; !cued || len(f.Nodes) < len(g.Topology.Members) {
+			series++
+			if !cued || len(f.Nodes) < len(g.Topology.Members) {
 				series = 0
 			}
 			longest, cued = max(longest, series), false

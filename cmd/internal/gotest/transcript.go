@@ -82,7 +82,8 @@ func splitOutput(output []byte) (lines []Line) {
 			end(true)
 			kind = errorType
 		case c == errorEnd:
-			if end(next != '\n'); next == '\n' {
+			end(next != '\n')
+			if next == '\n' {
 				i++
 			}
 			kind = ""

@@ -122,7 +122,8 @@ func (s *eventStream) Output(pkg *gotest.Package, t *gotest.Test, lines []gotest
 		case l.Action == "cont", l.Action == "run" && name != t.Name:
 			emit(testEvent{Action: l.Action, Test: name})
 		}
-		if unfinished += l.Text; !l.Partial {
+		unfinished += l.Text
+		if !l.Partial {
 			unfinished += "\n"
 		}
 		if continued := l.Partial && i+1 < len(lines) && l.Type == "" && lines[i+1].Type == ""; !continued {

@@ -101,7 +101,8 @@ func (t Table) valueAt(table, offset uint64) int64 {
 			break
 		}
 		value += change
-		if end += length * (t.word(headerQuantum) & 0xff); offset < end {
+		end += length * (t.word(headerQuantum) & 0xff)
+		if offset < end {
 			return value
 		}
 	}
@@ -120,7 +121,8 @@ func Short(name string) string {
 		case inTag: // of a struct's field; it may have unbalanced brackets
 			escaped, inTag = r == '\\', r != '"'
 		case r == '[':
-			if depth++; depth == 1 {
+			depth++
+			if depth == 1 {
 				short.WriteString("[...]")
 			}
 		case depth == 0:
