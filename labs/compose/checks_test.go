@@ -203,11 +203,17 @@ func TestCitationsAreDeterministicAndDoNotDateTheViolation(t *testing.T) {
 	}
 }
 
-func TestCitingSomethingElseThanAnOperationIsAClientError(t *testing.T) {
-	_, err := simulateFinalCheck(t, "zero")
-	if !errors.As(err, new(*ClientError)) || !strings.Contains(err.Error(), "not from the check's ops") {
-		t.Errorf("citing a zero Op gave %v", err)
+func TestEmptyOpKeepsTheViolationAndIsNotCited(t *testing.T) {
+	run, err := simulateFinalCheck(t, "zero")
+	if err != nil {
+		t.Fatal(err)
 	}
+	if all := run.Violations(); len(all) != 1 || len(all[0].Ops) > 0 {
+		t.Errorf("the violations are %+v", all)
+	}
+}
+
+func TestCitingSomethingElseThanAnOperationIsAClientError(t *testing.T) {
 	for cites, valid := range map[string]bool{
 		"[0,2]": true, "null": true, "[3]": false, "[-1]": false, "[null]": false, `["1"]`: false, "1": false,
 	} {

@@ -19,8 +19,9 @@ const (
 	usualAttempts = 30 // of the shrinker, for the progress report
 	// briefEvents limits the traces of a design that serve only for a while. Each event takes about 1 KB.
 	briefEvents = 1 << 16
-	briefSpan   = 6 * time.Second // what such a trace usually covers, at least
-	tracings    = 3               // at most, to get the violation into a trace of limited size
+	// eventsPerOperation estimates when such a trace fills up, so that the first replay can start its trace late enough.
+	eventsPerOperation = 80
+	tracings           = 3 // at most, to get the violation into a trace of limited size
 )
 
 // traceOriginal explains the run as it is. It tags each fault with its position in the original schedule, and the faults
@@ -168,8 +169,8 @@ func (r *replayer) traceOnly() error {
 func (r *replayer) trace(failed *labs.Run, limit int) (last *labs.Run, err error) {
 	r.begin("tracing", 1)
 	id, from := r.x.Violation.ID, time.Duration(0)
-	if limit < trace.MaxEvents {
-		from = traceStart(r.x.evidence(), 0, briefSpan)
+	if ops := failed.History.Ops; limit < trace.MaxEvents && len(ops) > limit/eventsPerOperation {
+		from = traceStart(r.x.evidence(), 0, ops[limit/eventsPerOperation].Call)
 	}
 	for range tracings {
 		run, err := r.traced(failed, labs.TraceOptions{From: from, Limit: limit})
@@ -195,7 +196,8 @@ func (r *replayer) trace(failed *labs.Run, limit int) (last *labs.Run, err error
 }
 
 // evidence returns the operations that show the violation, in the order of their end. A crash, and a violation that
-// cites no operation, get an empty operation at the time of the crash or of the end of the run.
+// cites no operation, get an empty operation at the time of the crash, at the last time that the violation gives, or at the
+// end of the run.
 func (x *Explanation) evidence() (ops []history.Op) {
 	h := x.Run.History
 	for _, i := range x.Violation.Ops {
@@ -207,6 +209,8 @@ func (x *Explanation) evidence() (ops []history.Op) {
 		at := h.End
 		if crash := x.Run.FirstCrash(); x.Violation.ID == "" && crash != nil {
 			at = crash.At
+		} else if times := x.Violation.Times; len(times) > 0 {
+			at = slices.Max(times)
 		}
 		return []history.Op{{Index: trace.NoOp, Call: at, Return: at}}
 	}

@@ -41,9 +41,7 @@ func (s *slice) withValueOfMessage() []*operation {
 	if len(s.marks) == 0 {
 		return nil
 	}
-	return s.having(func(e *trace.Event) bool {
-		return e.Kind == trace.Return && slices.Contains(words(e.Text), s.marks[0].value)
-	})
+	return s.having(s.marks[0].inResult)
 }
 
 // addCheck sets the key to the first value of the message that a cited operation has. It then gives roles to the way of
@@ -54,7 +52,9 @@ func (s *slice) addCheck() {
 		return
 	}
 	first, last := s.horizon, trace.ID(0)
+	var exchanged []*trace.Event
 	for _, op := range cited {
+		exchanged = append(exchanged, op.exchange()...)
 		first, last = min(first, op.invoke.ID), max(last, op.last().ID)
 		s.addWay(op)
 	}
@@ -62,17 +62,21 @@ func (s *slice) addCheck() {
 		last = s.evident
 		s.addReplyToCheck(first)
 	}
-	leaders := s.matching(first, last, func(e *trace.Event) bool { return e.Kind == trace.Leader })
+	sc := s.scope()
+	leaders := s.matching(first, last, func(e *trace.Event) bool {
+		return e.Kind == trace.Leader && (len(sc.groups) == 0 || sc.covers(e))
+	})
 	for i, e := range leaders {
 		s.add(major, e)
 		if s.roles[e.ID] = upsetRole; i == 0 || i == len(leaders)-1 {
 			s.roles[e.ID] = needRole
 		}
 	}
-	for _, m := range slices.Backward(s.marks) {
-		has := func(e *trace.Event) bool { return mentions(e.Text, m.value) }
-		if slices.ContainsFunc(cited, func(op *operation) bool { return slices.ContainsFunc(op.exchange(), has) }) {
-			s.key, s.names = m.value, slices.Insert(s.names, 0, m.value)
+	for _, has := range []func(mark, *trace.Event) bool{mark.inResult, mark.inEvent} { // the last match becomes the key
+		for _, m := range slices.Backward(s.marks) {
+			if slices.ContainsFunc(exchanged, func(e *trace.Event) bool { return has(m, e) }) {
+				s.key, s.names = m.value, slices.Insert(s.names, 0, m.value)
+			}
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -60,6 +61,36 @@ func TestNumberInAMessageSelectsOnlyOperationsThatHaveItUnderThatNameOrAsTheirRe
 	wantNoStep(t, bookings(`{"type":"ok","seat":%d}`).checkStory("3 guests have no seat"), "book")
 }
 
+func TestStoryFollowsTheResultOfEachCitedOperation(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	for _, value := range []int{2, 3} {
+		reply := s.start("n1", fmt.Sprintf(`{"type":"book","value":%d}`, value))
+		s.do(nodes.ActionTimer, "n3", nodes.Action{})
+		s.do(trace.Log, "n3", nodes.Action{Body: fmt.Sprintf("seat 12 is taken (%s)", strings.Repeat("x", value))})
+		reply(`{"type":"ok","seat":12}`)
+		s.now += time.Second
+	}
+	story := s.checkStory("2 guests share seat 12", 0, 1)
+	if wantSteps(t, keyStory(story), "taken (xx)", "taken (xxx)"); story.Key != "12" {
+		t.Errorf("the key is %q", story.Key)
+	}
+}
+
+func TestNoteSaysHowToCiteOnlyIfACheckOfTheClientCitesNothing(t *testing.T) {
+	for _, c := range []struct {
+		eventType string
+		cited     []int
+		want      bool
+	}{{"client check", nil, true}, {"client check", []int{0}, false}, {"assertion", nil, false}} {
+		h := &history.History{Events: []history.Event{{At: time.Second, Event: described{Type: c.eventType}}}}
+		x := Explanation{Run: &labs.Run{History: h}}
+		x.Violation.ID, x.Violation.Ops, x.Violation.Times = "E-4fk2xq", c.cited, []time.Duration{time.Second}
+		if x.noteMissingCitations(); (x.Notes != nil) != c.want {
+			t.Errorf("%+v: the notes are %q", c, x.Notes)
+		}
+	}
+}
+
 func TestCheckSeesNoLaterOperation(t *testing.T) {
 	s := bookings(`{"type":"ok","seat":%d}`)
 	s.now -= 5 * time.Second
@@ -78,7 +109,7 @@ func TestStoryOfALostRequestHasTheReplyToTheCheckAndNoReportOfANode(t *testing.T
 func TestMarkNeedsItsLabelOnlyIfItIsANumber(t *testing.T) {
 	for text, want := range map[string]bool{
 		`{"job":98}`: true, `job_id=98`: true, `GET /jobs/98`: true, `{"jobs":[7,98]}`: true, `{\"job\":98}`: true,
-		`{"index":98,"job":7}`: false, `{"job":980}`: false, `{"job":98.5}`: false,
+		`{"index":98,"job":7}`: false, `{"jobless":98}`: false, `{"job":980}`: false, `{"job":98.5}`: false,
 	} {
 		if got := (mark{"job", "98"}).in(text); got != want {
 			t.Errorf("job 98 in %s: %t", text, got)

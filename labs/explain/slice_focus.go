@@ -106,8 +106,10 @@ func (s *slice) addOperations(keys []string) {
 		}
 		s.follow(op, share)
 	}
-	for i, op := range cited {
+	for _, op := range cited { // following one operation also finds the carriers of the others
 		op.cited = true
+	}
+	for i, op := range cited {
 		share := [maxFocus]float64{1, 1, 0.7, 0.5}[i]
 		if len(cited) == maxFocus && op.ok() && !cited[1].ok() {
 			share *= 0.7 // of many operations, the one that met a fault says most

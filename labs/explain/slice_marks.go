@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -35,8 +36,11 @@ func marksOf(text string) (marks []mark) {
 
 // sameLabel reports whether two labels name the same thing, as job, jobs and job_id do.
 func sameLabel(a, b string) bool {
-	const shortest = 3
-	return a == b || min(len(a), len(b)) >= shortest && (strings.Contains(a, b) || strings.Contains(b, a))
+	noun := func(label string) string {
+		label = strings.TrimSuffix(label, "s")
+		return cmp.Or(strings.TrimRight(strings.TrimSuffix(label, "id"), "_-"), label)
+	}
+	return noun(a) == noun(b)
 }
 
 // in reports whether a text has the mark. A value that is not a number needs no label.
@@ -75,6 +79,11 @@ func (s *slice) having(match func(*trace.Event) bool) (ops []*operation) {
 
 func (m mark) inEvent(e *trace.Event) bool { return m.in(e.Text) || m.in(e.Body) }
 
+// inResult reports whether an event is a result with the value of the mark, under any name.
+func (m mark) inResult(e *trace.Event) bool {
+	return e.Kind == trace.Return && slices.Contains(words(e.Text), m.value)
+}
+
 // byMarks returns the events with a rare value of an operation's request or result, as the client sent or received them.
 // A value that other operations have too counts only while the operation is in progress.
 func (s *slice) byMarks(op *operation) (found []*trace.Event) {
@@ -84,7 +93,7 @@ func (s *slice) byMarks(op *operation) (found []*trace.Event) {
 			continue
 		}
 		for _, m := range marksOf(own.Text) {
-			if tried[m] || s.isNode(m.value) {
+			if tried[m] || len(tried) == maxMarks || s.isNode(m.value) {
 				continue
 			}
 			tried[m] = true

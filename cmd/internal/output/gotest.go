@@ -28,7 +28,6 @@ type GoTests struct {
 	// These have printed a part of the results on the same destination. They may be nil.
 	stream *eventStream
 	shown  *textStream
-	told   []string // the statements of a first story; see PrintFirstStory
 }
 
 // PrintGoTests prints the results of lab go test.

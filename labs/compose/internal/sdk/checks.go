@@ -108,6 +108,7 @@ func (c Check) judge(h *history.History) history.Result {
 			held++
 		case e.Hit && e.Waited >= c.Wait:
 			r := history.Refuted(nil, "the check was false %s after the load%s", waited, c.Why)
+			r.Keys, r.Times = nil, []time.Duration{event.At} // the durations are no data of the system
 			return e.refuted(h, r).Late(event.At-e.Waited, event.At, c.Wait/2)
 		case e.Hit:
 			delay = fmt.Sprintf(", and was last false after %s", waited)

@@ -102,8 +102,9 @@ func Violated(format string, args ...any) error {
 		trailing++
 		var names []string
 		for _, op := range ops {
-			if op.Client == "" {
-				panic("Violated cites an Op that is not from the check's ops, such as the zero value of a map")
+			if op.Client == "" { // as the zero value of a map
+				names = append(names, "no operation")
+				continue
 			}
 			v.cites = append(v.cites, op.ID)
 			names = append(names, fmt.Sprintf("%s (#%d)", op.F, op.ID))
