@@ -76,7 +76,8 @@ func emptySlice(t *trace.Trace) *slice {
 // newSlice returns the slice of an incident. The trace must have events.
 func newSlice(t *trace.Trace, in incident) *slice {
 	s := emptySlice(t)
-	if s.own = in.own; s.own {
+	s.own = in.own
+	if s.own {
 		in = s.readMessage(in)
 	}
 	s.ops = s.focus(in)

@@ -68,7 +68,8 @@ func (s *slice) addCheck() {
 	})
 	for i, e := range leaders {
 		s.add(major, e)
-		if s.roles[e.ID] = upsetRole; i == 0 || i == len(leaders)-1 {
+		s.roles[e.ID] = upsetRole
+		if i == 0 || i == len(leaders)-1 {
 			s.roles[e.ID] = needRole
 		}
 	}

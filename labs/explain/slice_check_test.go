@@ -71,7 +71,8 @@ func TestStoryFollowsTheResultOfEachCitedOperation(t *testing.T) {
 		s.now += time.Second
 	}
 	story := s.checkStory("2 guests share seat 12", 0, 1)
-	if wantSteps(t, keyStory(story), "taken (xx)", "taken (xxx)"); story.Key != "12" {
+	wantSteps(t, keyStory(story), "taken (xx)", "taken (xxx)")
+	if story.Key != "12" {
 		t.Errorf("the key is %q", story.Key)
 	}
 }
@@ -85,7 +86,8 @@ func TestNoteSaysHowToCiteOnlyIfACheckOfTheClientCitesNothing(t *testing.T) {
 		h := &history.History{Events: []history.Event{{At: time.Second, Event: described{Type: c.eventType}}}}
 		x := Explanation{Run: &labs.Run{History: h}}
 		x.Violation.ID, x.Violation.Ops, x.Violation.Times = "E-4fk2xq", c.cited, []time.Duration{time.Second}
-		if x.noteMissingCitations(); (x.Notes != nil) != c.want {
+		x.noteMissingCitations()
+		if (x.Notes != nil) != c.want {
 			t.Errorf("%+v: the notes are %q", c, x.Notes)
 		}
 	}
@@ -168,7 +170,8 @@ func TestFindingReportsATornTailOnlyIfTheNodeAppendsAfterItAndReadsItAgain(t *te
 		s.do(nodes.ActionCrash, "n1", nodes.Action{Detail: "power loss"})
 		s.do(nodes.ActionLost, "n1", nodes.Action{Name: "/data/wal", Cause: write, Detail: "not synced, and torn"})
 		s.boot()
-		if s.file("/data/wal", "opened (size 7)"); c.truncates {
+		s.file("/data/wal", "opened (size 7)")
+		if c.truncates {
 			s.file("/data/wal", "truncated to 0 bytes")
 		}
 		s.do(nodes.ActionWrite, "n1", nodes.Action{Name: "/data/wal", Detail: fmt.Sprint("12 bytes at offset ", c.offset)})

@@ -73,7 +73,8 @@ func (s *slice) findCarriers(op *operation) {
 			return mayCarry(e) && s.matcher.inText(textOf(e), signature)
 		})
 	}
-	if op.carriers = s.withoutNamesakes(op, op.carriers); op.cited && s.own {
+	op.carriers = s.withoutNamesakes(op, op.carriers)
+	if op.cited && s.own {
 		op.carriers = append(op.carriers, s.byMarks(op)...)
 		slices.SortFunc(op.carriers, byID)
 		op.carriers = slices.Compact(op.carriers)

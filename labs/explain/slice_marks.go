@@ -25,7 +25,8 @@ func marksOf(text string) (marks []mark) {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_.", r)
 	}
 	for word := range strings.FieldsFuncSeq(text, separates) {
-		if word = strings.Trim(word, "."); strings.ContainsAny(word, digits) {
+		word = strings.Trim(word, ".")
+		if strings.ContainsAny(word, digits) {
 			marks = append(marks, mark{label, word})
 		} else {
 			label = strings.ToLower(word)
@@ -69,7 +70,8 @@ func (op *operation) exchange() []*trace.Event {
 func (s *slice) having(match func(*trace.Event) bool) (ops []*operation) {
 	for _, op := range s.index.ops {
 		if slices.ContainsFunc(op.exchange(), func(e *trace.Event) bool { return e.ID <= s.horizon && match(e) && !isList(e) }) {
-			if ops = append(ops, op); len(ops) > maxRetries {
+			ops = append(ops, op)
+			if len(ops) > maxRetries {
 				return nil
 			}
 		}

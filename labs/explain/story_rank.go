@@ -72,6 +72,7 @@ func (s *slice) candidates(in incident) []candidate {
 	for _, c := range all {
 		applied[c.entry] = c.entry != ""
 	}
+	all = slices.DeleteFunc(all, func(c candidate) bool { return c.role == unrelatedRole }) // a mirror's copy adds nothing
 	described := in.described()
 	drafts := slices.DeleteFunc(s.drafts(), func(d *draft) bool { // the transitions say which entries matter, and how
 		h := d.head()

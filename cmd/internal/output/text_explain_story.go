@@ -147,7 +147,8 @@ func statements(x *explain.Explanation, d detail) []string {
 	}
 	for _, i := range bestSteps(x.Story.Steps, d) {
 		step := x.Story.Steps[i]
-		if all = append(all, page.Clock(step.At)+step.Text); d == (detail{}) {
+		all = append(all, page.Clock(step.At)+step.Text)
+		if d == (detail{}) {
 			all = append(all, step.Changes...)
 		}
 	}
