@@ -130,8 +130,8 @@ func TestExercisesCauseTheBugOnlyIfItIsOn(t *testing.T) {
 			[]string{"isolate a1", "request a1: send A/mine", "step", "step", "request a2: send A/mine", "step"},
 			map[string]string{
 				".status p": "^Q2 ", "[popovertarget=groups]": "A4", lastReply: "offset 1",
-				"[data-node=a1]": "no records", "[data-node=a2]": "offset 1: c1-by-hand/2",
-				".diverged .uncommitted": "c1-by-hand/1", ".committed[colspan='2']": "c1-by-hand/2",
+				"[data-node=a1]": "no records", "[data-node=a2]": "offset 1: p1-by-hand/2",
+				".diverged .uncommitted": "p1-by-hand/1", ".committed[colspan='2']": "p1-by-hand/2",
 			},
 			map[string]string{".operations li:last-child b": "timeout"},
 		},

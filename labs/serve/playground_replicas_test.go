@@ -46,12 +46,12 @@ func TestReplicasShowAListAndItsEntries(t *testing.T) {
 func TestReplicasShowALostEntryBesideItsReplacement(t *testing.T) {
 	s := startPlayground(t, queue.Lab(), labs.Options{Seed: 1, Bug: "ack-before-quorum"}, Start{Idle: true, Key: "A/mine"})
 	in := s.press("isolate a1", "request a1: send A/mine", "step 2", "request a2: send A/mine", "step")
-	wantReplicas(t, in, "A4", "a1: shard A/c000-ffff@1, no records", "a2: shard A/c000-ffff@1, offset 1: c1-by-hand/2")
+	wantReplicas(t, in, "A4", "a1: shard A/c000-ffff@1, no records", "a2: shard A/c000-ffff@1, offset 1: p1-by-hand/2")
 	if len(in.Log) != 2 || !in.Log[0].Diverged {
 		t.Fatalf("the log is %+v", in.Log)
 	}
 	lost, kept := in.Log[0].Cells[0], in.Log[1].Cells[1]
-	if lost.State != "uncommitted" || !strings.Contains(lost.Text, "c1-by-hand/1") || !strings.Contains(kept.Text, "c1-by-hand/2") {
+	if lost.State != "uncommitted" || !strings.Contains(lost.Text, "p1-by-hand/1") || !strings.Contains(kept.Text, "p1-by-hand/2") {
 		t.Errorf("a1 has %+v, and a2 has %+v", lost, kept)
 	}
 	if len(in.Others) == 0 || in.Others[0].Values[0] != "mirror of A/c000-ffff@1" {
