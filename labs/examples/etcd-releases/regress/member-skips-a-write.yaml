@@ -1,7 +1,7 @@
 # A member advances the index of its last applied entry before it applies that entry, and a periodic commit can save the index
 # in between. After a crash the member skips the entry, and permanently lacks a write that the other members have.
 # This is https://github.com/etcd-io/etcd/issues/13766.
-# symptom: lacks the value in all of its \d+ reads .* while the last read of
+# symptom: lacks the value in all of its \d+ reads .* while the last read of|does not have it, although operation .* does; .* \d{3}\.\d+ s after
 # control: etcd=3.5.3
 format: 1
 lab: compose-etcd
