@@ -164,7 +164,7 @@ func TestBuildAServerWithAnUnlockedMap(t *testing.T) {
 		import "time"
 		var cells [9000]int
 		var _ = time.AfterFunc(2*time.Second, func() { for i := range cells { go func() { cells[i]++ }() } })`)
-	goLab(t, run+"--set race=effects", Failed, "db reported that the race detector may have missed races")
+	goLab(t, run+"--set race=effects --time 9s", Failed, "db reported that the race detector may have missed races")
 	goLab(t, "check", Failed)
 }
 
