@@ -72,7 +72,7 @@ func TestComposeAClassIsIsolatedInAContainer(t *testing.T) {
 		"assert not os.path.exists(%q) and not os.path.exists('/.lab/cache')\n", filepath.Join(p.dir, "key")))
 	p.must(os.Chmod(p.dir, 0o755))
 	p.labAsUser("grades", "grade", "course/a.yaml", "--all", "class", "--key", "key", "--jobs", "1")
-	p.contains(p.read("grades/grades.csv"), "\nprocesses,5,5,", "\nsimulated,5,5,")
+	p.contains(p.read("grades/a/grades.csv"), "\nprocesses,5,5,", "\nsimulated,5,5,")
 }
 
 func TestComposeGoIsGradedInAContainer(t *testing.T) {
