@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"faultlab/nodes"
 )
@@ -34,20 +35,28 @@ func ReadMessage(line []byte) (Message, error) {
 	return e.Message()
 }
 
-// Message parses the message in the envelope.
+// Message parses the message in an envelope that [ReadEnvelope] has returned.
 func (e Envelope) Message() (Message, error) {
-	var inner struct {
-		Type      *string `json:"type"`
-		ID        uint64  `json:"msg_id"`
-		InReplyTo uint64  `json:"in_reply_to"`
+	m, typed := Message{Src: e.Src, Dest: e.Dest, Body: e.Body}, false
+	for name, value := range RawBody(e.Body).fields() {
+		var err error
+		switch {
+		case isNamed(name, `"type"`):
+			typed = value[0] == '"'
+			err = readString(value, &m.Type)
+		case isNamed(name, `"msg_id"`):
+			err = readNumber(value, &m.ID)
+		case isNamed(name, `"in_reply_to"`):
+			err = readNumber(value, &m.InReplyTo)
+		}
+		if err != nil {
+			return Message{}, fmt.Errorf("wire: message: body: %s: %w", name, err)
+		}
 	}
-	if err := json.Unmarshal(e.Body, &inner); err != nil {
-		return Message{}, fmt.Errorf("wire: message: body: %w", err)
-	}
-	if inner.Type == nil {
+	if !typed {
 		return Message{}, fmt.Errorf("wire: message: body: %w", ErrNotObject)
 	}
-	return Message{e.Src, e.Dest, inner.ID, inner.InReplyTo, *inner.Type, e.Body}, nil
+	return m, nil
 }
 
 // An Envelope is the part of a line that is needed to route it. The body can be anything that two programs agree on.
@@ -59,13 +68,57 @@ type Envelope struct {
 
 // ReadEnvelope parses the envelope of a line. The result shares no memory with the line.
 func ReadEnvelope(line []byte) (e Envelope, err error) {
-	if err := json.Unmarshal(line, &e); err != nil {
-		return Envelope{}, fmt.Errorf("wire: message: %w", err)
+	if !json.Valid(line) {
+		return Envelope{}, fmt.Errorf("wire: message: %w", json.Unmarshal(line, &e))
+	}
+	for name, value := range RawBody(line).fields() {
+		switch {
+		case isNamed(name, `"src"`):
+			err = readString(value, &e.Src)
+		case isNamed(name, `"dest"`):
+			err = readString(value, &e.Dest)
+		case isNamed(name, `"body"`):
+			e.Body = bytes.Clone(value)
+		}
+		if err != nil {
+			return Envelope{}, fmt.Errorf("wire: message: %s: %w", name, err)
+		}
 	}
 	if len(e.Body) == 0 {
 		return Envelope{}, fmt.Errorf("wire: message: body: %w", ErrNotObject)
 	}
 	return e, nil
+}
+
+// isNamed compares the quoted name of a field as package json does, which ignores case and escapes.
+func isNamed(name []byte, want string) bool {
+	if bytes.IndexByte(name, '\\') >= 0 {
+		return strings.EqualFold(`"`+plain(name)+`"`, want)
+	}
+	return bytes.EqualFold(name, []byte(want))
+}
+
+// readString is json.Unmarshal for a valid value. Most strings need no unescaping.
+func readString[S ~string](value []byte, s *S) error {
+	if value[0] == '"' && bytes.IndexByte(value, '\\') < 0 && utf8.Valid(value) {
+		*s = S(value[1 : len(value)-1])
+		return nil
+	}
+	text := *s
+	err := json.Unmarshal(value, &text)
+	*s = text
+	return err
+}
+
+// readNumber is json.Unmarshal for a valid value.
+func readNumber(value []byte, n *uint64) (err error) {
+	if string(value) != "null" {
+		*n, err = strconv.ParseUint(string(value), 10, 64)
+	}
+	if err != nil {
+		return fmt.Errorf("%s is not an integer from 0 to 2^64-1", Short(value))
+	}
+	return nil
 }
 
 // Append appends the message to dst as one line. ID and InReplyTo become fields of the body. The body must be an object with

@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"cmp"
+	"encoding/json"
 	"errors"
 	"reflect"
 	"strings"
@@ -49,9 +51,9 @@ func TestMalformedMessageIsRejected(t *testing.T) {
 		{`{}`, "wire: message: body: not an object with a type"},
 		{`{"src":"a","dest":"b","body":{}}`, "wire: message: body: not an object with a type"},
 		{`{"src":"a","dest":"b","body":null}`, "wire: message: body: not an object with a type"},
-		{`{"src":"a","dest":"b","body":7}`, "wire: message: body: json: cannot unmarshal number"},
-		{`{"src":"a","dest":"b","body":{"type":"x","msg_id":-1}}`, "wire: message: body: json: cannot unmarshal number"},
-		{`{"src":7}`, "wire: message: json: cannot unmarshal number"},
+		{`{"src":"a","dest":"b","body":7}`, "wire: message: body: not an object with a type"},
+		{`{"src":"a","dest":"b","body":{"type":"x","msg_id":-1}}`, `wire: message: body: "msg_id": -1 is not an integer`},
+		{`{"src":7}`, `wire: message: "src": json: cannot unmarshal number`},
 		{`hello`, "wire: message: invalid character"},
 	} {
 		if m, err := ReadMessage([]byte(tc.line)); err == nil || !strings.HasPrefix(err.Error(), tc.want) {
@@ -111,6 +113,33 @@ func FuzzReadMessage(f *testing.F) {
 		}
 		if back, err := ReadMessage(out); err != nil || back.Type != m.Type {
 			t.Fatalf("%s became %s, %v", line, out, err)
+		}
+	})
+}
+
+// FuzzReadMessageAgreesWithPackageJSON compares the scanner with a decoder that uses reflection.
+func FuzzReadMessageAgreesWithPackageJSON(f *testing.F) {
+	for _, body := range []string{
+		`{"type":"a"}`, `{"Type":"a","MSG_ID":1}`, `{"\u0074ype":"\u00e9","in_reply_to":null}`, `{"type":null}`, `{"type":1}`,
+		`{"x":"\\","y":"\"}","z":{"type":"b","msg_id":2},"type":"a"}`, `{"type":"a","type":"b"}`, "{\"type\":\"\xff\"}",
+		`{"type":"a","msg_id":1.0}`, `{"type":"a","msg_id":-1}`, `{"type":"a","msg_id":"1"}`, ` { "type" : "a" , "msg_id" : 7 } `,
+		`null`, `[]`, `{"type":"a"},"Dest":"n\n"`, `{"type":"a"},"src":3`, `{"type":"a"}}{`,
+	} {
+		f.Add([]byte(`{"src":"c1","dest":"n1","body":` + body + "}\n"))
+	}
+	f.Fuzz(func(t *testing.T, line []byte) {
+		var e Envelope
+		var body struct {
+			Type      *string
+			ID        uint64 `json:"msg_id"`
+			InReplyTo uint64 `json:"in_reply_to"`
+		}
+		wantErr := cmp.Or(json.Unmarshal(line, &e), json.Unmarshal(e.Body, &body))
+		valid := wantErr == nil && body.Type != nil
+		want := Message{e.Src, e.Dest, body.ID, body.InReplyTo, *cmp.Or(body.Type, new("")), e.Body}
+		got, err := ReadMessage(line)
+		if valid != (err == nil) || valid && !reflect.DeepEqual(got, want) {
+			t.Errorf("%q gives %+v, %v; want %+v, %v", line, got, err, want, wantErr)
 		}
 	})
 }

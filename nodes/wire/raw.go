@@ -22,14 +22,11 @@ func (b RawBody) fields() iter.Seq2[[]byte, []byte] {
 		if len(text) == 0 || text[0] != '{' {
 			return
 		}
-		depth, start, colon, quoted := 0, 1, 0, false
+		depth, start, colon := 0, 1, 0
 		for i := 1; i < len(text) && depth >= 0; i++ {
 			switch c := text[i]; {
-			case quoted && c == '\\':
-				i++
 			case c == '"':
-				quoted = !quoted
-			case quoted:
+				i = closingQuote(text, i)
 			case c == '{' || c == '[':
 				depth++
 			case c == ':' && depth == 0:
@@ -45,6 +42,24 @@ func (b RawBody) fields() iter.Seq2[[]byte, []byte] {
 					depth--
 				}
 			}
+		}
+	}
+}
+
+// closingQuote returns the index of the quote that ends the string at text[open], or len(text) if there is none.
+func closingQuote(text []byte, open int) int {
+	for i := open; ; {
+		n := bytes.IndexByte(text[i+1:], '"')
+		if n < 0 {
+			return len(text)
+		}
+		i += 1 + n
+		backslashes := 0
+		for text[i-1-backslashes] == '\\' {
+			backslashes++
+		}
+		if backslashes%2 == 0 {
+			return i
 		}
 	}
 }
