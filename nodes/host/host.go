@@ -280,7 +280,7 @@ func (h *Host) release(x held) {
 			h.write(back, wire.To(h.group.Self, x.to, x.body))
 		}
 	case x.unencoded != nil:
-		body, err := h.codec.Encode(x.unencoded)
+		body, err := h.codec.AppendPacked(nil, x.unencoded)
 		if err != nil {
 			h.err = &Crash{What: crashtext.Panic + err.Error()} // as if Send had panicked
 			return

@@ -125,6 +125,21 @@ func (p *Pack) Octets(v []byte) {
 	p.data = append(p.data, v...)
 }
 
+// Slice writes or reads bytes with their length. Decoded bytes point into the input, and are nil if there are none.
+func (p *Pack) Slice(v *[]byte) {
+	n := uint64(len(*v))
+	p.Number(&n)
+	switch {
+	case !p.reading:
+		p.data = append(p.data, *v...)
+	case n == 0:
+		*v = nil
+	default:
+		*v = slices.Clip(p.data[p.at:len(p.data):len(p.data)][:n])
+		p.at += int(n)
+	}
+}
+
 // Flag writes or reads a bool.
 func (p *Pack) Flag(v *bool) {
 	var b byte
@@ -274,6 +289,15 @@ func Name[S ~string](p *Pack, v *S) {
 	p.Text(&s)
 	if p.reading {
 		*v = S(s)
+	}
+}
+
+// Int writes or reads an integer that fits in an int64, as [Pack.Signed] does.
+func Int[N ~int | ~int64 | ~uint32](p *Pack, v *N) {
+	n := int64(*v)
+	p.Signed(&n)
+	if p.reading {
+		*v = N(n)
 	}
 }
 

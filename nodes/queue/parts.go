@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"faultlab/nodes"
-	"faultlab/nodes/internal/bulkjson"
+	"faultlab/nodes/pack"
 )
 
 // This file divides the reply to a pull into parts, and puts the parts in order again at the mirror.
@@ -193,21 +193,16 @@ func (l *leader) sendReply(env nodes.Env, p *Pull, r reply) {
 	env.Send(p.Node, part)
 }
 
-// pulledJSON is Pulled without its methods.
-type pulledJSON Pulled
-
-// MarshalJSON implements json.Marshaler.
-func (p Pulled) MarshalJSON() ([]byte, error) {
-	return bulkjson.Marshal((*pulledJSON)(&p), "entry", &p.Entry)
+// PackMessage lists the fields for package wire.
+func (r *Pulled) PackMessage(p *pack.Pack) {
+	p.Text(&r.Group)
+	p.Text(&r.From)
+	p.Number(&r.Asked)
+	pack.List(p, &r.Keyspaces, (*Brought).pack)
+	pack.Int(p, &r.Part)
+	p.Slice(&r.Entry)
+	p.Flag(&r.More)
 }
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (p *Pulled) UnmarshalJSON(data []byte) error {
-	return bulkjson.Unmarshal(data, (*pulledJSON)(p), "entry", &p.Entry)
-}
-
-// BulkJSON lets package wire call the JSON methods directly.
-func (Pulled) BulkJSON() {}
 
 // An assembly is a mirror's state of the newest reply with several parts.
 type assembly struct {

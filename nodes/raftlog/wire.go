@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
@@ -9,8 +10,8 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"faultlab/nodes"
-	"faultlab/nodes/internal/bulkjson"
 	"faultlab/nodes/internal/founding"
+	"faultlab/nodes/pack"
 )
 
 // Bodies returns a zero value of each message body and event, for [nodes.System].
@@ -82,13 +83,13 @@ func (r Raft) MarshalJSON() ([]byte, error) {
 	if r.Offer != nil {
 		j.Offered, j.Message = j.Message, nil
 	}
-	return bulkjson.Marshal(&j, "message", &j.Message)
+	return json.Marshal(j)
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (r *Raft) UnmarshalJSON(data []byte) error {
 	var j raftJSON
-	if err := bulkjson.Unmarshal(data, &j, "message", &j.Message); err != nil {
+	if err := json.Unmarshal(data, &j); err != nil {
 		return fmt.Errorf("raftlog: decode a message: %w", err)
 	}
 	if j.Offer != nil {
@@ -104,14 +105,41 @@ func (r *Raft) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// BulkJSON lets package wire call the JSON methods directly.
-func (Raft) BulkJSON() {}
+// PackMessage lists the fields for package wire.
+func (r *Raft) PackMessage(p *pack.Pack) {
+	p.Text(&r.Group)
+	pack.Optional(p, &r.Message, packProto)
+	p.Number(&r.Seq)
+	pack.Optional(p, &r.Offer, (*Offer).pack)
+	pack.Name(p, &r.identity)
+	p.Number(&r.report.Applied)
+	p.Flag(&r.report.Lacks)
+	pack.Int(p, &r.lag)
+	p.Flag(&r.unsettled)
+}
+
+func packProto(m *raftpb.Message, p *pack.Pack) {
+	var data []byte
+	if !p.Reading() {
+		data, _ = m.Marshal() // it never fails
+	}
+	p.Slice(&data)
+	if p.Reading() && m.Unmarshal(data) != nil {
+		panic("raftlog: a message is not a protocol buffer")
+	}
+}
 
 // An Offer identifies a snapshot that is transferred in parts.
 type Offer struct {
 	Index uint64 `json:"index"` // of its last entry
 	Size  int    `json:"size"`  // in bytes
 	Sum   uint32 `json:"sum"`   // CRC-32
+}
+
+func (o *Offer) pack(p *pack.Pack) {
+	p.Number(&o.Index)
+	pack.Int(p, &o.Size)
+	pack.Int(p, &o.Sum)
 }
 
 // A raftFetch requests a part of a snapshot, or reports that the assembled parts had the wrong checksum.
@@ -131,20 +159,13 @@ type raftPart struct {
 	Data   []byte `json:"data"`
 }
 
-type partJSON raftPart
-
-// MarshalJSON implements json.Marshaler.
-func (p raftPart) MarshalJSON() ([]byte, error) {
-	return bulkjson.Marshal((*partJSON)(&p), "data", &p.Data)
+// PackMessage lists the fields for package wire.
+func (r *raftPart) PackMessage(p *pack.Pack) {
+	p.Text(&r.Group)
+	r.Offer.pack(p)
+	pack.Int(p, &r.Offset)
+	p.Slice(&r.Data)
 }
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (p *raftPart) UnmarshalJSON(data []byte) error {
-	return bulkjson.Unmarshal(data, (*partJSON)(p), "data", &p.Data)
-}
-
-// BulkJSON lets package wire call the JSON methods directly.
-func (raftPart) BulkJSON() {}
 
 // A Rejoin notifies a leader that a member has lost its disk. The Raft field holds the member's new Raft id.
 type Rejoin struct {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"faultlab/nodes"
+	"faultlab/nodes/pack"
 	"faultlab/nodes/raftlog"
 )
 
@@ -44,6 +45,27 @@ type Relayed struct {
 	Term    uint64   `json:"term,omitempty"`    // the term in which Leader leads, if that is known
 	Perhaps bool     `json:"perhaps,omitempty"` // it was proposed, and may still take effect
 	Held    bool     `json:"held,omitempty"`    // it waits at the leader until there is a result
+}
+
+// PackMessage lists the fields for package wire.
+func (r *Relay) PackMessage(p *pack.Pack) {
+	p.Text(&r.Group)
+	p.Number(&r.Number)
+	p.Number(&r.Try)
+	r.Body.pack(p)
+	p.Number(&r.Term)
+}
+
+// PackMessage lists the fields for package wire.
+func (r *Relayed) PackMessage(p *pack.Pack) {
+	p.Text(&r.Group)
+	p.Number(&r.Number)
+	p.Number(&r.Try)
+	r.Body.pack(p)
+	pack.Name(p, &r.Leader)
+	p.Number(&r.Term)
+	p.Flag(&r.Perhaps)
+	p.Flag(&r.Held)
 }
 
 // Sort implements nodes.Sorted. A relay has the type of the request that it carries.

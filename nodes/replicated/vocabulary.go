@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/fxamacker/cbor/v2"
+
+	"faultlab/nodes/pack"
 )
 
 // A Codec encodes and decodes the requests of one log entry. They may include this package's [Agreed], and a [Snapshot] if a
@@ -140,13 +142,24 @@ func sortOf(name string) string {
 
 var capital = regexp.MustCompile("([a-z0-9])([A-Z])")
 
-// MarshalJSON implements json.Marshaler.
-func (p parcel) MarshalJSON() ([]byte, error) {
-	if p.bytes == nil {
-		p.bytes = p.words.encode(p.body)
+// encoded returns the content as CBOR, or nil if there is none.
+func (p parcel) encoded() []byte {
+	if p.body != nil {
+		return p.words.encode(p.body)
 	}
-	return json.Marshal(p.bytes)
+	return p.bytes
 }
+
+func (p *parcel) pack(to *pack.Pack) {
+	data := p.encoded()
+	to.Slice(&data)
+	if to.Reading() {
+		p.bytes = data
+	}
+}
+
+// MarshalJSON implements json.Marshaler.
+func (p parcel) MarshalJSON() ([]byte, error) { return json.Marshal(p.encoded()) }
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (p *parcel) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &p.bytes) }

@@ -18,8 +18,6 @@ import (
 	"strings"
 	"sync"
 	"unicode"
-
-	"faultlab/nodes/internal/bulkjson"
 )
 
 var (
@@ -41,7 +39,10 @@ type Codec struct {
 }
 
 // A tag holds the name of a type and the prefix of its JSON objects.
-type tag struct{ name, open string }
+type tag struct {
+	name, open string
+	packs      bool // a pointer to the type is a packer
+}
 
 type encoder struct {
 	buf  bytes.Buffer
@@ -68,7 +69,7 @@ func New(bodies ...any) (*Codec, error) {
 			return nil, fmt.Errorf("wire: %s: field %q belongs to the message protocol", name, field)
 		}
 		c.byName[name] = t
-		c.byType[t] = tag{name, `{"type":"` + name + `"`}
+		c.byType[t] = tag{name, `{"type":"` + name + `"`, reflect.PointerTo(t).Implements(reflect.TypeFor[packer]())}
 		c.names = append(c.names, name)
 	}
 	slices.Sort(c.names)
@@ -135,9 +136,6 @@ func (c *Codec) Append(dst []byte, body any) ([]byte, error) {
 
 // encode returns a body as JSON, which is valid until the next call.
 func (e *encoder) encode(body any) ([]byte, error) {
-	if b, ok := body.(bulkjson.Body); ok {
-		return b.MarshalJSON()
-	}
 	e.buf.Reset()
 	err := e.json.Encode(body)
 	return bytes.TrimSuffix(e.buf.Bytes(), []byte("\n")), err
@@ -154,8 +152,8 @@ func (c *Codec) Decode(data []byte) (any, error) {
 		return nil, fmt.Errorf("wire: %s: %w", quote(name), ErrUnknown)
 	}
 	v := reflect.New(t)
-	if b, ok := v.Interface().(bulkjson.Body); ok {
-		err = b.(json.Unmarshaler).UnmarshalJSON(data)
+	if text, ok := c.byType[t].packed(data); ok {
+		err = unpack(text, v.Interface().(packer))
 	} else {
 		err = json.Unmarshal(data, v.Interface())
 	}

@@ -241,7 +241,7 @@ func (c *Cluster) recoded(body any) any {
 	if _, packet := body.(func()); packet { // see Route.Send
 		return body
 	}
-	text, err := c.codec.Append(c.scratch[:0], body)
+	text, err := c.codec.AppendPacked(c.scratch[:0], body)
 	if err != nil {
 		panic(err)
 	}
