@@ -52,6 +52,7 @@ func startGossip(stop context.Context, at *net.TCPAddr, group Group, in Inbox) (
 	}
 	c.TCPTimeout, c.ProbeTimeout, c.ProbeInterval = dialTime, 200*time.Millisecond, 500*time.Millisecond
 	c.DeadNodeReclaimTime = time.Second // a returning member may have a new address
+	c.EnableCompression = false         // it allocates 64 KiB for each packet of a few bytes
 	c.Events, c.LogOutput = events{g}, io.Discard
 	var err error
 	if g.list, err = memberlist.Create(c); err != nil {
