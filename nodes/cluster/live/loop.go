@@ -16,6 +16,7 @@ type Loop struct {
 	now   time.Duration
 
 	timers events // of After
+	alarm  *time.Timer
 
 	mu    sync.Mutex
 	inbox events        // all other events
@@ -36,7 +37,9 @@ const (
 )
 
 // New returns a loop. Call Begin to set its time zero.
-func New() *Loop { return &Loop{began: time.Now(), news: make(chan struct{}, 1)} }
+func New() *Loop {
+	return &Loop{began: time.Now(), alarm: time.NewTimer(time.Hour), news: make(chan struct{}, 1)}
+}
 
 // Begin makes the current moment time zero.
 func (l *Loop) Begin() {
@@ -124,15 +127,13 @@ func (l *Loop) Step(until time.Duration, timers bool, ended <-chan struct{}) boo
 			l.now = max(l.now, until)
 			return false
 		}
-		timer := time.NewTimer(min(next-now, time.Hour))
+		l.alarm.Reset(min(next-now, time.Hour))
 		select {
-		case <-timer.C:
+		case <-l.alarm.C:
 		case <-l.news:
 		case <-ended:
-			timer.Stop()
 			return false
 		}
-		timer.Stop()
 	}
 }
 
