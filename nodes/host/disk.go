@@ -6,13 +6,14 @@ import (
 	"io"
 	"maps"
 	"os"
+	"runtime"
 	"slices"
-	"sync"
 	"syscall"
 	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/nodelog"
+	"faultlab/nodes/internal/rawio"
 	"faultlab/nodes/internal/synctime"
 )
 
@@ -309,7 +310,7 @@ func (l *log) flush() {
 		d.fail("write "+l.name(), syscall.ENOSPC)
 		return
 	}
-	_, err := l.file.WriteAt(l.buf, l.size-int64(len(l.buf)))
+	_, err := rawio.WriteAt(l.file, l.buf, l.size-int64(len(l.buf)))
 	d.fail("write", err)
 	if cap(l.buf) <= 1<<20 && len(d.buffers) < buffersMax {
 		d.buffers = append(d.buffers, l.buf[:0])
@@ -317,18 +318,8 @@ func (l *log) flush() {
 	l.buf = nil
 }
 
-// A job describes the work of one fsync.
-type job struct {
-	dir    string
-	names  bool // file names must be made durable too
-	files  []generation
-	mark   func() error
-	remove []generation
-	fail   bool
-	slow   time.Duration
-}
-
 func (d *disk) begin() {
+	recent := d.SyncTime()
 	d.wanted, d.running = false, true
 	d.begun++
 	d.meter.Start(time.Since(d.created))
@@ -347,70 +338,9 @@ func (d *disk) begin() {
 	if d.marker.tearable {
 		j.files = append(j.files, generation{file: d.marker.file})
 	}
+	j.quick = runtime.GOMAXPROCS(0) == 1 && recent < batchTime && len(j.files) <= quickFilesMax
 	j.mark = func() error { return d.marker.write(next) }
 	go func() { d.results <- j.do() }()
-}
-
-func (j job) do() error {
-	if j.slow > 0 {
-		time.Sleep(j.slow)
-	}
-	if j.fail {
-		return syscall.EIO
-	}
-	for files := range slices.Chunk(j.files, syncsMax) {
-		if err := syncAll(files); err != nil {
-			return err
-		}
-	}
-	if j.names {
-		if err := syncDir(j.dir); err != nil {
-			return err
-		}
-	}
-	if err := j.mark(); err != nil {
-		return err
-	}
-	for _, g := range j.remove {
-		if err := g.remove(); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// syncAll syncs files concurrently.
-func syncAll(files []generation) error {
-	errs := make([]error, len(files))
-	var all sync.WaitGroup
-	for i, g := range files[1:] {
-		all.Go(func() { errs[i+1] = g.sync() })
-	}
-	errs[0] = files[0].sync()
-	all.Wait()
-	return errors.Join(errs...)
-}
-
-func (g generation) sync() error {
-	if g.file != nil {
-		return g.file.Sync()
-	}
-	file, err := os.OpenFile(g.name, os.O_RDWR, 0)
-	if err != nil {
-		return err
-	}
-	return errors.Join(file.Sync(), file.Close())
-}
-
-// remove deletes the file. Freeing the blocks of a large file is slow, and happens when it is closed, so remove does
-// not wait for that.
-func (g generation) remove() error {
-	if os.Remove(g.name) == nil {
-		go g.file.Close()
-		return nil
-	}
-	g.file.Close() // Windows does not delete an open file
-	return os.Remove(g.name)
 }
 
 // complete ends the running fsync.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"sync"
 
+	"faultlab/nodes/internal/rawio"
 	"faultlab/nodes/wire"
 )
 
@@ -60,13 +61,14 @@ func (w *writer) nudge() {
 func (w *writer) run() {
 	defer close(w.ended)
 	var spare []byte
+	to := rawio.Writer(w.to)
 	for range w.poke {
 		w.mu.Lock()
 		out, over := w.wait, w.over
 		w.wait = spare[:0]
 		w.mu.Unlock()
 		if len(out) > 0 {
-			if _, err := w.to.Write(out); err != nil {
+			if _, err := to.Write(out); err != nil {
 				w.end()
 				return
 			}

@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"faultlab/nodes/internal/rawio"
 )
 
 // This file defines the format of the file "synced". For each log, it records the generation and the length that completed
@@ -193,7 +195,7 @@ func (w *marker) writeFrom(at int, slot []byte) error {
 	for at < len(slot) {
 		stripe := at / markSlot
 		offset := int64(at) + (int64(stripe)+int64(w.number%2))*markSlot
-		n, err := w.file.WriteAt(slot[at:min(len(slot), (stripe+1)*markSlot)], offset)
+		n, err := rawio.WriteAt(w.file, slot[at:min(len(slot), (stripe+1)*markSlot)], offset)
 		if err != nil {
 			return err
 		}

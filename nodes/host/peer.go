@@ -7,6 +7,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"faultlab/nodes/internal/rawio"
 )
 
 const (
@@ -119,6 +121,7 @@ func (p *peer) take(dst []byte) (out []byte, last bool) {
 func (p *peer) run() {
 	defer close(p.done)
 	var conn net.Conn
+	var out io.Writer
 	var gone chan struct{} // the other end has closed
 	var unregister func() bool
 	hangUp := func() {
@@ -145,13 +148,14 @@ func (p *peer) run() {
 				return
 			}
 			opened := conn
+			out = rawio.Writer(conn)
 			unregister = context.AfterFunc(p.stop, func() { opened.Close() }) // interrupts a blocked write
 			gone = make(chan struct{})
 			go watchEnd(conn, gone)
 		}
 		var last bool
 		if buf, last = p.take(buf[:0]); len(buf) > 0 {
-			if _, err := conn.Write(buf); err != nil {
+			if _, err := out.Write(buf); err != nil {
 				hangUp()
 				gone = nil
 			}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/rawio"
 	"faultlab/nodes/wire"
 )
 
@@ -26,7 +27,7 @@ func NewStdio(in io.Reader, out io.WriteCloser) Transport { return &stdio{in: in
 
 func (t *stdio) Open(in Inbox, fail func(error)) {
 	go func() {
-		_, err := readLines(t.in, in, t.out)
+		_, err := readLines(rawio.Reader(t.in), in, t.out)
 		if err == nil {
 			err = ErrNoInput
 		} else {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/rawio"
 )
 
 // lingerTime is how long replies are still written to a client that has closed its sending side.
@@ -86,7 +87,7 @@ func (t *tcp) serve(conn net.Conn) {
 	if c, ok := conn.(*net.TCPConn); ok {
 		_ = c.SetKeepAliveConfig(keepAlive)
 	}
-	r := bufio.NewReaderSize(conn, writeSize)
+	r := bufio.NewReaderSize(rawio.Reader(conn), writeSize)
 	if !t.admit(conn) {
 		return
 	}

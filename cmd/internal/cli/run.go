@@ -12,6 +12,7 @@ import (
 
 	"faultlab/cmd/internal/memory"
 	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/processors"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
@@ -206,6 +207,7 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 			return err
 		}
 	}
+	defer conserveProcessors(lab, o)()
 	o.Seed = f.Seed
 	var ignored []string
 	if err := interruptible(c.Context(), func() (err error) { ignored, err = preflight(lab, o); return err }); err != nil {
@@ -233,6 +235,15 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	_, stop := memory.Pace(1, heapGrowth(lab, o))
 	defer stop()
 	return a.doOne(c.Context(), lab, o, &f.output, st)
+}
+
+// conserveProcessors calls [processors.Conserve] for built-in nodes in real time. Their histories are so short that the
+// checkers need no further processors.
+func conserveProcessors(lab labs.Lab, o labs.Options) (stop func()) {
+	if t := lab.Traits(o); t.Deterministic || t.UserCode() {
+		return func() {}
+	}
+	return processors.Conserve()
 }
 
 // heapGrowth returns how far the heap may grow between two collections during runs with these options.

@@ -142,6 +142,7 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 		return err
 	}
 	defer f.output.Discard()
+	defer conserveProcessors(options.Lab, options.Run)()
 	u := &upSession{app: a, flags: f, lab: options.Lab, simulated: options.Run.On == onSim, invalid: make(chan error, 1)}
 	u.opened = options.Start.Saved
 	if err := u.openStore(); err != nil {

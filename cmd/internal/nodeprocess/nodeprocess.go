@@ -18,6 +18,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/memory"
+	"faultlab/cmd/internal/processors"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nodes"
@@ -115,6 +116,7 @@ func (o Options) Run(ctx context.Context, lab labs.Lab, log io.Writer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go memory.PaceNode(ctx)
+	defer processors.Conserve()()
 	return h.Run(ctx, t)
 }
 

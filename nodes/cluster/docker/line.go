@@ -16,6 +16,7 @@ import (
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/live"
 	"faultlab/nodes/host"
+	"faultlab/nodes/internal/rawio"
 	"faultlab/nodes/wire"
 )
 
@@ -97,7 +98,7 @@ func (m *member) greet(ctx context.Context, opening []any) (l *line, err error) 
 			return nil, err
 		}
 	}
-	in, n := bufio.NewReaderSize(conn, 1<<16), uint64(len(opening))
+	in, n := bufio.NewReaderSize(rawio.Reader(conn), 1<<16), uint64(len(opening))
 	for done := false; !done; {
 		text, err := in.ReadSlice('\n')
 		if err != nil && ctx.Err() != nil {
@@ -138,7 +139,7 @@ func short(text []byte) []byte {
 }
 
 func (l *line) write() {
-	w := bufio.NewWriterSize(l.conn, 1<<16)
+	w := bufio.NewWriterSize(rawio.Writer(l.conn), 1<<16)
 	for {
 		select {
 		case <-l.dead:

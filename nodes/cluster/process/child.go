@@ -17,6 +17,7 @@ import (
 	"faultlab/nodes"
 	"faultlab/nodes/host"
 	"faultlab/nodes/internal/postmortem"
+	"faultlab/nodes/internal/rawio"
 	"faultlab/nodes/wire"
 )
 
@@ -117,6 +118,14 @@ func (c *Cluster) spawn(m *member, program []string, mark string) (*child, error
 		return fail(err)
 	}
 	shrinkPipe(k.in)
+	if c.own { // for package rawio; an external program expects blocking pipes
+		for i := range 2 {
+			theirs[i], err = nonBlocking(theirs[i])
+			if err != nil {
+				return fail(err)
+			}
+		}
+	}
 	k.cmd.Stdin, k.cmd.Stdout, k.cmd.Stderr = theirs[0], theirs[1], theirs[2]
 	if err := k.cmd.Start(); err != nil {
 		return fail(explainStartError(cause(err)))
@@ -266,6 +275,7 @@ func (k *child) backlog() (waiting int, taken uint64) {
 
 func (k *child) write() {
 	var batch []byte
+	in := rawio.Writer(k.in)
 	for range k.news {
 		for {
 			k.mu.Lock()
@@ -286,7 +296,7 @@ func (k *child) write() {
 			if n == 0 {
 				break
 			}
-			if _, err := k.in.Write(batch); err != nil {
+			if _, err := in.Write(batch); err != nil {
 				return // it exited or closed its input; its requests will time out
 			}
 			k.taken.Add(1)
@@ -310,7 +320,7 @@ func (k *child) write() {
 
 // read passes each line of the process to the loop, until the process exits or violates the protocol.
 func (k *child) read() {
-	in := bufio.NewReaderSize(k.out, 1<<16)
+	in := bufio.NewReaderSize(rawio.Reader(k.out), 1<<16)
 	lines, bytes, second := 0, 0, time.Now()
 	for {
 		text, weight, err := k.line(in)

@@ -42,6 +42,17 @@ func shrinkPipe(pipe *os.File) {
 	}
 }
 
+// nonBlocking replaces a pipe's end with one that stays non-blocking in a child process.
+func nonBlocking(pipe *os.File) (*os.File, error) {
+	defer pipe.Close()
+	fd, err := unix.FcntlInt(pipe.Fd(), unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return nil, err
+	}
+	err = unix.SetNonblock(fd, true)
+	return os.NewFile(uintptr(fd), pipe.Name()), err
+}
+
 // A proc holds the status of a process.
 type proc struct {
 	pid, parent, group, session int

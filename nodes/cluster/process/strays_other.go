@@ -13,6 +13,8 @@ const markName = "LAB_RUN"
 
 func newRun() string { return fmt.Sprintf("%d", os.Getpid()) }
 
+func nonBlocking(pipe *os.File) (*os.File, error) { return pipe, nil }
+
 func shrinkPipe(*os.File)              {}
 func inherit()                         {}
 func sweep(string, string)             {}
