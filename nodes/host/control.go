@@ -124,6 +124,7 @@ func (h *Host) prepare(b *Init) (err error) {
 			`start the node without --new-cluster or "boot":"new"`, b.NodeID, h.cfg.Dir)
 	}
 	h.disk.limit = h.limit
+	h.disk.frugal = h.cfg.Frugal
 	_, watched := h.cfg.System.New(b.Bug).(nodes.Watcher)
 	self, _ := h.topology.Member(b.NodeID)
 	h.group = Group{

@@ -6,14 +6,12 @@ import (
 	"io"
 	"maps"
 	"os"
-	"runtime"
 	"slices"
 	"syscall"
 	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/nodelog"
-	"faultlab/nodes/internal/rawio"
 	"faultlab/nodes/internal/synctime"
 )
 
@@ -33,6 +31,7 @@ type disk struct {
 	marker *marker
 	dirty  []*log // written since the last fsync started
 	faults DiskFaults
+	frugal bool  // see Config.Frugal
 	err    error // the first error; no further I/O is done after it
 
 	begun, done uint64 // counts of fsyncs
@@ -310,7 +309,7 @@ func (l *log) flush() {
 		d.fail("write "+l.name(), syscall.ENOSPC)
 		return
 	}
-	_, err := rawio.WriteAt(l.file, l.buf, l.size-int64(len(l.buf)))
+	_, err := writeAt(d.quick(), l.file, l.buf, l.size-int64(len(l.buf)))
 	d.fail("write", err)
 	if cap(l.buf) <= 1<<20 && len(d.buffers) < buffersMax {
 		d.buffers = append(d.buffers, l.buf[:0])
@@ -319,7 +318,7 @@ func (l *log) flush() {
 }
 
 func (d *disk) begin() {
-	recent := d.SyncTime()
+	quick := d.quick()
 	d.wanted, d.running = false, true
 	d.begun++
 	d.meter.Start(time.Since(d.created))
@@ -338,7 +337,8 @@ func (d *disk) begin() {
 	if d.marker.tearable {
 		j.files = append(j.files, generation{file: d.marker.file})
 	}
-	j.quick = runtime.GOMAXPROCS(0) == 1 && recent < batchTime && len(j.files) <= quickFilesMax
+	j.quick = quick && len(j.files) <= quickFilesMax
+	d.marker.quick = quick
 	j.mark = func() error { return d.marker.write(next) }
 	go func() { d.results <- j.do() }()
 }

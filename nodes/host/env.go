@@ -31,7 +31,7 @@ func (e env) Send(to nodes.ID, body any) {
 		h.outbox = append(h.outbox, held{fsync: h.disk.barrier, to: to, unencoded: m})
 		return
 	}
-	text, err := h.codec.AppendPacked(nil, body) // even for a message to itself: a node must not share memory with a body
+	text, err := h.encode(body) // even for a message to itself: a node must not share memory with a body
 	if err != nil {
 		panic(err)
 	}

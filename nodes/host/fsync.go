@@ -68,12 +68,29 @@ func syncAll(files []generation) error {
 	return errors.Join(errs...)
 }
 
-// quickFilesMax is the most files that a job syncs in turn.
-const quickFilesMax = 4
+// Limits of the disk operations that keep the processor.
+const (
+	quickTime     = 3 * time.Millisecond // of the last fsync
+	quickFilesMax = 4
+	quickBytesMax = 64 << 10
+)
 
-// syncInTurn syncs files on a fast disk, in a process with one processor. It keeps the processor, because handing that
-// to another thread costs as much CPU time as the fsync. The node loses little by waiting: all messages that it could
-// send meanwhile would wait for this fsync.
+// quick reports whether a disk operation should keep the process's only processor. Handing that to another thread costs as
+// much CPU time as a fast fsync. The node loses little by waiting, because its messages wait for the fsync anyway. If the
+// disk stalls, one operation pauses the whole process.
+func (d *disk) quick() bool {
+	recent := d.SyncTime()
+	return d.frugal && 0 < recent && recent < quickTime && runtime.GOMAXPROCS(0) == 1
+}
+
+func writeAt(quick bool, file *os.File, data []byte, offset int64) (int, error) {
+	if quick && len(data) <= quickBytesMax {
+		return rawio.WriteAt(file, data, offset)
+	}
+	return file.WriteAt(data, offset)
+}
+
+// syncInTurn syncs files without releasing the processor.
 func syncInTurn(files []generation) error {
 	runtime.Gosched() // earlier messages leave first
 	for _, g := range files {

@@ -45,6 +45,10 @@ type Config struct {
 	// connected, both the lab and Notices receive all log lines.
 	Notices io.Writer
 
+	// Frugal saves CPU time on a real kernel. The host packs its messages to other nodes, and may use a fast disk without
+	// letting other goroutines run. In the simulator, that would only obscure traces and hide interleavings.
+	Frugal bool
+
 	// Complete, if not nil, fills in fields of the Init that starts the node. Its error stops the host.
 	Complete func(*Init) error
 }
@@ -280,7 +284,7 @@ func (h *Host) release(x held) {
 			h.write(back, wire.To(h.group.Self, x.to, x.body))
 		}
 	case x.unencoded != nil:
-		body, err := h.codec.AppendPacked(nil, x.unencoded)
+		body, err := h.encode(x.unencoded)
 		if err != nil {
 			h.err = &Crash{What: crashtext.Panic + err.Error()} // as if Send had panicked
 			return
@@ -289,6 +293,14 @@ func (h *Host) release(x held) {
 	case h.members[x.to] && h.fits(x.to, x.body):
 		h.t.Send(x.to, x.body)
 	}
+}
+
+// encode returns the body of a message from the node.
+func (h *Host) encode(body any) ([]byte, error) {
+	if h.cfg.Frugal {
+		return h.codec.AppendPacked(nil, body)
+	}
+	return h.codec.Encode(body)
 }
 
 // fits reports whether a message is small enough to be sent, and logs one that is not.

@@ -10,8 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-
-	"faultlab/nodes/internal/rawio"
 )
 
 // This file defines the format of the file "synced". For each log, it records the generation and the length that completed
@@ -137,6 +135,7 @@ func readMarks(dir string) (m marks, number uint64, err error) {
 type marker struct {
 	file   *os.File
 	number uint64
+	quick  bool // see disk.quick
 
 	all, recent marks
 	base        []byte // room for the head, and all marks when recent was empty
@@ -195,7 +194,7 @@ func (w *marker) writeFrom(at int, slot []byte) error {
 	for at < len(slot) {
 		stripe := at / markSlot
 		offset := int64(at) + (int64(stripe)+int64(w.number%2))*markSlot
-		n, err := rawio.WriteAt(w.file, slot[at:min(len(slot), (stripe+1)*markSlot)], offset)
+		n, err := writeAt(w.quick, w.file, slot[at:min(len(slot), (stripe+1)*markSlot)], offset)
 		if err != nil {
 			return err
 		}

@@ -72,7 +72,7 @@ func (p *Pack) flush() {
 var spare = sync.Pool{New: func() any { return new(Pack) }}
 
 // Read calls fill to decode bytes that [Write] produced. It may panic on other input. Disks verify the data that they
-// return, so invalid input can only come from a bug in this project.
+// return, and package wire recovers from the panic for a message.
 func Read(data []byte, fill func(*Pack)) {
 	read(Pack{data: data}, fill)
 }

@@ -193,7 +193,7 @@ func (l *leader) sendReply(env nodes.Env, p *Pull, r reply) {
 	env.Send(p.Node, part)
 }
 
-// PackMessage lists the fields for package wire.
+// PackMessage lists the fields for package wire. As in the log, a record's Seq follows from its position.
 func (r *Pulled) PackMessage(p *pack.Pack) {
 	p.Text(&r.Group)
 	p.Text(&r.From)

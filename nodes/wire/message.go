@@ -42,7 +42,7 @@ func (e Envelope) Message() (Message, error) {
 		var err error
 		switch {
 		case isNamed(name, `"type"`):
-			typed = value[0] == '"'
+			typed = bytes.HasPrefix(value, []byte(`"`))
 			err = readString(value, &m.Type)
 		case isNamed(name, `"msg_id"`):
 			err = readNumber(value, &m.ID)
@@ -100,7 +100,7 @@ func isNamed(name []byte, want string) bool {
 
 // readString is json.Unmarshal for a valid value. Most strings need no unescaping.
 func readString[S ~string](value []byte, s *S) error {
-	if value[0] == '"' && bytes.IndexByte(value, '\\') < 0 && utf8.Valid(value) {
+	if len(value) > 1 && value[0] == '"' && bytes.IndexByte(value, '\\') < 0 && utf8.Valid(value) {
 		*s = S(value[1 : len(value)-1])
 		return nil
 	}

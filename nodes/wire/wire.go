@@ -120,10 +120,11 @@ func (c *Codec) Append(dst []byte, body any) ([]byte, error) {
 	}
 	e := c.spare.Get().(*encoder)
 	defer c.spare.Put(e)
-	text, err := e.encode(body)
-	if err != nil {
+	e.buf.Reset()
+	if err := e.json.Encode(body); err != nil {
 		return dst, fmt.Errorf("wire: %s: %w", tag.name, err)
 	}
+	text := bytes.TrimSuffix(e.buf.Bytes(), []byte("\n"))
 	if text[0] != '{' {
 		return dst, fmt.Errorf("wire: %s: %w", tag.name, ErrNotObject)
 	}
@@ -132,13 +133,6 @@ func (c *Codec) Append(dst []byte, body any) ([]byte, error) {
 		dst = append(dst, ',')
 	}
 	return append(dst, text[1:]...), nil
-}
-
-// encode returns a body as JSON, which is valid until the next call.
-func (e *encoder) encode(body any) ([]byte, error) {
-	e.buf.Reset()
-	err := e.json.Encode(body)
-	return bytes.TrimSuffix(e.buf.Bytes(), []byte("\n")), err
 }
 
 // Decode decodes one JSON object, and returns a struct (not a pointer).

@@ -21,7 +21,7 @@ const (
 )
 
 func (a *app) nodeCommand() *cobra.Command {
-	o := nodeprocess.Options{Notices: a.out}
+	o := nodeprocess.Options{Notices: a.out, Frugal: true}
 	c := &cobra.Command{
 		Use:   "node SYSTEM",
 		Short: "Run one node of a built-in system in this process",

@@ -237,8 +237,8 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	return a.doOne(c.Context(), lab, o, &f.output, st)
 }
 
-// conserveProcessors calls [processors.Conserve] for built-in nodes in real time. Their histories are so short that the
-// checkers need no further processors.
+// conserveProcessors calls [processors.Conserve] for built-in nodes in real time. A user's system may have a long history,
+// whose checkers need all processors from their start.
 func conserveProcessors(lab labs.Lab, o labs.Options) (stop func()) {
 	if t := lab.Traits(o); t.Deterministic || t.UserCode() {
 		return func() {}

@@ -36,6 +36,8 @@ type Options struct {
 
 	// Notices is standard output, for host.Config.Notices. It is nil in the simulator's build, which logs no routine events.
 	Notices io.Writer
+	// Frugal is host.Config.Frugal, and also limits the processors. It is false in the simulator's build.
+	Frugal bool
 }
 
 // Bind declares the flags.
@@ -66,7 +68,7 @@ func (o Options) Run(ctx context.Context, lab labs.Lab, log io.Writer) error {
 	if err != nil && !o.stdio {
 		return usage.Errorf("--listen %s: expected an address with a port, such as 127.0.0.1:7000", o.listen)
 	}
-	cfg := host.Config{System: lab.System, Dir: o.data, Out: log, Notices: o.Notices, HTTP: httpOf(lab)}
+	cfg := host.Config{System: lab.System, Dir: o.data, Out: log, Notices: o.Notices, Frugal: o.Frugal, HTTP: httpOf(lab)}
 	if o.stdio && o.Notices != nil { // standard output carries messages, so only the lab gets the lines
 		cfg.Notices = io.Discard
 	}
@@ -116,7 +118,9 @@ func (o Options) Run(ctx context.Context, lab labs.Lab, log io.Writer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go memory.PaceNode(ctx)
-	defer processors.Conserve()()
+	if o.Frugal {
+		defer processors.Conserve()()
+	}
 	return h.Run(ctx, t)
 }
 

@@ -21,11 +21,11 @@ func Conserve() (stop func()) {
 	if !measured || os.Getenv("GOMAXPROCS") != "" {
 		return func() {}
 	}
-	runtime.GOMAXPROCS(1)
+	usual := runtime.GOMAXPROCS(1)
 	done, over := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(over)
-		defer runtime.SetDefaultGOMAXPROCS()
+		defer runtime.GOMAXPROCS(usual)
 		var g governor
 		for tick := time.Tick(interval); ; {
 			select {
@@ -36,7 +36,7 @@ func Conserve() (stop func()) {
 			now, _ := cpuTime()
 			switch all, changed := g.observe(now - last); {
 			case changed && all:
-				runtime.SetDefaultGOMAXPROCS()
+				runtime.GOMAXPROCS(usual)
 			case changed:
 				runtime.GOMAXPROCS(1)
 			}

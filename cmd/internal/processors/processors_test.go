@@ -20,13 +20,13 @@ func TestABusyProcessKeepsAllProcessorsForAWhile(t *testing.T) {
 	}
 }
 
-func TestConserveRestoresTheDefaultAndRespectsTheEnvironment(t *testing.T) {
+func TestConserveRestoresTheSettingAndRespectsTheEnvironment(t *testing.T) {
 	if _, measured := cpuTime(); !measured {
 		t.Skip("this system does not report CPU time")
 	}
 	t.Setenv("GOMAXPROCS", "")
-	runtime.SetDefaultGOMAXPROCS()
-	usual := runtime.GOMAXPROCS(0)
+	const usual = 3
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(usual))
 	stop := Conserve()
 	during := runtime.GOMAXPROCS(0)
 	stop()
