@@ -3,6 +3,7 @@ package labs
 import (
 	"bufio"
 	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -31,8 +32,17 @@ type Journal struct {
 	due func(now time.Duration) bool // in tests, decides by cluster time when to update; the run then waits for it
 }
 
-// journalInterval is the shortest real time between two updates of an unfinished run folder.
-const journalInterval = time.Second
+// journalPause returns the real time between an update of the unfinished run folder dir and the next one: 1 s, and another
+// second for each megabyte that an update replaces. The share of the CPU that updates take is thus bounded in a long run.
+func journalPause(dir string) time.Duration {
+	pause := time.Second
+	for _, name := range []string{runFile, AdminFile} {
+		if info, err := os.Stat(filepath.Join(dir, name)); err == nil {
+			pause += time.Duration(info.Size()) * time.Microsecond
+		}
+	}
+	return pause
+}
 
 // A journalWriter writes the folder of a [Journal]. Its methods accept a nil receiver.
 type journalWriter struct {
@@ -110,7 +120,7 @@ func (w *journalWriter) finish(run *Run, create bool) string {
 // update brings the folder up to the end of the run's history.
 func (w *journalWriter) update(run *Run) {
 	defer Recover(&w.err)
-	w.next = time.Now().Add(journalInterval)
+	defer func(start time.Time) { w.next = start.Add(journalPause(w.dir)) }(time.Now())
 	if w.dir != "" {
 		w.err = w.write(w.dir, run)
 		return
@@ -138,9 +148,8 @@ func (w *journalWriter) write(dir string, run *Run) error {
 	j := run.runJSON(w.Origin)
 	j.Stopped, j.Unfinished, j.EndedEarly, j.End = true, true, "", max(j.End, 0)
 	w.written = j.Recorded
-	// The schedule of a day takes megabytes, so a long schedule is written less often.
-	w.next = w.next.Add(time.Duration(len(j.Schedule)) * time.Millisecond)
-	return atomicfile.Write(filepath.Join(dir, runFile), func(to io.Writer) error { return writeJSON(to, j) })
+	unindented := func(to io.Writer) error { return json.NewEncoder(to).Encode(j) } // a third of the size
+	return atomicfile.Write(filepath.Join(dir, runFile), unindented)
 }
 
 // appendLines appends the lines with the indexes from to end-1 to a file.

@@ -241,6 +241,18 @@ func TestOpenOperationAtTheCutIsNoViolation(t *testing.T) {
 	}
 }
 
+func TestJournalPausesLongerAfterReplacingLargeFiles(t *testing.T) {
+	dir := t.TempDir()
+	for name, size := range map[string]int{"run.json": 2e6, labs.AdminFile: 5e5, "history.jsonl": 1e6} {
+		if err := os.WriteFile(filepath.Join(dir, name), make([]byte, size), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, want := labs.JournalPause(dir), 3500*time.Millisecond; got != want {
+		t.Errorf("the pause is %s, want %s", got, want)
+	}
+}
+
 func TestRunIsSavedAlthoughItsJournalCannotBeWritten(t *testing.T) {
 	o := options("none")
 	o.Journal = labs.Journal{Path: filepath.Join(os.DevNull, "run")}.UpdatedWhen(func(time.Duration) bool { return true })
