@@ -3,6 +3,7 @@ package judging
 import (
 	"encoding/binary"
 	"slices"
+	"sort"
 	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -55,10 +56,9 @@ func (m *LogMeter) Measure(h *history.History, now time.Duration, disk func(node
 			long := history.LongLog{
 				At: now, Node: node.ID, Group: log.Name, First: log.First, Entries: last - first, SnapshotBytes: len(log.Snapshot),
 			}
-			for _, record := range log.Records {
-				if commitIndex(record) > (first+last)/2 {
-					long.NewerBytes += len(record)
-				}
+			isNewer := func(i int) bool { return commitIndex(log.Records[i]) > (first+last)/2 } // a commit index never falls
+			for _, record := range log.Records[sort.Search(len(log.Records), isNewer):] {
+				long.NewerBytes += len(record)
 			}
 			h.Logs = append(h.Logs, long)
 		}
