@@ -8,13 +8,16 @@ import (
 )
 
 // How far the heap may grow between two collections. A short run allocates a lot and retains little, so rare
-// collections are worth some memory. A long run retains its history, so its heap stays closer to the live data.
+// collections are worth some memory. A long run retains its history, so its heap stays closer to the live data. The
+// collector's share of the CPU is inversely proportional to the percentage, which falls further only if memory is short.
 const (
 	Generous = 260 // percent of the peak live heap; beyond it, getting memory from the OS costs as much as it saves
 	Frugal   = 100 // in place of Generous if the output of third-party nodes may be large
 
 	ampleGrowth = 160 << 20 // bytes for each run in progress; it limits Generous and Frugal
+	longGrowth  = 150       // percent of a large live heap, if that is at most 1/spareShare of the budget
 	leastGrowth = 50        // percent of the live heap, whatever its size
+	spareShare  = 8
 )
 
 // Pace tunes the garbage collector for the given number of simultaneous runs, until stop is called. The parameter growth
@@ -64,9 +67,10 @@ func Pace(runs, growth int) (ended, stop func()) {
 			if live == last { // there was no collection
 				continue
 			}
+			p.budget = m.budget().bytes
 			setPercent(p.percent(live))
-			if b := m.budget(); b.bytes > 0 { // garbage must not exhaust the memory
-				setLimit(int64(b.bytes / 100 * 85))
+			if p.budget > 0 { // garbage must not exhaust the memory
+				setLimit(int64(p.budget / 100 * 85))
 			}
 			last = live
 		}
@@ -89,6 +93,7 @@ func Pace(runs, growth int) (ended, stop func()) {
 type pacer struct {
 	growth uint64 // in percent
 	ample  uint64 // in bytes
+	budget uint64 // in bytes; 0 if it is unknown
 	peak   uint64 // the largest recent live heap, in bytes; it decays, so one large run is gradually forgotten
 }
 
@@ -96,6 +101,7 @@ type pacer struct {
 func (p *pacer) percent(live uint64) int {
 	live = max(live, 8<<20) // the collector treats a smaller heap as one of a few MiB
 	p.peak = max(p.peak-p.peak/128, live, 16<<20)
-	goal := min(p.peak*(100+p.growth)/100, live+p.ample)
+	room := max(p.ample, min(live*longGrowth/100, p.budget/spareShare))
+	goal := min(p.peak*(100+p.growth)/100, live+room)
 	return max(int((goal*100+live/2)/live)-100, leastGrowth)
 }

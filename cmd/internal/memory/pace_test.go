@@ -24,11 +24,20 @@ func TestHeapGoalRemembersEarlierRunsAndDecays(t *testing.T) {
 	}
 }
 
-func TestHeapGoalOfLongRunStaysBelowTwiceItsLiveHeap(t *testing.T) {
-	p := pacer{growth: Generous, ample: ampleGrowth}
-	for _, live := range []int{200, 800, 8000} {
-		if got := p.goal(live); got >= 2*live || got < live*5/4 {
-			t.Errorf("the heap may have %d MiB with %d live", got, live)
+func TestHeapGoalOfLongRunTightensOnlyIfMemoryIsShortOrUnknown(t *testing.T) {
+	for _, c := range []struct{ growth, budgetMiB, liveMiB, want int }{
+		{Generous, 16000, 200, 500},
+		{Generous, 16000, 800, 2000},
+		{Generous, 16000, 2000, 4000},
+		{Generous, 16000, 8000, 12000},
+		{Generous, 2400, 800, 1200},
+		{Generous, 0, 200, 360},
+		{Generous, 0, 800, 1200},
+		{Frugal, 16000, 800, 1600},
+	} {
+		p := pacer{growth: uint64(c.growth), ample: ampleGrowth, budget: uint64(c.budgetMiB) << 20}
+		if got := p.goal(c.liveMiB); got != c.want {
+			t.Errorf("%+v: the heap may have %d MiB", c, got)
 		}
 	}
 }
