@@ -19,7 +19,7 @@ import (
 
 // This file judges the mirrors in other regions: their contents (Q11), their lag (Q12) and their repair (Q40).
 
-// equalChecksums judges the part of Q11 that compares the checksums that nodes emit. A promotion seals old shards again,
+// equalChecksums judges the part of Q11 that compares the checksums that nodes emit. A promotion may seal a shard again,
 // so a node may emit the checksum of a mirror that the workload has corrupted.
 func (j *judge) equalChecksums(h *history.History) (r history.Result) {
 	var tally exempt.Tally

@@ -49,7 +49,7 @@ const (
 	adoptKind                          // start a shard whose parent is in another group
 	adoptPartKind                      // a part of a large adopt command
 	expireKind                         // drop more records than one ageKind may
-	learntKind                         // a promotion takes effect in this group
+	secondLearntKind                   // learntKind of earlier releases, which seals more shards again
 	repairKind                         // truncate mirrors to their correct prefix; only of earlier releases
 	settingsKind                       // the leader's values of the knobs that affect the state
 	reserveKind                        // a consumer group has joined, so shards keep their records
@@ -57,6 +57,7 @@ const (
 	rewriteKind                        // replace the corrupt records of mirrors
 	removalKind                        // retention no longer waits for a region; only in the directory group D
 	ageKind                            // advance the clock and drop old data
+	learntKind                         // a promotion takes effect in this group
 	kindLimit
 )
 
@@ -99,6 +100,7 @@ var kinds = [...]func() command{
 	formerRepairKind:   func() command { return &repair{former: formerRepairKind} },
 	formerAgeKind:      func() command { return &age{former: true} },
 	formerLearntKind:   func() command { return &learnt{former: formerLearntKind} },
+	secondLearntKind:   func() command { return &learnt{former: secondLearntKind} },
 }
 
 // commands is the codec of the log.

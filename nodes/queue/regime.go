@@ -139,15 +139,25 @@ func (c *learnt) apply(env nodes.Env, m *machine) any {
 	r.Keyspace, r.known = k, 0
 	r.pin = pin{}
 	delete(m.frozen, k.Home)
-	affected := slices.DeleteFunc(slices.Clone(m.list), func(s *shard) bool {
-		return s.home != k.Home || k.continues(s) && m.superseded(s)
-	})
-	m.handovers = slices.DeleteFunc(m.handovers, func(h *handover) bool { return h.From.Home() == k.Home })
-	m.arriving = slices.DeleteFunc(m.arriving, func(c *adoptPart) bool { return c.From.Home() == k.Home })
-	truncate := (*shard).truncate
+	settled, truncate := m.settled, (*shard).truncate
 	if c.former != 0 {
+		settled = m.superseded
+	}
+	if c.former == formerLearntKind {
 		truncate = (*shard).cut
 	}
+	var affected []*shard
+	for _, s := range m.list {
+		switch {
+		case s.home != k.Home:
+		case !settled(s) || !k.continues(s):
+			affected = append(affected, s)
+		case s.Lines.len > 0: // its retention starts again, as after uphold
+			s.Copied, s.touched = 0, m.index
+		}
+	}
+	m.handovers = slices.DeleteFunc(m.handovers, func(h *handover) bool { return h.From.Home() == k.Home })
+	m.arriving = slices.DeleteFunc(m.arriving, func(c *adoptPart) bool { return c.From.Home() == k.Home })
 	for _, s := range affected { // parents before children
 		m.uphold(env, s, truncate)
 	}
@@ -162,6 +172,10 @@ func (c *learnt) apply(env nodes.Env, m *machine) any {
 	}
 	return nil
 }
+
+// settled reports whether a shard is sealed, and other groups have adopted their children of it. A promotion that continues
+// such a shard need not seal it again. It still does while the group is young.
+func (m *machine) settled(s *shard) bool { return !m.young() && s.Sealed && !m.handing(s.Shard) }
 
 // continues reports whether the declared lineage has all records and all children of a sealed shard.
 func (k *Keyspace) continues(s *shard) bool {

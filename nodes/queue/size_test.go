@@ -77,6 +77,47 @@ func TestPromotionRebuildsOnlyProducersThatLoseRecords(t *testing.T) {
 	}
 }
 
+func TestPromotionSealsAgainOnlyShardsThatAreNotSettled(t *testing.T) {
+	for _, c := range []struct {
+		name                    string
+		former                  kind
+		young, pending, leftOut bool
+		handovers, childEpoch   int
+	}{
+		{name: "settled", childEpoch: 2},
+		{name: "handover in progress", pending: true, handovers: 1, childEpoch: 2},
+		{name: "child left out", leftOut: true, childEpoch: 1001},
+		{name: "young group", young: true, handovers: 1, childEpoch: 2},
+		{name: "entry of an earlier release", former: secondLearntKind, handovers: 1, childEpoch: 2},
+	} {
+		m, _ := originAndMirror()
+		s := m.list[0]
+		m.put(silent{}, &Send{"A", "cat", "p", 1, values(1, 1)})
+		child := birth{Location{Shard{s.Range, 2}, 2}, []Location{{s.Shard, 1}}}
+		m.Do(silent{}, &seal{Shard: s.Shard, Births: []birth{child}})
+		if !c.pending {
+			m.Do(silent{}, &handed{child.Child.Shard, s.Shard})
+		}
+		if !c.young {
+			m.clock = youngFor.Milliseconds()
+		}
+		declared := []Stretch{{At: child.Parents[0], End: 1}, {At: child.Child, Parents: child.Parents}}
+		if c.leftOut {
+			declared = declared[:1]
+		}
+		s.Copied = 1
+		m.At(9)
+		m.Do(silent{}, decode(encode(&learnt{Keyspace{"A", 1, "B", declared}, c.former})))
+		m.check()
+		if len(m.handovers) != c.handovers || s.Children[0].Shard.Epoch != uint64(c.childEpoch) {
+			t.Errorf("%s: there are %d handovers, and the children are %v", c.name, len(m.handovers), s.Children)
+		}
+		if s.Copied != 0 || s.touched != 9 {
+			t.Errorf("%s: the shard counts as mirrored up to %d, and changed at %d", c.name, s.Copied, s.touched)
+		}
+	}
+}
+
 // Under -race, this also shows that a snapshot shares nothing mutable with its machine.
 func TestFrozenStateIgnoresLaterCommands(t *testing.T) {
 	m := groupOf()
