@@ -35,6 +35,7 @@ type consumer struct {
 	idle     int    // final-phase turns since its region last made progress
 	left     uint64 // records that its region had not committed at that time
 	rejoined int    // members that have joined again since both ran out of work
+	skipped  bool   // its last request is a join in place of a Describe; see describedRecently
 	drained  bool
 	after    string // the last name that it has read from the sink in the final phase
 	counted  bool

@@ -17,6 +17,8 @@ const (
 	drainPace = 10 * time.Millisecond // the minimum time between two requests of a consumer in the final phase
 	lookEvery = 10                    // requests of a busy consumer between two Describe requests
 
+	describedFor = 2 * time.Millisecond // for each shard that a description lists; see describedRecently
+
 	// shardRequests is the number of sequential requests with which a consumer finishes a short shard: a join, a poll and a
 	// commit for each of its two groups, and one delivery.
 	shardRequests = 7
@@ -55,6 +57,7 @@ func backlogDepth(shards []q.State) (depth int) {
 // whole keyspace, or it has seen no progress for too long. The last consumer of a region then reads the sink.
 func (k *consumer) drain(w *workload, c *labs.Client) any {
 	k.idle++
+	k.skipped = false
 	left, known := w.left(c.Region)
 	if left != k.left {
 		k.left, k.idle = left, 0
@@ -66,17 +69,27 @@ func (k *consumer) drain(w *workload, c *labs.Client) any {
 	}
 	switch {
 	case !k.drained:
-		return k.catchUp(c, w.said[view{c.Region, c.Region}])
+		own := view{c.Region, c.Region}
+		return k.catchUp(c, w.said[own], w.describedRecently(own))
 	case k.last && !k.counted:
 		return q.Effects{Home: c.Region, After: k.after, Max: effectMax}
 	}
 	return nil
 }
 
+// describedRecently reports whether consumers should keep using the last description of a long lineage. Both the final phase
+// and each description grow with the lineage, so the interval between descriptions grows too. It stays well below the time
+// without progress after which a consumer gives up.
+func (w *workload) describedRecently(v view) bool {
+	n := len(w.said[v])
+	return n > longLineage && w.now-w.saidAt[v] < min(time.Duration(n)*describedFor, w.SessionTimeout/2)
+}
+
 // catchUp returns the next request of a member that has work, according to the last description. If neither has any, each joins
-// once to refresh its assignment, and the consumer then describes the keyspace.
-func (k *consumer) catchUp(c *labs.Client, described []q.State) any {
-	if k.asks++; k.asks%lookEvery == 1 {
+// once to refresh its assignment, and the consumer then describes the keyspace, unless the description is recent.
+func (k *consumer) catchUp(c *labs.Client, described []q.State, recent bool) any {
+	k.asks++
+	if k.asks%lookEvery == 1 && !recent {
 		return q.Describe{Home: c.Region}
 	}
 	for range k.members {
@@ -90,11 +103,16 @@ func (k *consumer) catchUp(c *labs.Client, described []q.State) any {
 		return k.members[k.rejoined-1].join(c)
 	}
 	k.asks, k.rejoined = 1, 0
+	if recent {
+		k.skipped = true
+		return k.members[0].join(c)
+	}
 	return q.Describe{Home: c.Region}
 }
 
-// waits reports whether the consumer has not just seen progress in its region, and so should pause after its next Describe.
-func (k *consumer) waits() bool { return k.idle > 0 }
+// waits reports whether the consumer should pause after its next request. It does so after a Describe, or the join in its
+// place, unless it has just seen progress in its region.
+func (k *consumer) waits(describes bool) bool { return (describes || k.skipped) && k.idle > 0 }
 
 // catchUp is like next, but skips polls that would return nothing. It returns nil if no other request is left.
 func (m *member) catchUp(c *labs.Client, described []q.State) any {

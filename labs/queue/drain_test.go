@@ -1,11 +1,15 @@
 package queue
 
 import (
+	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 )
 
@@ -43,6 +47,33 @@ func TestFinalTimeGrowsWithTheChainOfUnfinishedShards(t *testing.T) {
 		w.described(d, &history.Op{Region: "B", In: q.Describe{Home: "C"}})
 		if got := w.FinalTime(); got != drainTime+c.extra {
 			t.Errorf("%s: the final reads get %s, want %s", c.name, got, drainTime+c.extra)
+		}
+	}
+}
+
+func TestWaitingConsumerDescribesLongLineageLessOften(t *testing.T) {
+	topology, err := Lab().Topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for shards, want := range map[int]int{longLineage: 30, 500: 3, 5000: 2} {
+		w := newWorkload(topology, rand.New(rand.NewPCG(1, 1))).(*workload)
+		c := &labs.Client{Member: nodes.Member{ID: "c4", Region: "A"}, Rand: rand.New(rand.NewPCG(1, 1))}
+		d := q.Described{Served: "A", Shards: slices.Repeat([]q.State{{End: 1}}, shards)}
+		for _, m := range w.consumer(c).members {
+			m.joined, m.joinEvery = true, math.MaxInt
+		}
+		got := 0
+		for w.now = time.Hour; w.now < time.Hour+3*time.Second; {
+			r, _ := w.Next(c, history.Final)
+			if _, is := r.Body.(q.Describe); is {
+				got++
+				w.described(d, &history.Op{Region: "A", In: r.Body, Phase: history.Final, Call: w.now, Return: w.now})
+			}
+			w.now += r.Rest
+		}
+		if got != want {
+			t.Errorf("%d shards were described %d times in 3 s, want %d", shards, got, want)
 		}
 	}
 }

@@ -84,6 +84,7 @@ type workload struct {
 	busy     map[string]int           // consumers of a region that are not done with draining
 	agreed   map[string][]q.State     // by keyspace: the serving region's description in the final phase
 	said     map[view][]q.State       // each region's description in the final phase
+	saidAt   map[view]time.Duration   // when that description arrived
 }
 
 // voters returns the voters of a group, sorted.
@@ -102,7 +103,8 @@ type progress struct {
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
 		bounds: newBounds(t), dormant: map[string][]issued{}, strayed: map[progress]uint64{},
-		seen: seenRecords{}, away: map[string]bool{}, led: map[string]time.Duration{}, latest: map[string]q.Described{},
+		saidAt: map[view]time.Duration{},
+		seen:   seenRecords{}, away: map[string]bool{}, led: map[string]time.Duration{}, latest: map[string]q.Described{},
 		resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
 		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{},
 
@@ -175,7 +177,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	}
 	r := w.request(c, body)
 	r.Exempt = w.rank(c) == operating // an operator must be free to react to an outage and its end
-	if _, looks := body.(q.Describe); looks && (w.rank(c) == 0 || w.rank(c)%2 == 1 && w.consumer(c).waits()) {
+	if _, looks := body.(q.Describe); looks && w.rank(c) == 0 || w.rank(c)%2 == 1 && w.consumer(c).waits(looks) {
 		r.Rest = lookAgain
 	}
 	return r, true
@@ -300,6 +302,7 @@ func (w *workload) described(d q.Described, op *history.Op) {
 	}
 	if op.Phase == history.Final && op.Call >= w.settled() {
 		w.said[v] = d.Shards
+		w.saidAt[v] = op.Return
 		if d.Served == op.Region {
 			w.agreed[v.home] = d.Shards
 		}
