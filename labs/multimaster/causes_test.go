@@ -53,3 +53,28 @@ func TestAnAbortIsAnAnswerOnlyIfItsConditionMayHaveFailed(t *testing.T) {
 		}
 	}
 }
+
+func TestSessionAbortNeedsAnotherTransactionOfTheSession(t *testing.T) {
+	write := func(at time.Duration, session string, number uint64, value int64) history.Op {
+		ops := []mm.Op{{F: mm.Write, Key: "A1/r1", Value: value}}
+		return did(at, 1, mm.Txn{Session: session, Number: number, Ops: ops}, nil)
+	}
+	for name, c := range map[string]struct {
+		before        history.Op
+		stale, reused bool
+	}{
+		"a lower number":            {before: write(second, "c1", 4, 2)},
+		"a higher number":           {before: write(second, "c1", 6, 2), stale: true},
+		"a retry":                   {before: write(second, "c1", 5, 1)},
+		"the number with new steps": {before: write(second, "c1", 5, 2), reused: true},
+		"another session":           {before: write(second, "c2", 6, 2)},
+	} {
+		h := &history.History{Ops: []history.Op{c.before, write(2*second, "c1", 5, 1), write(3*second, "c1", 7, 3)}}
+		causes := newJudge(tuned(t, nil)).causesIn(h)
+		stale := causes.missingCause(&h.Ops[1], mm.TxnAborted{Cause: mm.CauseStaleSession}) == ""
+		reused := causes.missingCause(&h.Ops[1], mm.TxnAborted{Cause: mm.CauseReused}) == ""
+		if stale != c.stale || reused != c.reused {
+			t.Errorf("after %s: a stale session is valid: %t; a reused number is valid: %t", name, stale, reused)
+		}
+	}
+}

@@ -44,6 +44,7 @@ func (t *tenure) holds(key string) bool { return t.from <= key && (t.to == "" ||
 type segment struct {
 	tenures []*tenure          // those that hold its keys, in time order
 	current []*tenure          // by position in tenures: the one in force from then on
+	firsts  []*tenure          // the first one of each group
 	byEpoch map[uint64]*tenure // the one that counts for each epoch
 }
 
@@ -59,6 +60,9 @@ func (s *segment) add(t *tenure) {
 		now = s.current[n-1]
 	}
 	s.tenures, s.current = append(s.tenures, t), append(s.current, now)
+	if t.group != "" && !slices.ContainsFunc(s.firsts, func(first *tenure) bool { return first.group == t.group }) {
+		s.firsts = append(s.firsts, t)
+	}
 	if t.supersedes(s.byEpoch[t.epoch]) {
 		s.byEpoch[t.epoch] = t
 	}

@@ -77,6 +77,10 @@ func TestSegmentsAgreeWithAScanOfAllTenures(t *testing.T) {
 			if got, want := o.segment(key).byEpoch[epoch], scan(key, func(u *tenure) bool { return u.epoch == epoch }); got != want {
 				t.Fatalf("seed %d: key %q in epoch %d: got %v, want %v", seed, key, epoch, got, want)
 			}
+			owned := slices.ContainsFunc(o.list, func(u tenure) bool { return u.group != "" && u.at <= at && u.holds(key) })
+			if firsts := o.segment(key).firsts; len(firsts) > 1 || owned != (firsts != nil && firsts[0].at <= at) {
+				t.Fatalf("seed %d: key %q has the first tenures %v; owned by %d: %t", seed, key, firsts, at, owned)
+			}
 			divided := slices.ContainsFunc(o.list, func(u tenure) bool { return u.holds(key) != u.holds(other) })
 			if o.together([]string{key, other}) == divided {
 				t.Fatalf("seed %d: keys %q and %q: divided is %t", seed, key, other, divided)

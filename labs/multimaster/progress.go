@@ -196,8 +196,8 @@ func (j *judge) visits(h *history.History, op *history.Op) (set groupSet) {
 			return allGroups
 		}
 		set |= j.setOf(j.layout.Find(key).Group)
-		for _, t := range o.segment(key).tenures {
-			if t.group != "" && t.at <= op.Return {
+		for _, t := range o.segment(key).firsts {
+			if t.at <= op.Return {
 				set |= j.setOf(t.group)
 			}
 		}

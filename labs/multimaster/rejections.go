@@ -1,8 +1,10 @@
 package multimaster
 
 import (
+	"cmp"
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"faultlab/checker/history"
@@ -40,7 +42,7 @@ type causes struct {
 	h        *history.History
 	moves    map[string][]movement
 	stores   map[string][]store       // by key, without those of aborted transactions
-	sessions map[string][]*history.Op // the transactions of each session
+	sessions map[string][]*history.Op // the transactions of each session, sorted by number
 }
 
 // A store is a step that sets the integer of a key, if its transaction commits.
@@ -64,7 +66,20 @@ func (j *judge) causesIn(h *history.History) causes {
 			}
 		}
 	}
+	for _, ops := range c.sessions {
+		slices.SortStableFunc(ops, func(a, b *history.Op) int { return cmp.Compare(numberOf(a), numberOf(b)) })
+	}
 	return c
+}
+
+func numberOf(txn *history.Op) uint64 { return txn.In.(mm.Txn).Number }
+
+// numbered returns the transactions of t's session that have its number, and those that have a higher one.
+func (c causes) numbered(t mm.Txn) (same, higher []*history.Op) {
+	ops := c.sessions[t.Session]
+	from := sort.Search(len(ops), func(i int) bool { return numberOf(ops[i]) >= t.Number })
+	to := sort.Search(len(ops), func(i int) bool { return numberOf(ops[i]) > t.Number })
+	return ops[from:to], ops[to:]
 }
 
 // ownStepFailed reports whether the history shows that a step of an aborted transaction may have failed. Third-party nodes
@@ -157,18 +172,13 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 			return "all its keys were always in one range"
 		}
 	case mm.CauseStaleSession:
-		t := op.In.(mm.Txn)
-		if !slices.ContainsFunc(c.sessions[t.Session], func(o *history.Op) bool {
-			return o.Call < op.Return && o.In.(mm.Txn).Number > t.Number
-		}) {
+		_, higher := c.numbered(op.In.(mm.Txn))
+		if !slices.ContainsFunc(higher, func(o *history.Op) bool { return o.Call < op.Return }) {
 			return "its session had submitted no later transaction"
 		}
 	case mm.CauseReused:
-		t := op.In.(mm.Txn)
-		if !slices.ContainsFunc(c.sessions[t.Session], func(o *history.Op) bool {
-			other := o.In.(mm.Txn)
-			return other.Number == t.Number && !slices.Equal(other.Ops, t.Ops)
-		}) {
+		same, _ := c.numbered(op.In.(mm.Txn))
+		if !slices.ContainsFunc(same, func(o *history.Op) bool { return !slices.Equal(steps(o), steps(op)) }) {
 			return "no other transaction had its session and number"
 		}
 	case mm.CauseOverflow, mm.CauseLimit:
