@@ -19,9 +19,11 @@ import (
 )
 
 // BenchmarkBesideOtherBuild runs this build and the build LAB_OTHER in turn, on a plan that the other build generates.
-// Each iteration is one pair. LAB_SUBJECT replaces the three headline designs with the given arguments of lab run.
+// Each iteration is one pair. LAB_SUBJECT replaces the three headline designs with the given arguments of lab run. The case
+// "growth" runs 3 and 30 minutes of all faults, and reports the ratio of their CPU times for each build.
 //
 //	LAB_OTHER=/path/to/lab go test ./cmd/lab -run '^$' -bench Beside//set -benchtime 3x
+//	LAB_OTHER=/path/to/lab go test ./cmd/lab -run '^$' -bench ^BenchmarkBeside//growth -benchtime 1x -timeout 2h
 func BenchmarkBesideOtherBuild(b *testing.B) {
 	other := os.Getenv("LAB_OTHER")
 	if other == "" {
@@ -37,6 +39,7 @@ func BenchmarkBesideOtherBuild(b *testing.B) {
 	}{{"set", "1m", "8", false}, {"1m", "1m", "", false}, {"10m", "10m", "", false}, {"1h", "1h", "", true}}
 	for name, subject := range subjects {
 		b.Run(name, func(b *testing.B) {
+			b.Run("growth", func(b *testing.B) { compareGrowth(b, other, subject) })
 			for _, c := range cases {
 				b.Run(c.name, func(b *testing.B) {
 					args := slices.Concat([]string{"run", "--seed", "1", "--time", c.length}, strings.Fields(subject))
@@ -62,6 +65,28 @@ func BenchmarkBesideOtherBuild(b *testing.B) {
 				})
 			}
 		})
+	}
+}
+
+// compareGrowth measures a short and a long run of each build. A seed in subject replaces the default one.
+func compareGrowth(b *testing.B, other, subject string) {
+	builds := []struct {
+		prefix, lab string
+		short, long cost
+	}{{prefix: "other-", lab: other}, {lab: program(b)}}
+	args := slices.Concat([]string{"run", "--seed", "1", "--nemesis", "all"}, strings.Fields(subject),
+		[]string{"--store", b.TempDir(), "--quiet", "--time"})
+	for b.Loop() {
+		for i := range builds {
+			build := &builds[i]
+			build.short.add(b, build.lab, append(args, "3m"))
+			build.long.add(b, build.lab, append(args, "30m"))
+		}
+	}
+	for _, build := range builds {
+		build.short.report(b, build.prefix+"3m-")
+		build.long.report(b, build.prefix+"30m-")
+		b.ReportMetric(build.long.cpuSeconds/build.short.cpuSeconds, build.prefix+"growth")
 	}
 }
 
