@@ -145,7 +145,7 @@ func ModelNamed(name string) (Model, bool) {
 
 // A piece collects and judges one independent part of a history: the operations on one object, or else all operations.
 type piece interface {
-	add(c call) error
+	add(c call) error // c.Op is valid only during the call
 	answer() Judgement
 }
 
@@ -205,6 +205,7 @@ func (m Model) Judge(ops iter.Seq2[history.Op, error], q Question) (Judgement, e
 	const look = 1000 // operations that are examined to decide whether values are pairs
 	s := newSplitter(m, q)
 	var first []history.Op
+	var current history.Op // a pointer to the loop variable would allocate for each operation
 	for op, err := range ops {
 		if s.seen%1024 == 1023 {
 			if over := q.over(); over != nil {
@@ -223,7 +224,8 @@ func (m Model) Judge(ops iter.Seq2[history.Op, error], q Question) (Judgement, e
 			}
 			first = nil
 		}
-		if err := s.add(&op); err != nil {
+		current = op
+		if err := s.add(&current); err != nil {
 			return Judgement{}, err
 		}
 	}

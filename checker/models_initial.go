@@ -161,20 +161,18 @@ func mentioned(op linear.Op, say func(value string)) {
 	}
 }
 
-// initial returns the value that a register with these operations holds at first. Without Question.Initial that is nil,
-// unless the register is seen to hold 0 or "" and no operation writes that value. By default, a read of null rules out 0.
-func (o *objects) initial(ops []linear.Op) string {
+// initial returns the value that the register with a key holds at first. Without Question.Initial that is nil, unless
+// the register is seen to hold 0 or "" and no operation writes that value. By default, a read of null rules out 0.
+func (o *objects) initial(key string, u *registerUse) string {
 	if o.q.Initial != nil {
-		return shown(own(*o.q.Initial, ops))
+		return shown(own(*o.q.Initial, key))
 	}
 	first := nilValue
-	nulls := func(op linear.Op) bool { _, null := op.Out.(nothing); return null }
-	wasEmpty := o.q.NullRead == "" && slices.ContainsFunc(ops, nulls)
-	if seen, written := uses(ops, "0"); seen && !written && !wasEmpty {
+	if wasEmpty := o.q.NullRead == "" && u.readsNull; u.zero.seen && !u.zero.written && !wasEmpty {
 		first = "0"
 	}
 	// If a store returns "" for a missing key, clients may still write "" to that store.
-	if seen, written := uses(ops, emptyText); seen && first == nilValue && (!written || !slices.ContainsFunc(ops, nulls)) {
+	if u.empty.seen && first == nilValue && (!u.empty.written || !u.readsNull) {
 		first = emptyText
 	}
 	if first != nilValue {
@@ -189,36 +187,44 @@ const (
 	emptyText = `""`
 )
 
-// uses reports whether operations on a register observe a value, and whether they may write it.
-func uses(ops []linear.Op, value string) (seen, written bool) {
-	for _, op := range ops {
-		switch in := op.In.(type) {
-		case linear.Write:
-			written = written || in.Value == value
-		case linear.CAS:
-			written = written || in.New == value && op.Out != false
-			seen = seen || in.Old == value && op.Out == true
-		case linear.Read:
-			read, _ := op.Out.(string)
-			seen = seen || read == value
-		case linear.RegisterSteps:
-			reads, _ := op.Out.([]linear.RegisterRead)
-			for i, step := range in {
-				written = written || step.Set && step.Value == value
-				seen = seen || i < len(reads) && reads[i].Known && reads[i].Value == value
-			}
-		}
-	}
-	return seen, written
+// A registerUse summarizes the operations on a register, for [objects.initial].
+type registerUse struct {
+	readsNull   bool
+	zero, empty valueUse // of the values 0 and ""
 }
 
-// own returns the initial value of the register that ops act on. If registers have keys, the parameter first may be a
-// map with an initial value for each key.
-func own(first history.Value, ops []linear.Op) history.Value {
-	key := ""
-	if len(ops) > 0 {
-		key = keyOf(ops[0].In)
+// A valueUse records whether operations observe a value, and whether they may write it.
+type valueUse struct{ seen, written bool }
+
+func (u *registerUse) add(op *linear.Op) {
+	_, null := op.Out.(nothing)
+	u.readsNull = u.readsNull || null
+	u.zero.add(op, "0")
+	u.empty.add(op, emptyText)
+}
+
+func (u *valueUse) add(op *linear.Op, value string) {
+	switch in := op.In.(type) {
+	case linear.Write:
+		u.written = u.written || in.Value == value
+	case linear.CAS:
+		u.written = u.written || in.New == value && op.Out != false
+		u.seen = u.seen || in.Old == value && op.Out == true
+	case linear.Read:
+		read, _ := op.Out.(string)
+		u.seen = u.seen || read == value
+	case linear.RegisterSteps:
+		reads, _ := op.Out.([]linear.RegisterRead)
+		for i, step := range in {
+			u.written = u.written || step.Set && step.Value == value
+			u.seen = u.seen || i < len(reads) && reads[i].Known && reads[i].Value == value
+		}
 	}
+}
+
+// own returns the initial value of the register with a key. If registers have keys, the parameter first may be a map
+// with an initial value for each key.
+func own(first history.Value, key string) history.Value {
 	if key == "" || first.Kind != history.Map {
 		return first
 	}
@@ -296,7 +302,7 @@ func observedValue(op linear.Op) string {
 }
 
 // suggestInitial records an assumption if the operations, which failed the check, pass with one of the initial values.
-func (o *objects) suggestInitial(starts []string, ops []linear.Op) {
+func (o *objects) suggestInitial(starts []string) {
 	const steps = 1_000_000 // a hint must not delay the verdict much
 	for _, start := range starts {
 		v, err := history.Parse(start)
@@ -305,9 +311,9 @@ func (o *objects) suggestInitial(starts []string, ops []linear.Op) {
 		}
 		trial := *o
 		trial.rejected = nil // only the verdict matters
-		trial.ops, trial.notes, trial.keys = slices.Clone(ops), eventNotes{}, map[string]bool{}
+		trial.notes, trial.keys = eventNotes{}, map[string]bool{}
 		trial.q.Initial, trial.q.Steps, trial.q.Race = &v, min(cmp.Or(o.q.Steps, steps), steps), false
-		for _, op := range ops {
+		for _, op := range o.ops {
 			trial.keys[keyOf(op.In)] = true
 		}
 		if trial.answer().Verdict == history.Pass {

@@ -34,7 +34,8 @@ type objects struct {
 	check       func(o *objects) linear.Report
 	q           Question
 
-	ops      []linear.Op // without the failed ones
+	added    opList      // without the failed ones
+	ops      []linear.Op // the copy of added that a check reads and modifies
 	failed   int
 	rejected []linear.Op     // the failed writes of registers, which a counterexample may name
 	skipped  int             // operations whose output is unchecked
@@ -49,6 +50,22 @@ type objects struct {
 	otherLocks bool           // the history does not pass if those values name separate locks
 
 	registers registerFacts
+}
+
+// An opList stores operations in chunks. One growing slice would copy a long history about five times.
+type opList struct {
+	chunks [][]linear.Op
+	len    int
+}
+
+func (l *opList) add(op linear.Op) {
+	const chunkSize = 1024
+	if l.len%chunkSize == 0 {
+		l.chunks = append(l.chunks, make([]linear.Op, 0, min(l.len, chunkSize)))
+	}
+	last := &l.chunks[len(l.chunks)-1]
+	*last = append(*last, op)
+	l.len++
 }
 
 func object(name, about, words string, t turn, check func(o *objects) linear.Report) Model {
@@ -102,7 +119,7 @@ func (o *objects) add(c call) error {
 	if o.q.Initial != nil {
 		o.keys[c.key] = true
 	}
-	o.ops = append(o.ops, op)
+	o.added.add(op)
 	return nil
 }
 
@@ -168,6 +185,7 @@ func isConditional(in any) bool {
 // no reply could have been wrong, so the verdict is unknown.
 func (o *objects) answer() (a Judgement) {
 	defer func() { a.Assumptions = o.notes.sentences() }()
+	o.ops = slices.Concat(o.added.chunks...)
 	switch {
 	case len(o.other) > 0:
 		return mismatchFailure(o.other)
@@ -183,10 +201,6 @@ func (o *objects) answer() (a Judgement) {
 	}
 	valueless := o.valueless()
 	starts := o.likelyStarts()
-	var original []linear.Op // o.check modifies o.ops
-	if len(starts) > 0 {
-		original = slices.Clone(o.ops)
-	}
 	report := o.check(o)
 	a.Result = report.Result()
 	a.Ops = slices.DeleteFunc(a.Ops, func(index int) bool { return index == prefillIndex })
@@ -203,7 +217,7 @@ func (o *objects) answer() (a Judgement) {
 			starts = nil
 		}
 		o.q.Confirm = nil // the checks for a hint decide no verdict
-		o.suggestInitial(starts, original)
+		o.suggestInitial(starts)
 	case a.Verdict == history.Undetermined && o.q.over() == nil:
 		a.Reason += fmt.Sprintf("; --model %s needs a higher --budget than %d", o.name, cmp.Or(o.q.Steps, defaultSearchSteps))
 	}

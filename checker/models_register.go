@@ -42,7 +42,7 @@ func keyValue(o *objects, c call) (in, out any, err error) {
 		if o.registers.wholeKeys == nil {
 			o.registers.wholeKeys = map[int]string{}
 		}
-		o.registers.wholeKeys[len(o.ops)] = shown(c.asked)
+		o.registers.wholeKeys[o.added.len] = shown(c.asked)
 	case keyed:
 	case !isRead(c.f) && c.f != "delete":
 		return nil, nil, errUnknownOperation
@@ -131,7 +131,7 @@ func register(o *objects, c call) (in, out any, err error) {
 // initial value.
 func checkRegisters(model func(initial string) linear.Model[string]) func(o *objects) linear.Report {
 	return func(o *objects) linear.Report {
-		byKey := o.groupRegisters()
+		uses := o.registerUses()
 		facts := &o.registers
 		// In a key-value store, and wherever a register can be deleted, a read of null means that the key does not
 		// exist.
@@ -145,20 +145,22 @@ func checkRegisters(model func(initial string) linear.Model[string]) func(o *obj
 		case o.q.NullRead == "":
 			o.notes.noteMany(facts.firstNull, facts.nulls, "a read of null found no key; see --null-read")
 		}
-		firsts := make(map[string]string, len(byKey))
+		firsts := make(map[string]string, len(uses))
 		for i := range o.ops {
 			op := &o.ops[i]
 			key := keyOf(op.In)
-			if _, known := firsts[key]; !known {
-				firsts[key] = o.initial(byKey[key])
+			first, known := firsts[key]
+			if !known {
+				first = o.initial(key, uses[key])
+				firsts[key] = first
 			}
 			// If the initial state is a single value, reads of a missing key return that value. If it is a map, it
 			// lists the keys that exist.
-			missing := firsts[key]
+			missing := first
 			if key != "" && o.q.Initial != nil && o.q.Initial.Kind == history.Map && (facts.deletes || o.q.NullRead == "") {
 				missing = nilValue
 			}
-			if _, deletes := op.In.(linear.Delete); deletes && missing != firsts[key] {
+			if _, deletes := op.In.(linear.Delete); deletes && missing != first {
 				op.In = linear.Write{Key: key, Value: missing}
 			}
 			if _, null := op.Out.(nothing); null {
@@ -190,20 +192,25 @@ func (o *objects) checkEach(model func(key string) linear.Model[string]) linear.
 	return report
 }
 
-// groupRegisters returns the operations of each key. A delete of [a b] removes the key [a b] if other operations use that
-// key, and otherwise the key a.
-func (o *objects) groupRegisters() map[string][]linear.Op {
-	byKey := map[string][]linear.Op{}
-	for _, op := range o.ops {
-		key := keyOf(op.In)
-		byKey[key] = append(byKey[key], op)
+// registerUses summarizes the operations of each key. A delete of [a b] removes the key [a b] if other operations use
+// that key, and otherwise the key a.
+func (o *objects) registerUses() map[string]*registerUse {
+	uses := map[string]*registerUse{}
+	for i := range o.ops {
+		key := keyOf(o.ops[i].In)
+		u := uses[key]
+		if u == nil {
+			u = new(registerUse)
+			uses[key] = u
+		}
+		u.add(&o.ops[i])
 	}
 	for i, key := range o.registers.wholeKeys {
-		if len(byKey[key]) > 0 {
+		if uses[key] != nil {
 			o.ops[i].In = linear.Delete{Key: key}
 		}
 	}
-	return byKey
+	return uses
 }
 
 // multiRegister translates a list of micro-operations, regardless of the operation's function name. An operation with
@@ -261,7 +268,7 @@ func multiRegister(o *objects, c call) (in, out any, err error) {
 
 func checkMultiRegister(o *objects) linear.Report {
 	q := o.q
-	all, rest := map[string]string{}, o.initial(o.ops)
+	all, rest := map[string]string{}, o.initial("", o.registerUses()[""])
 	if q.Initial != nil && q.Initial.Kind == history.Map {
 		list := q.Initial.List()
 		for i := 0; i+1 < len(list); i += 2 {

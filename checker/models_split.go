@@ -226,6 +226,9 @@ func (s *splitter) add(op *history.Op) error {
 
 // takeKey moves the key from the values of a call to c.key, if the history has keys. out is the completion.
 func (s *splitter) takeKey(c *call, out history.Jepsen) error {
+	if !s.paired && c.asked.Kind < history.List { // only a collection can hold a key
+		return nil
+	}
 	key, asked, isPair := split(c.asked)
 	if of, _, marked := out.Value.Keyed(); marked && out.Value.Kind == history.List && isPair && named(of) != named(key) {
 		c.at = out
