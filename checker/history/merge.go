@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"io"
@@ -121,25 +122,22 @@ const assumeOneClock = "events are ordered by their times, which all come from o
 func readOperations(inputs []input, yield func(Op, error) bool) {
 	var all []Op
 	for _, in := range inputs {
-		var ops []Op
-		var err error
-		switch in.dialect {
-		case Lines:
-			ops, err = readOurs(newLines(in.text), in.origin)
-		case Array:
-			ops, err = readOurs(newElements(in.text), in.origin)
-		default:
-			ops, err = readPorcupine(newElements(in.text), in.origin, len(inputs) > 1)
+		if in.dialect == Porcupine {
+			ops, err := readPorcupine(newElements(in.text), in.origin, len(inputs) > 1)
+			if err != nil {
+				yield(Op{}, in.origin.Wrap(err))
+				return
+			}
+			all = append(all, ops...)
+			continue
 		}
-		if err != nil {
-			yield(Op{}, in.origin.Wrap(err))
-			return
+		for op, err := range readOurs(in) {
+			if err == nil && len(inputs) > 1 {
+				all = append(all, op)
+			} else if !yield(op, in.origin.Wrap(err)) || err != nil {
+				return
+			}
 		}
-		if len(inputs) == 1 {
-			all = ops
-			break
-		}
-		all = append(all, ops...)
 	}
 	if len(inputs) > 1 {
 		inputs[0].origin.assume(assumeOneClock)
@@ -155,19 +153,44 @@ func readOperations(inputs []input, yield func(Op, error) bool) {
 	}
 }
 
-// readOurs reads operations as WriteOps writes them, and returns them in Jepsen's format.
-func readOurs(from source, o *Origin) ([]Op, error) {
-	p := &parser{lines: from, codec: &Plain{}, names: map[string]string{}}
-	var ops []Op
-	var at []place
-	for op, err := range p.ops() {
-		if err != nil {
-			return nil, err
+// readOurs reads operations as WriteOps writes them, and yields them in Jepsen's format. A first pass finds errors and the
+// keys that hold lists. It retains only the text, which takes a fifth of the memory of the parsed operations.
+func readOurs(in input) iter.Seq2[Op, error] {
+	parse := func(text io.Reader) *parser {
+		p := &parser{codec: &Plain{}, names: map[string]string{}}
+		if in.dialect == Lines {
+			p.lines = newLines(text)
+		} else {
+			p.lines = newElements(text)
 		}
-		ops, at = append(ops, op), append(at, placeOf(p.at))
+		return p
 	}
-	o.all.unitTimes = true // the format defines them as nanoseconds
-	return inJepsen(ops, at, o), nil
+	return func(yield func(Op, error) bool) {
+		var text retained
+		lists := map[string]bool{}
+		for op, err := range parse(io.TeeReader(in.text, &text)).ops() {
+			if err != nil {
+				yield(Op{}, err)
+				return
+			}
+			noteLists(lists, &op)
+		}
+		in.origin.all.unitTimes = true // the format defines them as nanoseconds
+		p := parse(io.MultiReader(text...))
+		for op, err := range p.ops() {
+			if toJepsen(&op, lists, placeOf(p.at), in.origin) && !yield(op, err) {
+				return
+			}
+		}
+	}
+}
+
+// A retained text is a writer that keeps each write as a reader. Unlike a bytes.Buffer, it copies nothing to grow.
+type retained []io.Reader
+
+func (r *retained) Write(p []byte) (int, error) {
+	*r = append(*r, bytes.NewReader(bytes.Clone(p)))
+	return len(p), nil
 }
 
 func placeOf(at SyntaxError) place {

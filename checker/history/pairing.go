@@ -185,10 +185,11 @@ func (e *jepsenEvent) body(n int) Jepsen {
 
 // begin creates an operation from its first event.
 func (p *pairing) begin(by *process, e *jepsenEvent, n int, call time.Duration) *running {
-	op := new(running)
-	if last := len(p.free) - 1; last >= 0 {
-		op, p.free = p.free[last], p.free[:last]
+	if len(p.free) == 0 {
+		p.free = append(p.free, new(running))
 	}
+	op := p.free[len(p.free)-1]
+	p.free = p.free[:len(p.free)-1]
 	in := e.body(n)
 	in.Uninvoked = e.kind != "invoke"
 	*op = running{Op{Index: p.calls, Client: by.name, In: in, Call: call, Outcome: Unknown, Phase: Safety}, e.key.Kind != Nil}

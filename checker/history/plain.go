@@ -47,91 +47,96 @@ func (p *Plain) Decode(data []byte) (any, error) {
 // Maelstrom's kafka workload become send, poll, commit and assign.
 //
 // If transactions append to lists, only their list operations are kept, because Jepsen has no format for their other steps.
-func InJepsen(ops []Op) []Op { return inJepsen(ops, nil, nil) }
+func InJepsen(ops []Op) []Op {
+	lists := map[string]bool{}
+	for i := range ops {
+		noteLists(lists, &ops[i])
+	}
+	converted := make([]Op, 0, len(ops))
+	for _, op := range ops {
+		if toJepsen(&op, lists, place{}, nil) {
+			converted = append(converted, op)
+		}
+	}
+	return converted
+}
 
 // A place is the position of an operation in its file.
 type place struct{ line, column int32 }
 
-// inJepsen implements [InJepsen]. The positions and the origin are nil unless the operations were read from a file.
-func inJepsen(ops []Op, at []place, from *Origin) []Op {
-	// The first pass finds the keys that hold lists. A read alone does not show whether its key is a list or a register.
-	lists := map[string]bool{}
-	for i := range ops {
-		in, _ := ops[i].In.(Value)
-		for _, step := range in.Get("ops").items() {
-			if step.Get("f").text == "append" {
-				lists[step.Get("key").String()] = true
-			}
+// noteLists adds the keys to which op appends. A read alone does not show whether its key is a list or a register.
+func noteLists(lists map[string]bool, op *Op) {
+	in, _ := op.In.(Value)
+	for _, step := range in.Get("ops").items() {
+		if step.Get("f").text == "append" {
+			lists[step.Get("key").String()] = true
 		}
 	}
-	told := make([]Op, 0, len(ops))
-	bodies := make([][2]Value, len(ops))
-	for i, op := range ops {
-		in, _ := op.In.(Value)
-		out, answered := op.Out.(Value)
-		j := Jepsen{F: in.Get("f").text, Event: op.Index, Origin: from}
-		if j.F == "" {
-			j.F = in.Get("type").text
-		}
-		if at != nil {
-			j.Line, j.Col = at[i].line, at[i].column
-		}
-		// j is the invocation and a the completion. Both keep their original body; see [Jepsen.Body].
-		a := j
-		bodies[i] = [2]Value{in, out}
-		j.body, a.body = &bodies[i][0], &bodies[i][1]
-		if steps := in.Get("ops"); steps.Kind == List {
-			// A transaction. If the history has lists, microOps drops all other steps, and a transaction without a
-			// remaining step is dropped too.
-			j.Value = microOps(steps, Value{}, lists)
-			a.Value = microOps(steps, out.Get("results"), lists)
-			if len(j.Value.list) < len(steps.items()) && from != nil {
-				from.note(stepsSkipped, int(j.Line))
-			}
-			if len(j.Value.list) == 0 && len(steps.items()) > 0 {
-				continue
-			}
-			answered = answered && (len(out.Get("results").items()) == len(steps.items()) || op.Outcome != OK)
-		} else if f, asked, answer, is := ofLogs(in, out); is {
-			j.F, a.F, j.Value, a.Value = f, f, asked, answer
-		} else {
-			// Any other request. The completion repeats the invocation's value, unless the reply has its own.
-			asked, _ := argument(in)
-			j.Value = keyed(in, asked)
-			a.Value = j.Value
-			answer, members := argument(out)
-			if id, there := out.lookup("id"); there && members == 0 && j.F == "generate" {
-				answer, members = id, 1
-			}
-			_, message := out.lookup("type")
-			switch key := out.Get("key"); {
-			case !answered:
-			case declines(out):
-				// A reply such as {"ok":false} to a compare-and-set becomes the value false.
-				a.Value = keyed(in, Value{Kind: Bool})
-			case members > 0 && key.Kind != Nil:
-				// The reply's own key is kept, even if it differs from the request's.
-				a.Value = pairOf(key, answer)
-			case members > 0:
-				a.Value = keyed(in, answer)
-			case out.Kind != Map || !message && asked.Kind == Nil && len(out.list) > 0:
-				// The reply itself is the value: it is not an object, or it is a map without a type in reply to a request
-				// without a value, such as the balances that a read returns.
-				a.Value = keyed(in, out)
-			}
-		}
-		// A reply of the wrong type, such as read_ok to a write, must not pass as the request's result. The completion
-		// gets the reply's function, so that the mismatch stays visible.
-		if f, other := repliesTo(in, out); other && op.Outcome == OK && !errorIsResult(in, out) {
-			a.F = f
-		}
-		op.In, op.Out = j, nil
-		if answered || op.Outcome == OK {
-			op.Out = a
-		}
-		told = append(told, op)
+}
+
+// toJepsen converts op as [InJepsen] does, and reports whether op is kept. lists has the keys of all lists in the history.
+// The position and the origin are zero unless op was read from a file.
+func toJepsen(op *Op, lists map[string]bool, at place, from *Origin) bool {
+	in, _ := op.In.(Value)
+	out, answered := op.Out.(Value)
+	j := Jepsen{F: in.Get("f").text, Event: op.Index, Line: at.line, Col: at.column, Origin: from}
+	if j.F == "" {
+		j.F = in.Get("type").text
 	}
-	return told
+	// j is the invocation and a the completion. Both keep their original body; see [Jepsen.Body].
+	a := j
+	bodies := &[2]Value{in, out}
+	j.body, a.body = &bodies[0], &bodies[1]
+	if steps := in.Get("ops"); steps.Kind == List {
+		// A transaction. If the history has lists, microOps drops all other steps, and a transaction without a
+		// remaining step is dropped too.
+		j.Value = microOps(steps, Value{}, lists)
+		a.Value = microOps(steps, out.Get("results"), lists)
+		if len(j.Value.list) < len(steps.items()) && from != nil {
+			from.note(stepsSkipped, int(j.Line))
+		}
+		if len(j.Value.list) == 0 && len(steps.items()) > 0 {
+			return false
+		}
+		answered = answered && (len(out.Get("results").items()) == len(steps.items()) || op.Outcome != OK)
+	} else if f, asked, answer, is := ofLogs(in, out); is {
+		j.F, a.F, j.Value, a.Value = f, f, asked, answer
+	} else {
+		// Any other request. The completion repeats the invocation's value, unless the reply has its own.
+		asked, _ := argument(in)
+		j.Value = keyed(in, asked)
+		a.Value = j.Value
+		answer, members := argument(out)
+		if id, there := out.lookup("id"); there && members == 0 && j.F == "generate" {
+			answer, members = id, 1
+		}
+		_, message := out.lookup("type")
+		switch key := out.Get("key"); {
+		case !answered:
+		case declines(out):
+			// A reply such as {"ok":false} to a compare-and-set becomes the value false.
+			a.Value = keyed(in, Value{Kind: Bool})
+		case members > 0 && key.Kind != Nil:
+			// The reply's own key is kept, even if it differs from the request's.
+			a.Value = pairOf(key, answer)
+		case members > 0:
+			a.Value = keyed(in, answer)
+		case out.Kind != Map || !message && asked.Kind == Nil && len(out.list) > 0:
+			// The reply itself is the value: it is not an object, or it is a map without a type in reply to a request
+			// without a value, such as the balances that a read returns.
+			a.Value = keyed(in, out)
+		}
+	}
+	// A reply of the wrong type, such as read_ok to a write, must not pass as the request's result. The completion
+	// gets the reply's function, so that the mismatch stays visible.
+	if f, other := repliesTo(in, out); other && op.Outcome == OK && !errorIsResult(in, out) {
+		a.F = f
+	}
+	op.In, op.Out = j, nil
+	if answered || op.Outcome == OK {
+		op.Out = a
+	}
+	return true
 }
 
 // declines reports whether a reply has no value and says that the request had no effect: {"ok":false}.

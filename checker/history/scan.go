@@ -394,6 +394,11 @@ func appendUnit(t []byte, unit rune) []byte {
 // integer consumes a whole number that fits in 64 bits.
 func (s *scanner) integer() (int64, bool) {
 	s.space()
+	if s.i < len(s.b) {
+		if n, ok := s.short(); ok {
+			return n, true
+		}
+	}
 	from := s.i
 	i, neg := from, false
 	if i < len(s.b) && s.b[i] == '-' {

@@ -237,6 +237,7 @@ type values struct {
 	stack  []Value
 	slab   []Value
 	texts  map[string]string
+	recent [64]string       // a cache of texts, which is faster than the map for the few words of a history
 	digits *strings.Builder // the texts of lists of numbers, one after another
 }
 
@@ -257,6 +258,13 @@ func (v *values) take(from int) []Value {
 
 func (v *values) text(b []byte) string {
 	const many = 1 << 16 // interning does not pay if all texts differ
+	if len(b) == 0 {
+		return ""
+	}
+	recent := &v.recent[(int(b[0])+int(b[len(b)-1])+7*len(b))%len(v.recent)]
+	if *recent == string(b) {
+		return *recent
+	}
 	s, known := v.texts[string(b)]
 	if !known {
 		s = string(b)
@@ -267,6 +275,7 @@ func (v *values) text(b []byte) string {
 			v.texts[s] = s
 		}
 	}
+	*recent = s
 	return s
 }
 
