@@ -18,6 +18,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
 	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/memory"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
@@ -192,7 +193,12 @@ type historyResult struct {
 // judgeFiles judges each file, and prints its result as soon as it is known. A file that cannot be read is reported on
 // standard error, and the other files are still judged.
 func (a *app) judgeFiles(ctx context.Context, q *historyFlags, out *output.Writer, files []string) error {
-	defer debug.SetGCPercent(debug.SetGCPercent(100)) // a history may be large
+	if q.limits.memory > 0 { // Pace would replace the limit, and reserves memory that counts towards it
+		defer debug.SetGCPercent(debug.SetGCPercent(memory.Frugal))
+	} else {
+		_, stop := memory.Pace(2, memory.Generous) // the reader and the checker each allocate as much as a run
+		defer stop()
+	}
 	m, question, err := q.validate()
 	if err != nil {
 		return err
