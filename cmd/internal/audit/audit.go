@@ -120,7 +120,7 @@ func (j Job) export(ctx context.Context, known claims, logSize uint64, out io.Wr
 // store verifies and syncs the file of the segment that starts at first. It fetches the segment if there is no file.
 func (j Job) store(ctx context.Context, known claims, path string, first uint64) error {
 	var s segment
-	err := readJSON(path, &s, "entries")
+	err := readJSON(path, fields{"entries": &s.Entries})
 	isNew := errors.Is(err, fs.ErrNotExist)
 	if isNew {
 		s.Entries, err = j.fetch(ctx, first)

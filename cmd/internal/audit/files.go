@@ -71,7 +71,7 @@ func (j Job) verifyFiles(out io.Writer) (*evidence, error) {
 
 func (v *evidence) addReceipt(path string, out io.Writer) error {
 	var r settlement.Receipt
-	if err := readJSON(path, &r, "entry", "head", "proof"); err != nil {
+	if err := readJSON(path, fields{"entry": &r.Entry, "head": &r.Head, "proof": &r.Proof}); err != nil {
 		return err
 	}
 	p := settlement.Proof{Head: restoreHead(r.Head), Path: r.Proof}
@@ -88,7 +88,7 @@ func (v *evidence) addReceipt(path string, out io.Writer) error {
 
 func (v *evidence) addSegment(path, shard string, number uint64) error {
 	var s segment
-	if err := readJSON(path, &s, "entries", "proof"); err != nil {
+	if err := readJSON(path, fields{"entries": &s.Entries, "proof": &s.Proof}); err != nil {
 		return err
 	}
 	if len(s.Entries) != segmentSize {

@@ -2,10 +2,13 @@ package audit
 
 import (
 	"bytes"
-	"encoding/json"
+	jsonv1 "encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"math/big"
 	"os"
@@ -16,24 +19,24 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// maxDepth limits the nesting of a file. An export has five levels.
-const maxDepth = 100
+// fields maps the names of an object's fields, in lower case, to pointers that receive their values.
+type fields map[string]any
 
-// readJSON decodes the named fields of the object in a file into value, in any formatting and in UTF-8 or UTF-16. It
-// returns ErrInvalid for content that would mislead a reader because no proof covers it: a repeated field, an unknown
-// field inside a named one, or a second value.
-func readJSON(path string, value any, fields ...string) error {
+// readJSON decodes the wanted fields of the object in a file, in any formatting and in UTF-8 or UTF-16. It returns
+// ErrInvalid for content that would mislead a reader because no proof covers it: a repeated field, an unknown field
+// inside a wanted one, or a second value.
+func readJSON(path string, wanted fields) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
-	if err := decode(text, value, fields); err != nil {
-		return fmt.Errorf("the file %w: %w", ErrInvalid, err)
+	if err := decode(text, wanted); err != nil {
+		return fmt.Errorf("the file %w: %w", ErrInvalid, reworded(err))
 	}
 	return nil
 }
 
-func decode(text []byte, value any, fields []string) error {
+func decode(text []byte, wanted fields) error {
 	encoding := unicode.UTF8
 	switch bytes.IndexByte(text, 0) { // for UTF-16 without a byte order mark
 	case 0:
@@ -41,80 +44,96 @@ func decode(text []byte, value any, fields []string) error {
 	case 1:
 		encoding = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
 	}
-	in := json.NewDecoder(transform.NewReader(bytes.NewReader(text), unicode.BOMOverride(encoding.NewDecoder())))
-	in.UseNumber()
-	parsed, err := readValue(in, 0)
-	// After Decoder.More, the end of the input is a SyntaxError that wraps nothing.
-	cutShort := err != nil && strings.HasPrefix(err.Error(), "unexpected end of JSON input")
-	if cutShort || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return errors.New("it is empty or cut short")
-	}
+	in := jsontext.NewDecoder(transform.NewReader(bytes.NewReader(text), unicode.BOMOverride(encoding.NewDecoder())),
+		jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false),
+		jsontext.AllowDuplicateNames(false), json.RejectUnknownMembers(true),
+		json.WithUnmarshalers(json.JoinUnmarshalers(
+			json.UnmarshalFromFunc(readInteger[int64]), json.UnmarshalFromFunc(readInteger[uint64]))))
+	seen, err := readObject(in, wanted)
 	if err != nil {
-		return fmt.Errorf("read it as JSON: %w", err)
+		return err
 	}
-	if _, err := in.Token(); !errors.Is(err, io.EOF) {
+	if _, err := in.ReadToken(); !errors.Is(err, io.EOF) {
 		return errors.New("more text follows its first JSON value")
 	}
-	object, _ := parsed.(map[string]any)
-	named := map[string]any{}
-	for _, name := range fields {
-		field, found := object[name]
-		if !found {
+	for _, name := range slices.Sorted(maps.Keys(wanted)) {
+		if !seen[name] {
 			return fmt.Errorf("it is not an object with the field %q", name)
 		}
-		named[name] = field
 	}
-	text, _ = json.Marshal(named) // it holds only parsed JSON
-	in = json.NewDecoder(bytes.NewReader(text))
-	in.DisallowUnknownFields()
-	err = in.Decode(value)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Errorf("the field %.80s cannot hold the JSON %.40s", wrong.Field, wrong.Value)
-	}
-	return err
+	return nil
 }
 
-// readValue parses one value. The result has field names in lower case, and whole numbers in plain digits.
-func readValue(in *json.Decoder, depth int) (any, error) {
-	token, err := in.Token()
-	if number, ok := token.(json.Number); ok {
-		return plain(number), nil
+// readObject reads one value. If it is an object, the result has the names of its fields in lower case.
+func readObject(in *jsontext.Decoder, wanted fields) (seen map[string]bool, err error) {
+	if in.PeekKind() != jsontext.KindBeginObject {
+		return nil, in.SkipValue()
 	}
-	if token != json.Delim('{') && token != json.Delim('[') {
-		return token, err
-	}
-	if depth == maxDepth {
-		return nil, fmt.Errorf("it has more than %d levels", maxDepth)
-	}
-	items := []any{} // for an object, names and values alternate
-	for in.More() {
-		item, err := readValue(in, depth+1)
-		if err != nil {
-			return nil, err
+	seen = map[string]bool{}
+	_, err = in.ReadToken()
+	for err == nil {
+		var token jsontext.Token
+		token, err = in.ReadToken()
+		if token.Kind() != jsontext.KindString { // the end of the object, or an error
+			break
 		}
-		items = append(items, item)
-	}
-	if end, err := in.Token(); end != json.Delim('}') {
-		return items, err
-	}
-	object := map[string]any{}
-	for pair := range slices.Chunk(items, 2) {
-		name := strings.ToLower(strings.ToUpper(pair[0].(string))) // package json also folds non-ASCII letters
-		if _, repeated := object[name]; repeated {
-			return nil, fmt.Errorf("the field %.40q is repeated", name)
+		name := strings.ToLower(strings.ToUpper(token.String())) // package json also folds non-ASCII letters
+		switch {
+		case seen[name]:
+			err = &jsontext.SyntacticError{JSONPointer: in.StackPointer(), Err: jsontext.ErrDuplicateName}
+		case wanted[name] == nil:
+			err = in.SkipValue()
+		default:
+			err = json.UnmarshalDecode(in, wanted[name])
 		}
-		object[name] = pair[1]
+		seen[name] = true
 	}
-	return object, nil
+	return seen, err
+}
+
+// readInteger decodes a whole number in any notation.
+func readInteger[T int64 | uint64](in *jsontext.Decoder, to *T) error {
+	if in.PeekKind() != jsontext.KindNumber {
+		return errors.ErrUnsupported // which selects the usual decoding
+	}
+	number, err := in.ReadValue()
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal([]byte(plain(jsonv1.Number(number))), to)
 }
 
 // plain rewrites a whole number such as 5.0 or 1.7e+18 in digits, without rounding it.
-func plain(number json.Number) json.Number {
+func plain(number jsonv1.Number) jsonv1.Number {
 	if f, _ := number.Float64(); !strings.ContainsAny(string(number), ".eE") || math.Abs(f) > math.MaxUint64 {
 		return number
 	}
 	if exact, ok := new(big.Rat).SetString(string(number)); ok && exact.IsInt() {
-		return json.Number(exact.Num().String())
+		return jsonv1.Number(exact.Num().String())
 	}
 	return number
+}
+
+// reworded describes an error of package json without the names of Go types.
+func reworded(err error) error {
+	syntax, isSyntax := errors.AsType[*jsontext.SyntacticError](err)
+	meaning, isMeaning := errors.AsType[*json.SemanticError](err)
+	switch {
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return errors.New("it is empty or cut short")
+	case isSyntax && errors.Is(err, jsontext.ErrDuplicateName):
+		return fmt.Errorf("the field %.40q is repeated", strings.ToLower(syntax.JSONPointer.LastToken()))
+	case isSyntax:
+		return fmt.Errorf("read it as JSON: %w", syntax.Err)
+	case !isMeaning:
+		return err
+	case errors.Is(err, json.ErrUnknownName):
+		return fmt.Errorf("the field %.40q is unknown", meaning.JSONPointer.LastToken())
+	}
+	path := strings.Join(slices.Collect(meaning.JSONPointer.Tokens()), ".")
+	if meaning.JSONKind == jsontext.KindString && meaning.Err != nil { // a hash or a signature
+		return fmt.Errorf("the field %.80s: %w", path, meaning.Err)
+	}
+	value := strings.TrimSpace(fmt.Sprintf("%s %s", meaning.JSONKind, []byte(meaning.JSONValue)))
+	return fmt.Errorf("the field %.80s cannot hold the JSON %.40s", path, value)
 }
