@@ -268,7 +268,7 @@ func multiRegister(o *objects, c call) (in, out any, err error) {
 
 func checkMultiRegister(o *objects) linear.Report {
 	q := o.q
-	all, rest := map[string]string{}, o.initial("", o.registerUses()[""])
+	all, rest := map[string]string{}, o.initial("", cmp.Or(o.registerUses()[""], &registerUse{}))
 	if q.Initial != nil && q.Initial.Kind == history.Map {
 		list := q.Initial.List()
 		for i := 0; i+1 < len(list); i += 2 {

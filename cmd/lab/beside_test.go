@@ -22,7 +22,7 @@ import (
 // Each iteration is one pair. LAB_SUBJECT replaces the three headline designs with the given arguments of lab run. The case
 // "growth" runs 3 and 30 minutes of all faults, and reports the ratio of their CPU times for each build.
 //
-//	LAB_OTHER=/path/to/lab go test ./cmd/lab -run '^$' -bench Beside//set -benchtime 3x
+//	LAB_OTHER=/path/to/lab go test ./cmd/lab -run '^$' -bench ^BenchmarkBeside//set -benchtime 3x
 //	LAB_OTHER=/path/to/lab go test ./cmd/lab -run '^$' -bench ^BenchmarkBeside//growth -benchtime 1x -timeout 2h
 func BenchmarkBesideOtherBuild(b *testing.B) {
 	other := os.Getenv("LAB_OTHER")
