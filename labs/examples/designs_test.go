@@ -73,13 +73,13 @@ func TestServersDesignsLoseWritesIfTheHostOmitsFsync(t *testing.T) {
 			rotation.SkipUnlessDue(t, 3*turn, rotation.Cycle) // it compiles the nodes again
 			p := newFolder(t)
 			p.useDesign(design.name)
-			path, text := p.source("nodes/host/disk.go")
-			fsync := regexp.MustCompile(`([\w.]*file)\.Sync\(\)`)
+			path, text := p.source("nodes/host/fsync.go")
+			fsync := regexp.MustCompile(`\(\*os\.File\)\.Sync`)
 			if !fsync.MatchString(text) {
 				t.Fatalf("%s does not match %s", path, fsync)
 			}
-			p.write("disk.go", fsync.ReplaceAllString(text, "func(*os.File) error { return nil }($1)"))
-			overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{path: filepath.Join(p.dir, "disk.go")}})
+			p.write("fsync.go", fsync.ReplaceAllString(text, "func(*os.File) error { return nil }"))
+			overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{path: filepath.Join(p.dir, "fsync.go")}})
 			p.must(err)
 			p.write("overlay.json", string(overlay))
 			p.env = []string{"GOFLAGS=" + os.Getenv("GOFLAGS") + " -overlay=" + filepath.Join(p.dir, "overlay.json")}
