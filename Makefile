@@ -46,12 +46,13 @@ package: lab $(filter-out $(HERE),$(SYSTEMS))
 	docker/package $(VERSION) $(SYSTEMS)
 
 # The packages whose tests compare the output of scripts with files in testdata.
-SCRIPTED = ./labs/maelstrom $(addprefix ./nodes/,controlplane multicloud multimaster nodestest queue raftlog replicated rollout settlement)
+SCRIPTED = ./labs/maelstrom ./nodes/nodestest ./nodes/raftlog ./nodes/replicated \
+	$(addprefix ./nodes/designs/,controlplane multicloud multimaster queue rollout settlement)
 
 # The program embeds the first files, so they are written before make docs builds it.
 generate:
-	$(TEST) ./nodes/graph -run Communities -renew
-	go generate ./labs/examples ./labs/explain/internal/places
+	$(TEST) ./nodes/designs/graph -run Communities -renew
+	go generate ./labs/examples ./labs/tools/explain/internal/places
 	$(TEST) ./nodes/cluster/gosim -run ListOfSystemCalls -rewrite
 	$(TEST) $(SCRIPTED) -run Script -rewrite
 	$(TEST) ./labs -v -run SameAsBefore -renew
@@ -61,7 +62,7 @@ generate:
 docs: lab
 	$(TEST) ./labs/maelstrom -run Guide -rewrite
 	$(TEST) ./cmd/bugbench -run PagesHave -rewrite
-	./lab tables README.md docs/*/*.md labs/*/*.md
+	./lab tables README.md docs/*/*.md labs/*/*.md labs/designs/*/*.md
 	$(TEST) ./cmd/lab -run Manual -rewrite
 
 chromium = chromium --headless --no-sandbox --disable-gpu --disable-background-networking --log-level=3 --hide-scrollbars
@@ -69,9 +70,9 @@ headless = $(chromium) --virtual-time-budget=5000
 
 # The playground's page keeps polling its server, so its picture waits for real time.
 picture: lab
-	./lab scale multi-master --plot labs/multimaster/scaling.svg
-	./lab scale queue --plot labs/queue/scaling.svg
-	./lab scale settlement --plot labs/settlement/scaling.svg
+	./lab scale multi-master --plot labs/designs/multimaster/scaling.svg
+	./lab scale queue --plot labs/designs/queue/scaling.svg
+	./lab scale settlement --plot labs/designs/settlement/scaling.svg
 	store=$$(mktemp -d) && trap 'kill $$up; wait; rm -rf $$store' EXIT; \
 	./lab run multi-master --nemesis partition --store $$store --quiet && \
 	$(headless) --window-size=1120,790 --screenshot=docs/report.png file://$$store/latest/report.html && \
@@ -85,18 +86,18 @@ picture: lab
 # These packages run programs in real time, so the simulator's tests may run beside them only at a low priority.
 REAL = ./nodes/cluster/process ./labs/maelstrom
 # make quick leaves out the designs' own suites. The golden hashes in ./labs still run every design.
-QUICK = ./internal/... ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs ./labs/internal/... ./labs/report
+QUICK = ./internal/... ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs ./labs/internal/... ./labs/tools/report
 # It also leaves out the packages that compile programs, and the tests named TestSweep..., which run many seeds.
-COMPILING = ./nodes/guest ./cmd/mutants ./nodes/cluster/docker
+COMPILING = ./nodes/cluster/guest ./cmd/mutants ./nodes/cluster/docker
 # make test leaves these packages to make test-builds and make test-designs. make test-builds also runs the tests of ./cmd/internal/cli
 # named TestBuild..., which compile programs.
-BUILDS = ./labs/compose ./labs/course ./labs/examples ./labs/grade ./nodes/cluster/gosim ./nodes/guest \
+BUILDS = ./labs/compose ./labs/course ./labs/examples ./labs/grade ./nodes/cluster/gosim ./nodes/cluster/guest \
 	./cmd/bugbench ./cmd/mutants ./internal/ci ./labs/compose/composetest ./labs/compose/internal/client \
-	./labs/explain/page ./labs/explain/page/internal/diagram ./labs/internal/browsertest ./labs/serve \
+	./labs/tools/explain/page ./labs/tools/explain/page/internal/diagram ./labs/internal/browsertest ./labs/tools/serve \
 	./labs/databases ./labs/internal/judging ./nodes/cluster/docker ./labs/designs ./labs/compose/internal/workload
-DESIGNS = $(addprefix ./labs/,analytics cdn controlplane edge graph identity lakehouse multicloud recommender rollout training)
+DESIGNS = $(addprefix ./labs/designs/,analytics cdn controlplane edge graph identity lakehouse multicloud recommender rollout training)
 # make test runs only a fifth of the single faults and known bugs of these designs.
-MAIN = ./labs/multimaster ./labs/queue ./labs/settlement
+MAIN = ./labs/designs/multimaster ./labs/designs/queue ./labs/designs/settlement
 # make test also runs these tests of BUILDS, in which small ordinary programs and images run in the simulator.
 ORDINARY = ^Test(Ordinary|Guest|Images|AServiceRunsItsImage)
 # Of ./cmd/lab, it runs only the rules for the source code. make test-manual runs the other tests.

@@ -21,7 +21,7 @@ require (
 	github.com/google/btree v1.1.3 // ordered maps of the designs; a snapshot clones one in constant time
 	github.com/google/go-containerregistry v0.22.1 // reads image archives, and pulls images for the simulator without Docker
 	github.com/google/nftables v0.4.0 // cuts and loses packets in a node's network namespace
-	github.com/hanwen/go-fuse/v2 v2.12.1 // nodes/powerfs, a disk that can lose power under any program
+	github.com/hanwen/go-fuse/v2 v2.12.1 // nodes/cluster/docker/internal/powerfs, a disk that can lose power under any program
 	github.com/hashicorp/golang-lru/v2 v2.0.7 // the baseline cache in cdn's figures
 	github.com/hashicorp/memberlist v0.7.0 // gossip among real nodes, a hint for nodes.Watcher
 	github.com/jackc/pgx/v5 v5.14.1 // the PostgreSQL adapter's client; its package pgconn never retries

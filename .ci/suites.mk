@@ -3,7 +3,7 @@
 # make test-builds         the tests that compile programs, grade submissions, start a browser or compare all designs
 # make test-designs        all designs under every fault, with their known bugs and probes
 # make test-fresh-seeds    500 seeds of all faults for each of the eleven smaller designs; RUN=cdn for one design
-# make test-requests       unusual requests for all designs; TIME=2m adds fresh seeds, PKG=./labs/queue chooses a design
+# make test-requests       unusual requests for all designs; TIME=2m adds fresh seeds, PKG=./labs/designs/queue chooses a design
 # make regress             the regression files of the designs' fixed bugs
 # make lint-python         mypy and flake8 on the Python client helper, labs/examples and the course
 # make test-real           the tests that run nodes as processes in real time; other work must have a low priority
@@ -85,7 +85,7 @@ test-builds-brief:
 # 600 seeds misses a probe with a probability below 0.005%, if one run in 60 reaches the probe.
 test-designs:
 	$(LONG) $(DESIGNS) $(MAIN) -reached $(if $(LAB_ROTATION),600,60)
-	LAB_PLAYGROUND=1 $(LONG) ./labs/serve -run 'EveryKnownBug|EveryPhase|EveryRequest'
+	LAB_PLAYGROUND=1 $(LONG) ./labs/tools/serve -run 'EveryKnownBug|EveryPhase|EveryRequest'
 
 test-fresh-seeds:
 	LAB_FRESH_SEEDS=1 $(LONG) -run '^TestSmallerDesignsPassFreshSeeds$$/$(RUN)' ./labs/designs
@@ -97,15 +97,15 @@ test-requests:
 	LAB_REQUESTS=$(TIME) $(if $(TIME),$(LONG),$(TEST)) -run '$(call exactly,$(REQUESTS))' $(or $(PKG),$(MAIN) $(DESIGNS))
 
 regress: lab
-	./lab regress labs/*/regressions
+	./lab regress labs/designs/*/regressions
 
 test-real:
 	$(TEST) $(REAL)
 
 # These packages share memory between goroutines.
-CORE = ./internal/pool ./checker/history ./checker/linear ./labs/serve ./nodes/host ./nodes/server ./nodes/cluster/live
-CONCURRENT = $(CORE) ./labs/campaign ./labs/compose/internal/client ./labs/compose/internal/harness ./nodes/powerfs \
-	./nodes/cluster/docker/holder ./nodes/cluster/docker/internal/linesink $(call except,./cmd/internal/...,./cmd/internal/cli)
+CORE = ./internal/pool ./checker/history ./checker/linear ./labs/tools/serve ./nodes/cluster/host ./nodes/cluster/server ./nodes/cluster/live
+CONCURRENT = $(CORE) ./labs/tools/campaign ./labs/compose/internal/client ./labs/compose/internal/harness ./nodes/cluster/docker/internal/powerfs \
+	./nodes/cluster/docker/internal/holder ./nodes/cluster/docker/internal/linesink $(call except,./cmd/internal/...,./cmd/internal/cli)
 # Only the race detector needs cgo, not the programs that tests build. By default, it delays the exit of each process by 1 s.
 RACE = CGO_ENABLED=1 $(TEST) -race -short -exec 'env CGO_ENABLED=0 GORACE=atexit_sleep_ms=0'
 
@@ -123,7 +123,7 @@ test-manual:
 	$(TEST) -timeout 20m ./cmd/lab
 
 # The commands of these pages take turns. Those of the README run for every commit.
-PAGES = $(shell git grep -lE '^```(sh|console)$$' -- docs ':(glob)labs/*/*.md')
+PAGES = $(shell git grep -lE '^```(sh|console)$$' -- docs ':(glob)labs/*/*.md' ':(glob)labs/designs/*/*.md')
 page-tests = $(call alternatives,$(addprefix ^TestManualsCommands/,$1))
 packages-of = $(sort $(dir $(addprefix ./,$(shell git grep -lwE '^func ($(call alternatives,$1))' -- '*_test.go'))))
 
@@ -209,7 +209,7 @@ test-toolchains:
 
 test-sweeps:
 	$(LONG) ./labs -run 'ABranchRepeats|TracingChanges|OtherLoads' -every-design
-	$(LONG) ./labs/explain -run 'CanBeFollowed|DamagedTrace' -every-design -damaged-traces 100
+	$(LONG) ./labs/tools/explain -run 'CanBeFollowed|DamagedTrace' -every-design -damaged-traces 100
 	LAB_SEEDS=1 $(LONG) ./labs/designs -run AProtocolDeclares
 	$(LONG) ./checker/linear -run 'Agree|SessionOrder|Opaque' -histories 2500 -longest 12
 	$(LONG) ./checker/txn -run 'BruteForce|Adyas|BriefAndFull' -seeds 1000

@@ -8,7 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/multimaster"
+	"faultlab/labs/designs/multimaster"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/coverage"
 	"faultlab/nemesis"
 	"faultlab/nodes"
-	"faultlab/nodes/coverage"
 )
 
 // This file declares the optional capabilities of a [Cluster]. The engine detects each one with a type assertion.

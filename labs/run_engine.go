@@ -11,7 +11,7 @@ import (
 	"faultlab/internal/sites"
 	"faultlab/labs/internal/diagnose"
 	"faultlab/labs/internal/judging"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"faultlab/labs"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
+	"faultlab/labs/designs/multimaster"
+	"faultlab/labs/designs/queue"
 	"faultlab/labs/testdata/register"
 	"faultlab/nemesis"
 	"faultlab/nodes"

@@ -10,7 +10,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/recommender"
+	"faultlab/labs/designs/recommender"
 	"faultlab/nodes"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"

@@ -7,7 +7,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/warning"
 	"faultlab/labs/internal/logs"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 )
 

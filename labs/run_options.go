@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/coverage"
 	"faultlab/internal/sites"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
-	"faultlab/nodes/coverage"
 )
 
 // Options are one run's arguments. Zero values mean the lab's defaults.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 )
 

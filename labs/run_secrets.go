@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"faultlab/internal/secret"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 )
 

@@ -9,12 +9,12 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/controlplane"
-	"faultlab/labs/lakehouse"
-	"faultlab/labs/multicloud"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
-	"faultlab/labs/settlement"
+	"faultlab/labs/designs/controlplane"
+	"faultlab/labs/designs/lakehouse"
+	"faultlab/labs/designs/multicloud"
+	"faultlab/labs/designs/multimaster"
+	"faultlab/labs/designs/queue"
+	"faultlab/labs/designs/settlement"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 )

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 )
 

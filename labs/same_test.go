@@ -17,7 +17,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/designs"
-	"faultlab/labs/multimaster"
+	"faultlab/labs/designs/multimaster"
 )
 
 var renew = flag.Bool("renew", false, "rewrite testdata/same.txt after an intended change of behaviour")

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"faultlab/labs"
-	"faultlab/labs/multimaster"
+	"faultlab/labs/designs/multimaster"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"

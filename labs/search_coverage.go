@@ -1,8 +1,8 @@
 package labs
 
 import (
+	"faultlab/internal/coverage"
 	"faultlab/labs/internal/coverfiles"
-	"faultlab/nodes/coverage"
 )
 
 // SaveCoverage writes the combined code coverage of all runs to dir, if the nodes have coverage counters.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/coverage"
 	"faultlab/internal/soften"
-	"faultlab/nodes/coverage"
 )
 
 // SetOptions are the options of a multi-seed run.

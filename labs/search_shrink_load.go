@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 )
 

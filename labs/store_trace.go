@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"faultlab/labs"
-	"faultlab/labs/campaign"
+	"faultlab/labs/tools/campaign"
 )
 
 // A worker is killed and the server is too, in the middle of a campaign: what it comes to is what one machine comes to.

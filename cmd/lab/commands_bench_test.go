@@ -25,7 +25,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"faultlab/cmd"
-	"faultlab/nodes/settlement"
+	"faultlab/nodes/designs/settlement"
 )
 
 const (

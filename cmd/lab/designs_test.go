@@ -11,10 +11,10 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
+	"faultlab/labs/designs/multimaster"
+	"faultlab/labs/designs/queue"
 	"faultlab/nodes"
-	"faultlab/nodes/guest"
+	"faultlab/nodes/cluster/guest"
 )
 
 // A program of somebody else's, compiled to WebAssembly, can be a node of the designs too: one that keeps all data at one

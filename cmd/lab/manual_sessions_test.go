@@ -66,7 +66,7 @@ func TestManualsWalkThroughsGetTheirReplies(t *testing.T) {
 		t.Run(design, func(t *testing.T) {
 			t.Parallel()
 			var session string
-			for _, b := range blocks(read(t, "labs/"+design+"/README.md")) {
+			for _, b := range blocks(read(t, "labs/designs/"+design+"/README.md")) {
 				if b.kind == "console session" {
 					session += b.text
 				}

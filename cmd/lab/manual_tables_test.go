@@ -90,7 +90,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 		}
 	},
 	"lab | system": func(t *testing.T, rows [][]string) {
-		if references := glob(t, "labs/*/REFERENCE.md"); len(rows) != len(references) {
+		if references := glob(t, "labs/designs/*/REFERENCE.md"); len(rows) != len(references) {
 			t.Errorf("the table has %d designs, want %d", len(rows), len(references))
 		}
 		for _, row := range rows {

@@ -34,7 +34,7 @@ func pages(t *testing.T) []string { return glob(t, "README.md", "docs/README.md"
 
 // allPages returns the pages, and the Markdown files beside the code.
 func allPages(t *testing.T) []string {
-	return append(pages(t), glob(t, "cmd/README.md", "labs/README.md", "nodes/README.md", "labs/*/*.md")...)
+	return append(pages(t), glob(t, "cmd/README.md", "labs/README.md", "nodes/README.md", "labs/*/*.md", "labs/designs/*/*.md")...)
 }
 
 func read(t *testing.T, path string) string {

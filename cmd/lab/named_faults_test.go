@@ -15,9 +15,9 @@ import (
 	"faultlab/cmd"
 	"faultlab/internal/rotation"
 	"faultlab/labs"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
-	"faultlab/labs/settlement"
+	"faultlab/labs/designs/multimaster"
+	"faultlab/labs/designs/queue"
+	"faultlab/labs/designs/settlement"
 	"faultlab/nemesis"
 	"faultlab/nodes/cluster/sim"
 )

@@ -11,27 +11,27 @@ import (
 	"testing"
 
 	"faultlab/nodes"
-	"faultlab/nodes/analytics"
-	"faultlab/nodes/cdn"
-	"faultlab/nodes/controlplane"
-	"faultlab/nodes/edge"
-	"faultlab/nodes/graph"
-	"faultlab/nodes/identity"
-	"faultlab/nodes/lakehouse"
-	"faultlab/nodes/multicloud"
-	"faultlab/nodes/multimaster"
-	"faultlab/nodes/queue"
-	"faultlab/nodes/recommender"
-	"faultlab/nodes/rollout"
-	"faultlab/nodes/settlement"
-	"faultlab/nodes/training"
+	"faultlab/nodes/designs/analytics"
+	"faultlab/nodes/designs/cdn"
+	"faultlab/nodes/designs/controlplane"
+	"faultlab/nodes/designs/edge"
+	"faultlab/nodes/designs/graph"
+	"faultlab/nodes/designs/identity"
+	"faultlab/nodes/designs/lakehouse"
+	"faultlab/nodes/designs/multicloud"
+	"faultlab/nodes/designs/multimaster"
+	"faultlab/nodes/designs/queue"
+	"faultlab/nodes/designs/recommender"
+	"faultlab/nodes/designs/rollout"
+	"faultlab/nodes/designs/settlement"
+	"faultlab/nodes/designs/training"
 )
 
 // A set of runs says which probes it never reached, so a system has to name them all.
 func TestSystemDeclaresAllItsProbes(t *testing.T) {
 	for folder, system := range map[string]nodes.System{"multimaster": multimaster.System(), "queue": queue.System(), "settlement": settlement.System(), "rollout": rollout.System(), "controlplane": controlplane.System(), "multicloud": multicloud.System(), "edge": edge.System(), "cdn": cdn.System(), "training": training.System(), "identity": identity.System(), "analytics": analytics.System(), "recommender": recommender.System(), "lakehouse": lakehouse.System(), "graph": graph.System()} {
 		met := map[string]bool{}
-		for _, dir := range []string{folder, "raftlog", "replicated"} {
+		for _, dir := range []string{"designs/" + folder, "raftlog", "replicated"} {
 			files, err := filepath.Glob(filepath.Join("../../nodes", dir, "*.go"))
 			if err != nil || len(files) == 0 {
 				t.Fatal(dir, files, err)

@@ -19,7 +19,7 @@ func TestManualsProtocolFilesMatchProgramOutput(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			path := filepath.Join("labs", folder, file)
+			path := filepath.Join("labs", "designs", folder, file)
 			if *rewrite {
 				if err := os.WriteFile(filepath.Join(root, path), want, 0o666); err != nil {
 					t.Fatal(err)

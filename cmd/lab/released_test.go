@@ -14,8 +14,8 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
 	"faultlab/labs/grade"
+	"faultlab/labs/tools/campaign"
 	"faultlab/nemesis"
 )
 

@@ -22,88 +22,47 @@ import (
 
 const module = "faultlab/"
 
-// arrows lists the packages of this module that each folder may import. The first matching row applies. A star matches
-// one element of a path. Test files may import any package.
-var arrows = []struct {
-	folder string
-	may    []string
-}{
-	{"cmd/lab", []string{"cmd", "labs", "labs/*"}},
-	{"cmd/internal/audit", []string{"checker/ledger", "checker/merkle", "nodes/settlement", "nodes/wire"}},
-	{"cmd/internal/nodeprocess", []string{"labs", "checker/history", "nodes", "nodes/host", "nodes/replicated"}},
-	{"cmd/node", []string{"labs", "labs/*", "nodes/host"}},
-	{"labs/internal/compact", []string{"checker/history", "nodes/pack"}},
-	{"labs/internal/groups", []string{"labs", "checker/history", "nemesis", "nodes", "nodes/raftlog"}},
-	{"labs/internal/requestfuzz", []string{"labs", "labs/report", "checker/history", "nemesis", "nodes", "nodes/wire", "nodes/replicated", "nodes/cluster/sim"}},
-	{"labs/internal/requesttest", []string{"labs", "nodes", "nodes/cluster/sim"}},
-	{"labs/internal/sizetest", []string{"nodes", "nodes/wire", "nodes/host", "nodes/raftlog", "nodes/replicated"}},
-	{"labs/internal/standard", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/replicated"}},
-	{"labs/internal/project", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
-	{"labs/internal/project/*", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
-	{"labs/internal/project/*/*", nil},
-	{"labs/designs", []string{"labs", "labs/*"}},
-	{"cmd/mutants", []string{"cmd/mutants/mutant", "labs", "labs/*", "checker/history", "nodes", "nodes/wire", "nodes/cluster/sim"}},
-	{"cmd/mutants/mutant", nil},
-	{"cmd/bugbench", nil},
-	{"internal/byhand", []string{"checker/history"}},
-	{"internal/errorcount", []string{"checker/history"}},
-	{"internal/retune", []string{"nodes"}},
-	{"internal/soften", []string{"checker/history"}},
-	{"labs/inspect", []string{"labs", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/raftlog", "nodes/replicated"}},
-	{"internal/*", nil},
-	{"cmd", []string{"labs", "labs/inspect", "labs/explain", "labs/explain/page", "labs/trace", "labs/report", "labs/serve", "labs/grade", "labs/course", "labs/campaign", "labs/compose", "labs/examples", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/coverage", "nodes/wire", "nodes/host", "nodes/guest", "nodes/powerfs", "nodes/server", "nodes/cluster/*", "nodes/cluster/docker/holder"}},
-	{"labs/trace", []string{"checker/history", "nodes", "nodes/wire"}},
-	{"labs/explain", []string{"labs", "labs/inspect", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/wire", "nodes/raftlog", "nodes/replicated"}},
-	{"labs/explain/page", []string{"labs", "labs/explain", "labs/trace", "labs/report", "checker/history", "nodes"}},
-	{"labs/report", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/raftlog"}},
-	{"labs/serve", []string{"labs", "labs/inspect", "labs/trace", "labs/report", "labs/campaign", "checker/history", "nemesis", "nodes"}},
-	{"labs/course", []string{"labs", "labs/grade", "nodes/wire"}},
-	{"labs/examples", nil},
-	{"labs/examples/*", nil},
-	{"labs/compose", []string{"labs", "labs/examples", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/cluster/docker", "nodes/cluster/gosim", "nodes/cluster/live"}},
-	{"labs/compose/composetest", []string{"labs", "labs/compose", "labs/report", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/cluster/docker"}},
-	{"labs/databases", []string{"labs", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/*"}},
-	{"labs/training", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/*", "nodes/training/model"}},
-	{"labs/*", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/*"}},
-	{"labs", []string{"labs/trace", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/raftlog", "nodes/replicated", "nodes/coverage"}},
-	{"checker", []string{"checker/*"}},
-	{"checker/history", nil},
-	{"checker/merkle", nil},
-	{"checker/ledger", []string{"checker/merkle"}},
-	{"checker/*", []string{"checker/history"}},
-	{"nemesis", []string{"nodes", "nodes/wire"}},
-	{"nodes/cluster/docker", []string{"nodes", "nodes/wire", "nodes/host", "nodes/cluster/live", "nodes/cluster/docker/holder", "nodes/cluster/docker/nameless", "nodes/powerfs"}},
-	{"nodes/cluster/docker/nameless", nil},
-	{"nodes/powerfs", nil},
-	{"nodes/server", []string{"nodes", "nodes/wire", "nodes/host"}},
-	{"nodes/cluster/gosim", []string{"nodes", "nodes/wire", "nodes/host", "nodes/coverage", "nodes/cluster/sim"}},
-	{"nodes/coverage", nil},
-	{"nodes/internal/limits", []string{"nodes"}},
-	{"nodes/internal/founding", []string{"nodes"}},
-	{"nodes/internal/synctime", []string{"nodes"}},
-	{"nodes/internal/monotonic", []string{"nodes"}},
-	{"nodes/internal/knobtest", []string{"nodes", "nodes/cluster/sim"}},
-	{"nodes/internal/intake", []string{"nodes/wire"}},
-	{"nodes/internal/describe", []string{"nodes", "nodes/wire"}},
-	{"nodes/internal/talk", []string{"nodes", "nodes/wire", "nodes/host"}},
-	{"nodes/cluster/live", nil},
-	{"nodes/cluster/docker/holder", []string{"nodes/powerfs"}},
-	{"nodes/cluster/*", []string{"nodes", "nodes/wire", "nodes/host", "nodes/cluster/live"}},
-	{"nodes/nodestest", []string{"nodes", "nodes/wire", "nodes/cluster/sim"}},
-	{"nodes/wire", []string{"nodes", "nodes/pack"}},
-	{"nodes/host", []string{"nodes", "nodes/wire"}},
-	{"nodes/wasm", nil},
-	{"nodes/guest", []string{"nodes", "nodes/wire", "nodes/host", "nodes/wasm", "nodes/pack", "nodes/cluster/sim"}},
-	{"nodes/raftlog", []string{"nodes", "nodes/pack"}},
-	{"nodes/pack", nil},
-	{"nodes/replicated", []string{"nodes", "nodes/raftlog", "nodes/pack"}},
-	{"nodes/edge", []string{"nodes", "nodes/wire", "nodes/replicated", "nodes/pack", "nodes/wasm"}},
-	{"nodes/training", []string{"nodes", "nodes/wire", "nodes/replicated", "nodes/training/model"}},
-	{"nodes/training/model", nil},
-	{"nodes/identity", []string{"nodes", "nodes/replicated", "nodes/identity/proofs"}},
-	{"nodes/identity/proofs", nil},
-	{"nodes/*", []string{"nodes", "nodes/wire", "nodes/replicated", "nodes/raftlog", "nodes/pack"}},
-	{"nodes", nil},
+// An arrow lists the packages of this module that the folders of one role may import. Patterns are separated by spaces.
+// A star matches one element of a path, and a final "/..." matches a folder with all its subfolders.
+type arrow struct{ role, folders, may string }
+
+// libraries are the packages that the nodes of a design are built from.
+const libraries = "nodes nodes/wire nodes/pack nodes/raftlog nodes/replicated"
+
+// engine is the engine with the packages that it imports.
+const engine = "labs checker/... nemesis " + libraries
+
+// arrows has one row for each role. The first matching row applies. Test files may import any package, and the compiler
+// limits the imports of internal packages.
+var arrows = []arrow{
+	{"programs", "cmd/lab cmd/node cmd/mutants/... cmd/bugbench", "cmd cmd/mutants/* labs/... nodes/cluster/* " + engine},
+	{"the ledger's auditor", "cmd/internal/audit", "checker/* nodes/wire nodes/designs/settlement"},
+	{"commands", "cmd cmd/internal/...", "labs/inspect labs/tools/... labs/grade labs/course labs/compose labs/examples labs/maelstrom nodes/cluster/* " + engine},
+
+	{"the list of designs", "labs/designs", "labs labs/designs/*"},
+	{"designs' labs", "labs/designs/...", "nodes/designs/... " + engine},
+	{"examples", "labs/examples/...", ""},
+	{"compose files", "labs/compose/...", "labs/compose labs/examples labs/maelstrom labs/tools/report nodes/cluster/* " + engine},
+	{"other external systems", "labs/databases labs/maelstrom/...", "labs/maelstrom nodes/cluster/server " + engine},
+	{"traces", "labs/tools/trace", "checker/history nodes nodes/wire"},
+	{"tools", "labs/tools/... labs/inspect", "labs/tools/... labs/inspect " + engine},
+	{"teaching", "labs/course labs/grade", "labs/grade " + engine},
+	{"tests of labs", "labs/internal/request* labs/internal/sizetest", "labs/tools/report nodes/cluster/sim nodes/cluster/host " + engine},
+	{"parts of labs", "labs/labstest labs/internal/...", engine},
+	{"the engine", "labs", "labs/tools/trace " + engine},
+
+	{"histories", "checker/history", ""},
+	{"all checkers", "checker", "checker/*"},
+	{"one checker", "checker/...", "checker/history checker/merkle"},
+	{"faults", "nemesis", "nodes nodes/wire"},
+
+	{"designs' nodes", "nodes/designs/...", "nodes/designs/*/* " + libraries},
+	{"the host of a node", "nodes/cluster/host", "nodes nodes/wire"},
+	{"runtimes", "nodes/cluster/... nodes/internal/... nodes/nodestest", "nodes nodes/wire nodes/pack nodes/cluster/host nodes/cluster/live nodes/cluster/sim"},
+	{"libraries for designs", "nodes/*", libraries},
+	{"the node's contract", "nodes", ""},
+
+	{"shared helpers", "internal/...", "checker/history nodes"},
 }
 
 // outside lists the packages that a system under test may not import, including their subpackages. A node must have
@@ -122,7 +81,7 @@ var harmless = map[string][]string{
 
 // unasked lists the files that may have an init function, because their code must run during package initialization.
 var unasked = []string{
-	"nodes/cluster/docker/nameless/nameless.go", "nodes/cluster/docker/start.go", "labs/compose/internal/client/launch/launch.go",
+	"nodes/cluster/docker/internal/nameless/nameless.go", "nodes/cluster/docker/start.go", "labs/compose/internal/client/launch/launch.go",
 }
 
 // clocks lists the functions of package time that read the real clock or wait for it.
@@ -259,39 +218,29 @@ func inits(tree *ast.File, say say) {
 	}
 }
 
-// owner returns the folder whose import rules apply to an internal package: the parent of its internal folder, unless the
-// package has a row of its own.
-func owner(folder string) string {
-	for _, a := range arrows {
-		if strings.Contains(a.folder, "/internal/") && matches(a.folder, folder) {
-			return folder
-		}
-	}
-	parent, _, _ := strings.Cut(folder, "/internal/")
-	return parent
-}
-
 // imports reports each import that arrows does not allow, and a folder that has no row in arrows.
 func imports(tree *ast.File, folder string, say say) {
-	row := slices.IndexFunc(arrows, func(a struct {
-		folder string
-		may    []string
-	}) bool {
-		return matches(a.folder, owner(folder))
-	})
+	row := slices.IndexFunc(arrows, func(a arrow) bool { return matchesAny(a.folders, folder) })
 	if row < 0 {
 		say(tree.Package, "the import rules have no row for %s", folder)
 		return
 	}
 	for _, i := range tree.Imports {
 		to, ours := strings.CutPrefix(imported(i), module)
-		if strings.Contains("/"+to, "/internal/") {
-			continue // the compiler limits who may import an internal package
-		}
-		if ours && !slices.ContainsFunc(arrows[row].may, func(pattern string) bool { return matches(pattern, to) }) {
+		if ours && !strings.Contains("/"+to, "/internal/") && !matchesAny(arrows[row].may, to) {
 			say(i.Pos(), "%s may not import %s", folder, to)
 		}
 	}
+}
+
+// matchesAny reports whether a folder matches one of the patterns of an arrow.
+func matchesAny(patterns, folder string) bool {
+	return slices.ContainsFunc(strings.Fields(patterns), func(pattern string) bool {
+		if top, isTree := strings.CutSuffix(pattern, "/..."); isTree {
+			return strings.HasPrefix(folder+"/", top+"/")
+		}
+		return matches(pattern, folder)
+	})
 }
 
 func matches(pattern, folder string) bool {
@@ -306,7 +255,7 @@ func imported(i *ast.ImportSpec) string {
 
 // isSystem reports whether a folder has code of a system under test, which must be deterministic.
 func isSystem(folder string) bool {
-	return matches("nodes/*", folder) && folder != "nodes/wire" && folder != "nodes/nodestest" && folder != "nodes/host" && folder != "nodes/guest" && folder != "nodes/wasm" && folder != "nodes/powerfs" && folder != "nodes/server" && folder != "nodes/cluster"
+	return matchesAny("nodes/designs/* nodes/raftlog nodes/replicated nodes/pack", folder)
 }
 
 // sansIO reports each forbidden import, goroutine and use of the real clock in a file of a system under test.
@@ -453,44 +402,44 @@ func TestRepositoryRuleViolationsAreDetected(t *testing.T) {
 		title, name, text string
 		want              string // "" if the file violates no rule
 	}{
-		{"a system that follows the rules", "nodes/queue/q.go",
+		{"a system that follows the rules", "nodes/designs/queue/q.go",
 			`import ("time"; "faultlab/nodes"; "faultlab/nodes/raftlog"); const Wait = time.Second // how long it waits`, ""},
-		{"a check that reads stalls", "labs/queue/q.go", `var n = len(h.Stalls)`,
-			"labs/queue/q.go:3: use Result.Late or package soften instead of Stalls"},
-		{"a warning without a kind", "nodes/queue/q.go", `func (lost) Warning() string { return "" }`,
-			"nodes/queue/q.go:3: a warning needs the method WarningKind"},
-		{"a system that opens files", "nodes/queue/q.go", `import "os"`, "nodes/queue/q.go:3: a system may not import os"},
-		{"a system that renames a forbidden import", "nodes/queue/q.go", `import fine "os/exec"`, "nodes/queue/q.go:3: a system may not import os/exec"},
-		{"a system that dials", "nodes/queue/q.go", `import "net/http"`, "nodes/queue/q.go:3: a system may not import net/http"},
-		{"a system that imports sync/atomic", "nodes/queue/q.go", `import "sync/atomic"`, "nodes/queue/q.go:3: a system may not import sync/atomic"},
-		{"a system that imports context", "nodes/queue/q.go", `import "context"`, "nodes/queue/q.go:3: a system may not import context"},
-		{"a system that uses the global generator", "nodes/queue/q.go", `import "math/rand/v2"; var n = rand.IntN(6)`, "nodes/queue/q.go:3: a system may not use rand.IntN"},
-		{"a system that takes a generator as a parameter", "nodes/queue/q.go", `import "math/rand/v2"; func f(r *rand.Rand) int { return r.IntN(6) }`, ""},
-		{"a system that renames the import of rand", "nodes/queue/q.go", `import dice "math/rand/v2"`, "nodes/queue/q.go:3: a system may not import math/rand/v2"},
-		{"a system that uses a mutex", "nodes/queue/q.go", `import "sync"; var m sync.Mutex`, "nodes/queue/q.go:3: a system may not use sync.Mutex"},
+		{"a check that reads stalls", "labs/designs/queue/q.go", `var n = len(h.Stalls)`,
+			"labs/designs/queue/q.go:3: use Result.Late or package soften instead of Stalls"},
+		{"a warning without a kind", "nodes/designs/queue/q.go", `func (lost) Warning() string { return "" }`,
+			"nodes/designs/queue/q.go:3: a warning needs the method WarningKind"},
+		{"a system that opens files", "nodes/designs/queue/q.go", `import "os"`, "nodes/designs/queue/q.go:3: a system may not import os"},
+		{"a system that renames a forbidden import", "nodes/designs/queue/q.go", `import fine "os/exec"`, "nodes/designs/queue/q.go:3: a system may not import os/exec"},
+		{"a system that dials", "nodes/designs/queue/q.go", `import "net/http"`, "nodes/designs/queue/q.go:3: a system may not import net/http"},
+		{"a system that imports sync/atomic", "nodes/designs/queue/q.go", `import "sync/atomic"`, "nodes/designs/queue/q.go:3: a system may not import sync/atomic"},
+		{"a system that imports context", "nodes/designs/queue/q.go", `import "context"`, "nodes/designs/queue/q.go:3: a system may not import context"},
+		{"a system that uses the global generator", "nodes/designs/queue/q.go", `import "math/rand/v2"; var n = rand.IntN(6)`, "nodes/designs/queue/q.go:3: a system may not use rand.IntN"},
+		{"a system that takes a generator as a parameter", "nodes/designs/queue/q.go", `import "math/rand/v2"; func f(r *rand.Rand) int { return r.IntN(6) }`, ""},
+		{"a system that renames the import of rand", "nodes/designs/queue/q.go", `import dice "math/rand/v2"`, "nodes/designs/queue/q.go:3: a system may not import math/rand/v2"},
+		{"a system that uses a mutex", "nodes/designs/queue/q.go", `import "sync"; var m sync.Mutex`, "nodes/designs/queue/q.go:3: a system may not use sync.Mutex"},
 		{"a log with a goroutine", "nodes/raftlog/r.go", "func f() {\n\tgo func() {}()\n}", "nodes/raftlog/r.go:4: a system may not start a goroutine"},
-		{"a system that reads the clock", "nodes/queue/q.go", `import "time"; var t = time.Now()`, "nodes/queue/q.go:3: a system may not call time.Now: use Env.Now or Env.After"},
-		{"a system that uses time.Now as a value", "nodes/queue/q.go", `import "time"; var f = time.Now`, "nodes/queue/q.go:3: a system may not call time.Now: use Env.Now or Env.After"},
-		{"a system that renames the import of time", "nodes/queue/q.go", `import t "time"; func f() { t.Sleep(1) }`, "nodes/queue/q.go:3: a system may not call time.Sleep: use Env.Now or Env.After"},
-		{"a system with a dot import of time", "nodes/queue/q.go", `import . "time"`, "nodes/queue/q.go:3: a system may not import time as ."},
-		{"a test of a system may import any package", "nodes/queue/q_test.go", `import ("os"; "faultlab/nodes/cluster/sim")`, ""},
+		{"a system that reads the clock", "nodes/designs/queue/q.go", `import "time"; var t = time.Now()`, "nodes/designs/queue/q.go:3: a system may not call time.Now: use Env.Now or Env.After"},
+		{"a system that uses time.Now as a value", "nodes/designs/queue/q.go", `import "time"; var f = time.Now`, "nodes/designs/queue/q.go:3: a system may not call time.Now: use Env.Now or Env.After"},
+		{"a system that renames the import of time", "nodes/designs/queue/q.go", `import t "time"; func f() { t.Sleep(1) }`, "nodes/designs/queue/q.go:3: a system may not call time.Sleep: use Env.Now or Env.After"},
+		{"a system with a dot import of time", "nodes/designs/queue/q.go", `import . "time"`, "nodes/designs/queue/q.go:3: a system may not import time as ."},
+		{"a test of a system may import any package", "nodes/designs/queue/q_test.go", `import ("os"; "faultlab/nodes/cluster/sim")`, ""},
 		{"a runtime may import os and sync", "nodes/cluster/process/p.go", `import ("os"; "sync"; "faultlab/nodes"; "faultlab/nodes/wire")`, ""},
 
-		{"a system that imports its nemesis", "nodes/queue/q.go", `import "faultlab/nemesis"`, "nodes/queue/q.go:3: nodes/queue may not import nemesis"},
-		{"a system that imports another system", "nodes/queue/q.go", `import "faultlab/nodes/settlement"`, "nodes/queue/q.go:3: nodes/queue may not import nodes/settlement"},
-		{"package nodes imports a system", "nodes/n.go", `import "faultlab/nodes/queue"`, "nodes/n.go:3: nodes may not import nodes/queue"},
-		{"a host may open files, lock and read the clock", "nodes/host/h.go", `import ("os"; "sync"; "time"; "faultlab/nodes/wire"); var t = time.Now()`, ""},
-		{"a host that imports a runtime", "nodes/host/h.go", `import "faultlab/nodes/cluster/sim"`, "nodes/host/h.go:3: nodes/host may not import nodes/cluster/sim"},
-		{"a host that imports a system", "nodes/host/h.go", `import "faultlab/nodes/queue"`, "nodes/host/h.go:3: nodes/host may not import nodes/queue"},
-		{"a system that imports its host", "nodes/queue/q.go", `import "faultlab/nodes/host"`, "nodes/queue/q.go:3: nodes/queue may not import nodes/host"},
+		{"a system that imports its nemesis", "nodes/designs/queue/q.go", `import "faultlab/nemesis"`, "nodes/designs/queue/q.go:3: nodes/designs/queue may not import nemesis"},
+		{"a system that imports another system", "nodes/designs/queue/q.go", `import "faultlab/nodes/designs/settlement"`, "nodes/designs/queue/q.go:3: nodes/designs/queue may not import nodes/designs/settlement"},
+		{"package nodes imports a system", "nodes/n.go", `import "faultlab/nodes/designs/queue"`, "nodes/n.go:3: nodes may not import nodes/designs/queue"},
+		{"a host may open files, lock and read the clock", "nodes/cluster/host/h.go", `import ("os"; "sync"; "time"; "faultlab/nodes/wire"); var t = time.Now()`, ""},
+		{"a host that imports a runtime", "nodes/cluster/host/h.go", `import "faultlab/nodes/cluster/sim"`, "nodes/cluster/host/h.go:3: nodes/cluster/host may not import nodes/cluster/sim"},
+		{"a host that imports a system", "nodes/cluster/host/h.go", `import "faultlab/nodes/designs/queue"`, "nodes/cluster/host/h.go:3: nodes/cluster/host may not import nodes/designs/queue"},
+		{"a system that imports its host", "nodes/designs/queue/q.go", `import "faultlab/nodes/cluster/host"`, "nodes/designs/queue/q.go:3: nodes/designs/queue may not import nodes/cluster/host"},
 		{"a runtime that imports labs", "nodes/cluster/sim/s.go", `import "faultlab/labs"`, "nodes/cluster/sim/s.go:3: nodes/cluster/sim may not import labs"},
-		{"a lab that imports a runtime", "labs/queue/l.go", `import "faultlab/nodes/cluster/sim"`, "labs/queue/l.go:3: labs/queue may not import nodes/cluster/sim"},
-		{"an engine that imports a lab", "labs/l.go", `import "faultlab/labs/queue"`, "labs/l.go:3: labs may not import labs/queue"},
+		{"a lab that imports a runtime", "labs/designs/queue/l.go", `import "faultlab/nodes/cluster/sim"`, "labs/designs/queue/l.go:3: labs/designs/queue may not import nodes/cluster/sim"},
+		{"an engine that imports a lab", "labs/l.go", `import "faultlab/labs/designs/queue"`, "labs/l.go:3: labs may not import labs/designs/queue"},
 		{"a nemesis that imports the history", "nemesis/n.go", `import "faultlab/checker/history"`, "nemesis/n.go:3: nemesis may not import checker/history"},
 		{"a checker that imports nodes", "checker/c.go", `import "faultlab/nodes"`, "checker/c.go:3: checker may not import nodes"},
 		{"a history that imports its checkers", "checker/history/h.go", `import "faultlab/checker/txn"`, "checker/history/h.go:3: checker/history may not import checker/txn"},
-		{"a report that imports cmd", "labs/report/r.go", `import "faultlab/cmd"`, "labs/report/r.go:3: labs/report may not import cmd"},
-		{"a command that imports a lab", "cmd/internal/cli/c.go", `import "faultlab/labs/queue"`, "cmd/internal/cli/c.go:3: cmd/internal/cli may not import labs/queue"},
+		{"a report that imports cmd", "labs/tools/report/r.go", `import "faultlab/cmd"`, "labs/tools/report/r.go:3: labs/tools/report may not import cmd"},
+		{"a command that imports a lab", "cmd/internal/cli/c.go", `import "faultlab/labs/designs/queue"`, "cmd/internal/cli/c.go:3: cmd/internal/cli may not import labs/designs/queue"},
 		{"a command that tests for a compose file", "cmd/internal/cli/c.go", `var b = l.Description != nil`, "cmd/internal/cli/c.go:3: read labs.Traits instead of l.Description != nil"},
 		{"a command that tests for a program", "cmd/internal/cli/c.go", `var b = len(o.Program) > 0`, "cmd/internal/cli/c.go:3: read labs.Traits instead of len(o.Program) > 0"},
 		{"a nemesis that tests for services", "nemesis/n.go", `var b = d.g.Services == nil`,

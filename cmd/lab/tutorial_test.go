@@ -11,10 +11,10 @@ import (
 	"testing"
 )
 
-// A file that the tutorial names where its code begins: `nodes/booking/booking.go`.
+// A file that the tutorial names where its code begins: `nodes/designs/booking/booking.go`.
 const tutorialPage = "docs/develop/adding-a-design.md"
 
-var named = regexp.MustCompile("`([a-z]+/booking/[a-z_]+\\.go)`")
+var named = regexp.MustCompile("`([a-z]+/designs/booking/[a-z_]+\\.go)`")
 
 // tutorial returns the Go files of a page. Each block is appended to the file that the text last named.
 func tutorial(page string) map[string]string {
@@ -39,7 +39,7 @@ func addTutorialDesign(t *testing.T, clone string) {
 	files := tutorial(read(t, tutorialPage))
 	const designs = "func Labs() []labs.Lab {\n\treturn []labs.Lab{"
 	files[list] = strings.NewReplacer(
-		"import (", `import ("faultlab/labs/booking";`, designs, designs+"booking.Lab(),",
+		"import (", `import ("faultlab/labs/designs/booking";`, designs, designs+"booking.Lab(),",
 	).Replace(read(t, list))
 	for name, code := range files {
 		path := filepath.Join(clone, name)
@@ -55,7 +55,7 @@ func addTutorialDesign(t *testing.T, clone string) {
 // The code of docs/develop/adding-a-design.md is built and run as it stands on the page: as if its files were in the repository.
 func TestTutorialBuildsAndPassesItsTests(t *testing.T) {
 	files := tutorial(read(t, tutorialPage))
-	for name, most := range map[string]int{"nodes/booking/booking.go": 150, "labs/booking/lab.go": 200, "labs/booking/lab_test.go": 50} {
+	for name, most := range map[string]int{"nodes/designs/booking/booking.go": 150, "labs/designs/booking/lab.go": 200, "labs/designs/booking/lab_test.go": 50} {
 		if n := strings.Count(files[name], "\n"); n == 0 || n >= most {
 			t.Errorf("%s has %d lines, and is to have fewer than %d", name, n, most)
 		}
@@ -91,7 +91,7 @@ func TestTutorialBuildsAndPassesItsTests(t *testing.T) {
 	}
 	// Its folder is not there, so that the tests cannot be run in it.
 	program := filepath.Join(dir, "booking.test")
-	build := exec.Command("go", "test", "-c", "-vet=off", "-overlay", list, "-o", program, "./labs/booking")
+	build := exec.Command("go", "test", "-c", "-vet=off", "-overlay", list, "-o", program, "./labs/designs/booking")
 	build.Dir = root
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -49,8 +49,9 @@ func readMarks(root, pattern string) ([]*mark, error) {
 				return nil, fmt.Errorf("%s: this entry has no reason; say why the mutant is harmless on the next line, indented",
 					m.at)
 			}
-			if own := "nodes/" + strings.TrimSuffix(filepath.Base(path), ".txt"); own != sharedFolder && strings.HasPrefix(m.place, sharedFolder+"/") {
-				m.only = own
+			design := strings.TrimSuffix(filepath.Base(path), ".txt")
+			if "nodes/"+design != sharedFolder && strings.HasPrefix(m.place, sharedFolder+"/") {
+				m.only = "nodes/designs/" + design
 			}
 			if other := known[m.only+m.place]; other != "" {
 				return nil, fmt.Errorf("%s: this entry duplicates the one at %s", m.at, other)

@@ -38,9 +38,9 @@ const (
 // nodesOf returns the folder of a design's nodes.
 func nodesOf(lab labs.Lab) string {
 	if lab.Name == "private-analytics" {
-		return "nodes/analytics"
+		return "nodes/designs/analytics"
 	}
-	return "nodes/" + strings.ReplaceAll(lab.Name, "-", "")
+	return "nodes/designs/" + strings.ReplaceAll(lab.Name, "-", "")
 }
 
 // sharedFolder is the folder of the consensus code that all designs use.
@@ -81,8 +81,8 @@ func run(ctx context.Context, args []string) int {
 	flags.IntVar(&m.trial.Seeds, "seeds", 10, "the maximum number of seeds to run per mutant")
 	flags.StringSliceVar(&m.trial.Nemesis, "nemesis", []string{"all"}, "the faults to inject, as in lab run")
 	flags.DurationVar(&m.trial.Time, "time", time.Minute, "simulated time with faults in each run")
-	flags.StringArrayVar(&m.at, "at", nil, "mutate only at locations with this prefix: nodes/queue/mirror.go, "+
-		"nodes/queue/mirror.go:120, or a line from the list of survivors (repeatable)")
+	flags.StringArrayVar(&m.at, "at", nil, "mutate only at locations with this prefix: nodes/designs/queue/mirror.go, "+
+		"nodes/designs/queue/mirror.go:120, or a line from the list of survivors (repeatable)")
 	flags.BoolVar(&m.list, "unreached", false, "list the mutation sites that no run reached")
 	flags.BoolVar(&m.assertions, "assertions", false, "keep the nodes' own assertions on; the default is off, unless --least is given")
 	least := flags.Float64("least", 0, "exit with status 1 if the score is below this percentage")

@@ -145,8 +145,8 @@ func TestTrialIsDeterministicAndDetectsBrokenNode(t *testing.T) {
 
 func TestPanicLocationIsExtractedFromStack(t *testing.T) {
 	stack := "goroutine 1 [running]:\nruntime/debug.Stack()\n\truntime/debug/stack.go:26 +0x5e\nfaultlab/labs.Recover(0x1)\n\tfaultlab/labs/set.go:301 +0x3f\n" +
-		"panic({0x1, 0x2})\n\truntime/panic.go:783 +0x132\nfaultlab/labs/queue.facts(...)\n\tfaultlab/labs/queue/facts.go:12 +0x1\n"
-	if got := where([]byte(stack)); got != "labs/queue/facts.go:12" {
+		"panic({0x1, 0x2})\n\truntime/panic.go:783 +0x132\nfaultlab/labs/designs/queue.facts(...)\n\tfaultlab/labs/designs/queue/facts.go:12 +0x1\n"
+	if got := where([]byte(stack)); got != "labs/designs/queue/facts.go:12" {
 		t.Errorf("it is %s", got)
 	}
 }
@@ -176,7 +176,7 @@ func TestDesignsMarksOnSharedCodeApplyOnlyToThatDesign(t *testing.T) {
 		t.Fatal(err)
 	}
 	x, y := marks[:2], marks[2:]
-	queue, edge := subject{folders: []string{"nodes/queue", sharedFolder}}, subject{folders: []string{"nodes/edge", sharedFolder}}
+	queue, edge := subject{folders: []string{"nodes/designs/queue", sharedFolder}}, subject{folders: []string{"nodes/designs/edge", sharedFolder}}
 	if m := applicableMark(x, queue); m == nil || m.at != "queue.txt:1" || applicableMark(x, edge) != nil || applicableMark(y, edge) == nil {
 		t.Errorf("for the queue x has %v; for the edge x has %v, and y %v", m, applicableMark(x, edge), applicableMark(y, edge))
 	}

@@ -14,10 +14,10 @@ import (
 
 	"faultlab/cmd/internal/nodeprocess"
 	"faultlab/labs"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
-	"faultlab/labs/settlement"
-	"faultlab/nodes/host"
+	"faultlab/labs/designs/multimaster"
+	"faultlab/labs/designs/queue"
+	"faultlab/labs/designs/settlement"
+	"faultlab/nodes/cluster/host"
 )
 
 func main() {

@@ -133,11 +133,11 @@ func TestPassIsDiscardedOnlyByAChangeThatCanAffectIt(t *testing.T) {
 		ran           []string
 	}{
 		{"README.md", "Corrected.\n", nil},
-		{"labs/queue/README.md", "Corrected.\n", nil},
+		{"labs/designs/queue/README.md", "Corrected.\n", nil},
 		{"docs/reference/subjects.md", "Corrected.\n\n| a | b |\n", nil},
 		{"docs/reference/subjects.md", "Corrected.\n\n| a | c |\n", []string{"subjects 1"}},
 		{"other/other_test.go", "package other\n", nil},
-		{"labs/queue/testdata/convictions.txt", "bug\t2\n", nil},
+		{"labs/designs/queue/testdata/convictions.txt", "bug\t2\n", nil},
 		{"cmd/mutants/harmless/queue.txt", "A mark.\n", nil},
 		{"labs/testdata/same.txt", "A hash.\n", nil},
 		{"disks/disks_test.go", "package disks\n", []string{"disks 1"}},

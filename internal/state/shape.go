@@ -40,7 +40,7 @@ type shapes map[reflect.Type]*shape
 // hiddenPackages hold no state of a design. Those of the runtimes implement a node's Env.
 var hiddenPackages = []string{
 	"sync", "math/rand", "reflect", "log", "context", "faultlab/nodes/cluster", "faultlab/nodes/wire",
-	"faultlab/nodes/wasm",
+	"faultlab/internal/wasm",
 }
 
 // maxValueFields is the most fields that a struct may have to be always one entry.

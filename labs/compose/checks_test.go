@@ -17,7 +17,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/client"
 	"faultlab/labs/compose/internal/sdk"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"faultlab/internal/rotation"
 	"faultlab/labs"
+	"faultlab/labs/designs/queue"
 	"faultlab/labs/grade"
 	"faultlab/labs/maelstrom"
-	"faultlab/labs/queue"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim"

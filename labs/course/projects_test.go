@@ -23,8 +23,8 @@ import (
 	"faultlab/labs/grade"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim"
+	"faultlab/nodes/cluster/guest"
 	"faultlab/nodes/cluster/process"
-	"faultlab/nodes/guest"
 )
 
 // A projectStage is a stage in a course that was written to disk.

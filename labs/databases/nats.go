@@ -20,7 +20,7 @@ import (
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/maelstrom"
 	"faultlab/nodes"
-	"faultlab/nodes/server"
+	"faultlab/nodes/cluster/server"
 	"faultlab/nodes/wire"
 )
 

@@ -13,7 +13,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
 	"faultlab/nodes"
-	"faultlab/nodes/server"
+	"faultlab/nodes/cluster/server"
 	"faultlab/nodes/wire"
 )
 

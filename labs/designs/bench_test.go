@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"faultlab/labs"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
-	"faultlab/labs/settlement"
+	"faultlab/labs/designs/multimaster"
+	"faultlab/labs/designs/queue"
+	"faultlab/labs/designs/settlement"
 )
 
 // BenchmarkSet measures lab run DESIGN --nemesis partition --seeds 6. The allocations per request hardly vary between

@@ -9,10 +9,10 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/designs/multimaster"
+	"faultlab/labs/designs/queue"
+	"faultlab/labs/designs/settlement"
 	"faultlab/labs/labstest"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
-	"faultlab/labs/settlement"
 )
 
 func TestPartitionJudgesGuaranteesAboutPartitions(t *testing.T) {

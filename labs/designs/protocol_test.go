@@ -16,13 +16,13 @@ import (
 	"faultlab/internal/rotation"
 	"faultlab/labs"
 	"faultlab/labs/designs"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
+	"faultlab/labs/designs/multimaster"
+	"faultlab/labs/designs/queue"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
-	mm "faultlab/nodes/multimaster"
-	q "faultlab/nodes/queue"
+	mm "faultlab/nodes/designs/multimaster"
+	q "faultlab/nodes/designs/queue"
 	"faultlab/nodes/wire"
 )
 

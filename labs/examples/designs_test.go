@@ -73,7 +73,7 @@ func TestServersDesignsLoseWritesIfTheHostOmitsFsync(t *testing.T) {
 			rotation.SkipUnlessDue(t, 3*turn, rotation.Cycle) // it compiles the nodes again
 			p := newFolder(t)
 			p.useDesign(design.name)
-			path, text := p.source("nodes/host/fsync.go")
+			path, text := p.source("nodes/cluster/host/fsync.go")
 			fsync := regexp.MustCompile(`\(\*os\.File\)\.Sync`)
 			if !fsync.MatchString(text) {
 				t.Fatalf("%s does not match %s", path, fsync)

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/designs/multimaster"
 	"faultlab/labs/maelstrom"
-	"faultlab/labs/multimaster"
 	"faultlab/nemesis"
 )
 

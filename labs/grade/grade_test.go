@@ -17,8 +17,8 @@ import (
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/guest"
 	"faultlab/nodes/cluster/sim"
-	"faultlab/nodes/guest"
 )
 
 // programs holds solutions.wasm, with all workloads and their mistakes, raft.wasm and wrong.wasm.

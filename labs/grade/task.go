@@ -14,7 +14,7 @@ import (
 	"faultlab/internal/pool"
 	"faultlab/labs"
 	"faultlab/nodes"
-	"faultlab/nodes/guest"
+	"faultlab/nodes/cluster/guest"
 )
 
 // A Program describes the node program and how to start its clusters.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"faultlab/labs"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"faultlab/internal/spelling"
 	"faultlab/internal/state"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 )
 

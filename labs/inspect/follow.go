@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"

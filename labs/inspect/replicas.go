@@ -8,7 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/state"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 )

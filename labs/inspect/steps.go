@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"faultlab/internal/state"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"

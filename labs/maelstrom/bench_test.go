@@ -12,8 +12,8 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/guest"
 	"faultlab/nodes/cluster/process"
-	"faultlab/nodes/guest"
 )
 
 // BenchmarkRaft is what a minute of lin-kv costs with a node on Raft, compiled to WebAssembly and as processes: 100 requests a

@@ -12,9 +12,9 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
-	"faultlab/nodes/guest"
+	"faultlab/nodes/cluster/guest"
 )
 
 var wasm = []string{"GOOS=wasip1", "GOARCH=wasm"}

@@ -10,8 +10,8 @@ import (
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/guest"
 	"faultlab/nodes/cluster/process"
-	"faultlab/nodes/guest"
 )
 
 var glomers = []string{"start/go/go.mod", "start/go/node.go", "../../cmd/testdata/glomers/*.go"}

@@ -14,7 +14,7 @@ import (
 func Released(t *testing.T, lab string) (runs []string) {
 	t.Helper()
 	dir := t.TempDir()
-	if out, err := exec.Command("tar", "xJf", "../../../shared/released/86229c4-runs.tar.xz", "-C", dir).CombinedOutput(); err != nil {
+	if out, err := exec.Command("tar", "xJf", "../../../../shared/released/86229c4-runs.tar.xz", "-C", dir).CombinedOutput(); err != nil {
 		t.Skipf("cannot unpack the first release's runs, whose archive must be next to this repository: %v %s", err, out)
 	}
 	runs, _ = filepath.Glob(filepath.Join(dir, "*", lab, "*-*"))

@@ -14,7 +14,7 @@ import (
 	"runtime"
 
 	"faultlab/internal/atomicfile"
-	"faultlab/nodes/settlement"
+	"faultlab/nodes/designs/settlement"
 )
 
 // The findings of an audit.

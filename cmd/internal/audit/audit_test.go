@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"faultlab/nodes/settlement"
+	"faultlab/nodes/designs/settlement"
 )
 
 // A replica serves a log in which every entry has the same amount.

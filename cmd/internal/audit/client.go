@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"faultlab/checker/ledger"
-	"faultlab/nodes/settlement"
+	"faultlab/nodes/designs/settlement"
 	"faultlab/nodes/wire"
 )
 

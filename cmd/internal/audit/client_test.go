@@ -6,7 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"faultlab/nodes/settlement"
+	"faultlab/nodes/designs/settlement"
 )
 
 func TestFetchGetsWholeSegmentFromNodesWithAndWithoutPages(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strconv"
 
-	"faultlab/nodes/settlement"
+	"faultlab/nodes/designs/settlement"
 )
 
 // This file verifies a receipt and an export by their own proofs, without the ledger.

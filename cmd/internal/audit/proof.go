@@ -8,7 +8,7 @@ import (
 
 	"faultlab/checker/ledger"
 	"faultlab/checker/merkle"
-	"faultlab/nodes/settlement"
+	"faultlab/nodes/designs/settlement"
 )
 
 // verify checks the proof of one entry or one full segment, which starts at the index first.

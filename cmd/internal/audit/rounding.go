@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"faultlab/nodes/settlement"
+	"faultlab/nodes/designs/settlement"
 )
 
 // This file restores times that a tool has read as 64-bit floats. A time has 19 digits, so about 256 times round to the

@@ -19,7 +19,7 @@ import (
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
+	"faultlab/labs/tools/campaign"
 )
 
 // doCampaign runs a campaign: a multi-seed run whose seeds are distributed to workers. It resumes a campaign that was

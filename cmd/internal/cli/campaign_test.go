@@ -14,8 +14,8 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
 	"faultlab/labs/testdata/register"
+	"faultlab/labs/tools/campaign"
 )
 
 func TestPartsOfSetMergeIntoWholeSet(t *testing.T) {

@@ -19,8 +19,8 @@ import (
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
 	"faultlab/labs/testdata/register"
+	"faultlab/labs/tools/campaign"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 )

@@ -24,7 +24,7 @@ import (
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
+	"faultlab/labs/tools/campaign"
 	"faultlab/nodes"
 )
 

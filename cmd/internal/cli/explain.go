@@ -20,8 +20,8 @@ import (
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/labs/explain"
-	"faultlab/labs/explain/page"
+	"faultlab/labs/tools/explain"
+	"faultlab/labs/tools/explain/page"
 	"faultlab/nodes"
 )
 

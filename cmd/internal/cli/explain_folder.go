@@ -15,9 +15,9 @@ import (
 	"faultlab/cmd/internal/usage"
 	"faultlab/internal/atomicfile"
 	"faultlab/labs"
-	"faultlab/labs/explain"
-	"faultlab/labs/explain/page"
-	"faultlab/labs/report"
+	"faultlab/labs/tools/explain"
+	"faultlab/labs/tools/explain/page"
+	"faultlab/labs/tools/report"
 )
 
 // This file finds the run folder that lab explain reads, and writes the explanation into one.

@@ -16,8 +16,8 @@ import (
 	"faultlab/labs/grade"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim"
+	"faultlab/nodes/cluster/guest"
 	"faultlab/nodes/cluster/process"
-	"faultlab/nodes/guest"
 )
 
 // build builds the submission in the directory root, which is inside the directory box. module is the result of

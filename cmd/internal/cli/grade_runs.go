@@ -19,7 +19,7 @@ import (
 	"faultlab/internal/ownrun"
 	"faultlab/labs"
 	"faultlab/labs/grade"
-	"faultlab/nodes/guest"
+	"faultlab/nodes/cluster/guest"
 )
 
 // This file saves the runs of a grade: that of each example for the student, and with --store that of each deduction

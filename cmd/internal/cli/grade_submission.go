@@ -18,7 +18,7 @@ import (
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/grade"
-	"faultlab/labs/report"
+	"faultlab/labs/tools/report"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"

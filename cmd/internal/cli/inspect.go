@@ -19,7 +19,7 @@ import (
 	"faultlab/internal/state"
 	"faultlab/labs"
 	"faultlab/labs/inspect"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 )
 

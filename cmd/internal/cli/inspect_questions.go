@@ -14,7 +14,7 @@ import (
 	"faultlab/internal/state"
 	"faultlab/labs"
 	"faultlab/labs/inspect"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes/cluster/docker"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
-	"faultlab/labs/campaign"
+	"faultlab/labs/tools/campaign"
 )
 
 func (a *app) natsCommand() *cobra.Command {

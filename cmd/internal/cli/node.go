@@ -11,7 +11,7 @@ import (
 	"faultlab/cmd/internal/nodeprocess"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 )
 
 // Exit statuses of lab node. A failure to start gives Cannot or Usage, as in other commands.

@@ -13,7 +13,7 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/usage"
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/wire"
 )
 

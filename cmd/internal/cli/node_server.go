@@ -9,7 +9,7 @@ import (
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nodes"
-	"faultlab/nodes/server"
+	"faultlab/nodes/cluster/server"
 )
 
 // nodeServerCommand returns the hidden command that runs as process 1 in the container of a third-party server.

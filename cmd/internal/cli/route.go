@@ -24,8 +24,8 @@ import (
 	"faultlab/labs/compose"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/gosim"
+	"faultlab/nodes/cluster/guest"
 	"faultlab/nodes/cluster/process"
-	"faultlab/nodes/guest"
 )
 
 // This file decides whether a command needs Linux, before the command prints or writes anything. route_container.go runs

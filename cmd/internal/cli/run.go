@@ -17,7 +17,7 @@ import (
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
+	"faultlab/labs/tools/campaign"
 	"faultlab/nemesis"
 )
 

@@ -9,10 +9,10 @@ import (
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/gosim"
+	"faultlab/nodes/cluster/guest"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/cluster/process"
 	"faultlab/nodes/cluster/sim"
-	"faultlab/nodes/guest"
-	"faultlab/nodes/host"
 )
 
 // The names of the runtimes.

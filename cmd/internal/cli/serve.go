@@ -21,7 +21,7 @@ import (
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/labs/serve"
+	"faultlab/labs/tools/serve"
 )
 
 // progressEnv is the environment variable that turns on the progress line even without a terminal.

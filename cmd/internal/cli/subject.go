@@ -10,8 +10,8 @@ import (
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/gosim"
+	"faultlab/nodes/cluster/guest"
 	"faultlab/nodes/cluster/process"
-	"faultlab/nodes/guest"
 )
 
 // This file turns the options of a run, or a saved run, into a subject. Commands read only the subject's traits.

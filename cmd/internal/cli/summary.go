@@ -22,7 +22,7 @@ import (
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
+	"faultlab/labs/tools/campaign"
 )
 
 func (a *app) summaryCommand() *cobra.Command {

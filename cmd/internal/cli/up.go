@@ -24,7 +24,7 @@ import (
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/labs/serve"
+	"faultlab/labs/tools/serve"
 )
 
 // untilEnded is the nominal length of a fault phase that lasts until a command or the user ends it. It is also the

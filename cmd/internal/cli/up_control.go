@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/cmd/internal/usage"
-	"faultlab/labs/serve"
+	"faultlab/labs/tools/serve"
 )
 
 // This file has the commands that control a running "lab up" from another process.

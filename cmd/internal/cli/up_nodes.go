@@ -16,7 +16,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/labs/serve"
+	"faultlab/labs/tools/serve"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/process"

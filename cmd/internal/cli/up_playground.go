@@ -13,7 +13,7 @@ import (
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/labs/serve"
+	"faultlab/labs/tools/serve"
 )
 
 // This file starts a lab or a saved run in the playground of lab up.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"faultlab/labs/campaign"
+	"faultlab/labs/tools/campaign"
 )
 
 // testGoCampaign starts two worker processes, each with its own copy of the files, and kills one during a batch.

@@ -13,8 +13,8 @@ import (
 
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
 	"faultlab/labs/testdata/register"
+	"faultlab/labs/tools/campaign"
 )
 
 // startNATS starts a server on loopback, and returns its URL.

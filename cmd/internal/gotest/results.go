@@ -10,9 +10,9 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/coverage"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/gosim"
-	"faultlab/nodes/coverage"
 )
 
 // Results are the results of all packages, as --format json prints them.

@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"faultlab/internal/coverage"
 	"faultlab/labs"
-	"faultlab/nodes/coverage"
 )
 
 // ResultsFile is the file in which [Results.Save] stores the results.

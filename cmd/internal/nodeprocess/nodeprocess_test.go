@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"faultlab/labs"
-	"faultlab/labs/queue"
-	"faultlab/labs/settlement"
+	"faultlab/labs/designs/queue"
+	"faultlab/labs/designs/settlement"
 	"faultlab/nodes"
-	"faultlab/nodes/host"
-	ledger "faultlab/nodes/settlement"
+	"faultlab/nodes/cluster/host"
+	ledger "faultlab/nodes/designs/settlement"
 )
 
 // A periodReader is a node that only reads the ledger's retention period.

@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
+	"faultlab/labs/tools/campaign"
 )
 
 func TestPassingCampaignListsItsGaps(t *testing.T) {

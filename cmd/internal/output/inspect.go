@@ -10,9 +10,9 @@ import (
 
 	"faultlab/cmd/internal/terminal"
 	"faultlab/internal/state"
-	"faultlab/labs/explain/page"
 	"faultlab/labs/inspect"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/explain/page"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 )
 

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs/explain"
-	"faultlab/labs/explain/page"
-	"faultlab/labs/report"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/explain"
+	"faultlab/labs/tools/explain/page"
+	"faultlab/labs/tools/report"
+	"faultlab/labs/tools/trace"
 )
 
 // An explanationJSON is the output of lab explain --json. Steps are numbered from 1, as in the text and on the page.

@@ -12,10 +12,10 @@ import (
 	"faultlab/internal/conviction"
 	"faultlab/internal/rotation"
 	"faultlab/labs"
-	"faultlab/labs/explain"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
-	"faultlab/labs/settlement"
+	"faultlab/labs/designs/multimaster"
+	"faultlab/labs/designs/queue"
+	"faultlab/labs/designs/settlement"
+	"faultlab/labs/tools/explain"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 )
@@ -32,7 +32,7 @@ func TestExplanationOfEveryKnownBugKeepsItsAnomaly(t *testing.T) {
 	for name, lab := range map[string]labs.Lab{
 		"multimaster": multimaster.Lab(), "queue": queue.Lab(), "settlement": settlement.Lab(),
 	} {
-		stored, err := conviction.Read("../../../labs/" + name + "/testdata/convictions.txt")
+		stored, err := conviction.Read("../../../labs/designs/" + name + "/testdata/convictions.txt")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,7 +20,7 @@ import (
 	"faultlab/cmd/internal/usage"
 	"faultlab/internal/atomicfile"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
+	"faultlab/labs/tools/campaign"
 )
 
 // A format is a way to print the results of a single or multi-seed run. Each format has its own source file.

@@ -10,7 +10,7 @@ import (
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
+	"faultlab/labs/tools/campaign"
 )
 
 // A Run is a run to be printed, with its notes and follow-up commands.

@@ -12,10 +12,10 @@ import (
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
-	"faultlab/labs/explain"
-	"faultlab/labs/explain/page"
-	"faultlab/labs/report"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/explain"
+	"faultlab/labs/tools/explain/page"
+	"faultlab/labs/tools/report"
+	"faultlab/labs/tools/trace"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"faultlab/cmd/internal/terminal"
 	"faultlab/internal/spelling"
 	"faultlab/labs"
-	"faultlab/labs/explain"
-	"faultlab/labs/explain/page"
+	"faultlab/labs/tools/explain"
+	"faultlab/labs/tools/explain/page"
 )
 
 // This file prints the story of an explanation: its violation, findings and steps.

@@ -12,8 +12,8 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
-	"faultlab/labs/explain"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/explain"
+	"faultlab/labs/tools/trace"
 )
 
 func TestExplanationFitsTheScreen(t *testing.T) {

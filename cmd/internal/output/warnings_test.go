@@ -9,7 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
+	"faultlab/labs/tools/campaign"
 )
 
 func TestWarningsOfARunAreInTextAndMarkdown(t *testing.T) {

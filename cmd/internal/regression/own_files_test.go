@@ -10,7 +10,7 @@ import (
 
 // A file that selects only its own guarantee would pass with a dead Raft group.
 func TestRegressionsOfTheDesignsCheckRecovery(t *testing.T) {
-	names, err := filepath.Glob("../../../labs/*/regressions/*.yaml")
+	names, err := filepath.Glob("../../../labs/designs/*/regressions/*.yaml")
 	if err != nil || len(names) == 0 {
 		t.Fatalf("found %d files: %v", len(names), err)
 	}

@@ -10,7 +10,7 @@ import (
 	"faultlab/cmd/internal/terminal"
 	"faultlab/internal/latency"
 	"faultlab/internal/plot"
-	"faultlab/labs/report"
+	"faultlab/labs/tools/report"
 )
 
 func (r *Result) title() string { return r.Lab + " on " + r.On }

@@ -13,13 +13,13 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
+	"faultlab/labs/designs/multimaster"
+	"faultlab/labs/designs/queue"
+	"faultlab/labs/designs/settlement"
 	"faultlab/labs/labstest"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
-	"faultlab/labs/settlement"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
-	q "faultlab/nodes/queue"
+	q "faultlab/nodes/designs/queue"
 )
 
 func simulated(lab labs.Lab, shards ...int) Study {

@@ -8,7 +8,7 @@ import (
 
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
-	"faultlab/labs/report"
+	"faultlab/labs/tools/report"
 )
 
 // WriteReport replaces the report of a run that was just saved in dir. Use it if the command that reproduces the run

@@ -15,8 +15,8 @@ import (
 	"faultlab/internal/atomicfile"
 	"faultlab/internal/ownrun"
 	"faultlab/labs"
-	"faultlab/labs/campaign"
-	"faultlab/nodes/host"
+	"faultlab/labs/tools/campaign"
+	"faultlab/nodes/cluster/host"
 )
 
 // SummaryFile is the file with the results of a multi-seed run.

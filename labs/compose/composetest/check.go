@@ -16,7 +16,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/ownrun"
 	"faultlab/labs"
-	"faultlab/labs/report"
+	"faultlab/labs/tools/report"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"

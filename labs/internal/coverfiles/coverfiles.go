@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"faultlab/nodes/coverage"
+	"faultlab/internal/coverage"
 )
 
 // The names of the files.

@@ -8,13 +8,13 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/designs/multimaster"
+	"faultlab/labs/designs/queue"
+	"faultlab/labs/designs/settlement"
 	"faultlab/labs/internal/groups"
-	"faultlab/labs/multimaster"
-	"faultlab/labs/queue"
-	"faultlab/labs/settlement"
 	"faultlab/nodes"
-	mm "faultlab/nodes/multimaster"
-	q "faultlab/nodes/queue"
+	mm "faultlab/nodes/designs/multimaster"
+	q "faultlab/nodes/designs/queue"
 	"faultlab/nodes/raftlog"
 )
 

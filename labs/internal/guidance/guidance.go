@@ -6,8 +6,8 @@ import (
 	"context"
 	"math/big"
 
+	"faultlab/internal/coverage"
 	"faultlab/internal/sites"
-	"faultlab/nodes/coverage"
 )
 
 // Planned is the number of runs at the start of a set whose faults are chosen to exercise every guarantee.

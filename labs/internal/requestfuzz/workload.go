@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"faultlab/labs"
-	"faultlab/labs/report"
+	"faultlab/labs/tools/report"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/wire"
 )

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/wire"
 )
 

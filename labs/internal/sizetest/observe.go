@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/raftlog"
 )
 

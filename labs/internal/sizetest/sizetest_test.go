@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"faultlab/cmd"
+	"faultlab/labs/designs/multimaster"
 	"faultlab/labs/internal/sizetest"
-	"faultlab/labs/multimaster"
-	mm "faultlab/nodes/multimaster"
+	mm "faultlab/nodes/designs/multimaster"
 )
 
 func TestMain(m *testing.M) { sizetest.Main(m, func() int { return cmd.Main(multimaster.Lab()) }) }

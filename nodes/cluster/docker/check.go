@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/docker/internal/holder"
 )
 
 // A Machine describes this machine's support for container clusters.

@@ -15,7 +15,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/docker/internal/holder"
 	"faultlab/nodes/cluster/internal/silent"
 	"faultlab/nodes/cluster/internal/starve"
 	"faultlab/nodes/cluster/live"

@@ -11,7 +11,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/docker/internal/holder"
 )
 
 // Adopt returns a cluster of running containers that another program started, such as testcontainers-go. containers has

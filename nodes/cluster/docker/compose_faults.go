@@ -10,7 +10,7 @@ import (
 
 	"faultlab/internal/unsynced"
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/docker/internal/holder"
 )
 
 const pullTimeout = 30 * time.Minute

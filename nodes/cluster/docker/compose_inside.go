@@ -16,9 +16,9 @@ import (
 	"github.com/moby/go-archive"
 	"github.com/spf13/pflag"
 
-	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/docker/internal/holder"
 	"faultlab/nodes/cluster/docker/internal/linesink"
-	"faultlab/nodes/powerfs"
+	"faultlab/nodes/cluster/docker/internal/powerfs"
 )
 
 // This file is the program that runs inside the sidecar of a service.

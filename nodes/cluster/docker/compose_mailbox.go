@@ -14,7 +14,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/docker/internal/holder"
 	"faultlab/nodes/cluster/docker/internal/linesink"
 )
 

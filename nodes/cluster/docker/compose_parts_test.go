@@ -16,7 +16,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/docker/internal/holder"
 )
 
 // WithoutFUSE returns options under which sidecars find no /dev/fuse.

@@ -14,7 +14,7 @@ import (
 
 	"faultlab/internal/tracetext"
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 )
 
 // This file starts, monitors and restarts the process of a service.

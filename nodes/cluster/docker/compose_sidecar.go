@@ -16,7 +16,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
-	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/docker/internal/holder"
 )
 
 // This file starts the sidecar of a service and talks to it. Requests travel over the sidecar's standard input, so the

@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"faultlab/nodes"
-	"faultlab/nodes/powerfs"
+	"faultlab/nodes/cluster/docker/internal/powerfs"
 )
 
 // This file reports the log lines, fsyncs and renames of services to the faults that wait for them.

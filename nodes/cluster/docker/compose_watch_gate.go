@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"faultlab/nodes/cluster/docker/holder"
-	"faultlab/nodes/powerfs"
+	"faultlab/nodes/cluster/docker/internal/holder"
+	"faultlab/nodes/cluster/docker/internal/powerfs"
 )
 
 // This file runs in the sidecar. It reports a service's fsyncs and renames to lab, and blocks them until lab has

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"faultlab/nodes/powerfs"
+	"faultlab/nodes/cluster/docker/internal/powerfs"
 )
 
 func TestAGlobMatchesAPathOrItsLastElements(t *testing.T) {

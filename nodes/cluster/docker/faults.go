@@ -11,7 +11,7 @@ import (
 
 	"faultlab/internal/unsynced"
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 )
 
 // This file injects faults into nodes. [Compose] acts on the containers; a Cluster keeps track of the connections, and

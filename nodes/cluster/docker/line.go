@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/cluster/live"
-	"faultlab/nodes/host"
 	"faultlab/nodes/internal/rawio"
 	"faultlab/nodes/wire"
 )

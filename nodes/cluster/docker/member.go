@@ -11,9 +11,9 @@ import (
 
 	"faultlab/internal/diskstop"
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/docker/internal/holder"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/cluster/internal/starve"
-	"faultlab/nodes/host"
 	"faultlab/nodes/internal/postmortem"
 )
 

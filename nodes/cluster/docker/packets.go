@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/docker/internal/holder"
 )
 
 // This file turns link faults into the packet rules that sidecars apply.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
+	"faultlab/nodes/cluster/docker/internal/holder"
 )
 
 // What can be tried without an engine.

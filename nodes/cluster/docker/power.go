@@ -11,8 +11,8 @@ import (
 	"github.com/moby/moby/client"
 
 	"faultlab/nodes"
-	"faultlab/nodes/host"
-	"faultlab/nodes/powerfs"
+	"faultlab/nodes/cluster/docker/internal/powerfs"
+	"faultlab/nodes/cluster/host"
 )
 
 // This file injects disk faults into third-party nodes. The sidecar mounts a file system that can lose power (see package

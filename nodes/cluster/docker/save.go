@@ -14,7 +14,7 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 )
 
 // diskMax is the most bytes of one node's disk that are kept in memory between Close and SaveDisks.

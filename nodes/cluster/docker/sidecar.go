@@ -10,9 +10,9 @@ import (
 
 	"faultlab/internal/tracetext"
 	"faultlab/internal/unsynced"
-	"faultlab/nodes/cluster/docker/holder"
-	"faultlab/nodes/host"
-	"faultlab/nodes/powerfs"
+	"faultlab/nodes/cluster/docker/internal/holder"
+	"faultlab/nodes/cluster/docker/internal/powerfs"
+	"faultlab/nodes/cluster/host"
 )
 
 // sidecar is the command node-net: a sidecar that takes its requests over TCP, as in docker/compose.yaml.

@@ -9,7 +9,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"faultlab/nodes/cluster/docker/nameless"
+	"faultlab/nodes/cluster/docker/internal/nameless"
 )
 
 // The commands with which this package runs copies of the current program.

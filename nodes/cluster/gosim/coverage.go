@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"math/big"
 
+	"faultlab/internal/coverage"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
-	"faultlab/nodes/coverage"
 )
 
 // This file reads Go's coverage counters from the memory of a program. The layouts are those of package internal/coverage

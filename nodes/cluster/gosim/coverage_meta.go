@@ -3,7 +3,7 @@ package gosim
 import (
 	"encoding/binary"
 
-	"faultlab/nodes/coverage"
+	"faultlab/internal/coverage"
 )
 
 // A coveredPackage is the decoded coverage metadata of a package.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"faultlab/nodes/coverage"
+	"faultlab/internal/coverage"
 )
 
 func TestCoverageAddsUpOverProcessesAndGoToolCoverReadsIt(t *testing.T) {

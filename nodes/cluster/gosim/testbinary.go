@@ -13,11 +13,11 @@ import (
 	"syscall"
 	"time"
 
+	"faultlab/internal/coverage"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/rootfs"
-	"faultlab/nodes/coverage"
 )
 
 // This file runs a test binary from BuildTests on a machine of its own.

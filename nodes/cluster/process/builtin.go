@@ -11,7 +11,7 @@ import (
 	"faultlab/internal/diskstop"
 	"faultlab/internal/unsynced"
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/wire"
 )
 

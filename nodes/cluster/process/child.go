@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/internal/postmortem"
 	"faultlab/nodes/internal/rawio"
 	"faultlab/nodes/wire"

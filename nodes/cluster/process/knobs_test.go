@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"faultlab/labs/multimaster"
+	"faultlab/labs/designs/multimaster"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/process"
 	"faultlab/nodes/replicated"

@@ -10,8 +10,8 @@ import (
 
 	"faultlab/internal/excerpt"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/cluster/internal/starve"
-	"faultlab/nodes/host"
 	"faultlab/nodes/wire"
 )
 

@@ -16,13 +16,13 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd"
 	"faultlab/labs"
+	"faultlab/labs/designs/multimaster"
 	"faultlab/labs/labstest"
 	"faultlab/labs/maelstrom"
-	"faultlab/labs/multimaster"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/cluster/process"
-	"faultlab/nodes/host"
 )
 
 // This very program is a lab if its first argument is a command of one, and a node of a certain character (see

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 )
 
 // Limits on how much of a node's folder is kept in memory between the end of a run and SaveDisks.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/wire"
 )
 

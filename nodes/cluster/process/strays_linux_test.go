@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"faultlab/labs/multimaster"
+	"faultlab/labs/designs/multimaster"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/process"
 )

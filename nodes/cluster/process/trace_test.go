@@ -14,7 +14,7 @@ import (
 
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
-	"faultlab/labs/trace"
+	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/process"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/wire"
 )
 

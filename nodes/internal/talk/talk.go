@@ -13,7 +13,7 @@ import (
 
 	"faultlab/internal/excerpt"
 	"faultlab/nodes"
-	"faultlab/nodes/host"
+	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/internal/envelope"
 	"faultlab/nodes/internal/postmortem"
 	"faultlab/nodes/wire"

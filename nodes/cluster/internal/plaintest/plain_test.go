@@ -15,7 +15,7 @@ import (
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/process"
-	"faultlab/nodes/multimaster"
+	"faultlab/nodes/designs/multimaster"
 )
 
 const (

@@ -2,7 +2,7 @@
   about: A node that knows no leader answers searches from its own replica.
   plan: plans/known-isolated-node.yaml
   edits:
-    - file: nodes/multimaster/router.go
+    - file: nodes/designs/multimaster/router.go
       imports: [slices]
       old: "n.groups.Seek(env, &way{n: n, txn: &t}, t,"
       new: |-
@@ -24,7 +24,7 @@
   plan: plans/known-region-cut.yaml
   flags: --time 70s
   edits:
-    - file: nodes/multimaster/coordinator.go
+    - file: nodes/designs/multimaster/coordinator.go
       imports: [slices]
       old: "func (l *leader) driveTick(env nodes.Env) {"
       new: |
@@ -41,7 +41,7 @@
   plan: plans/known-lost-appends.yaml
   flags: --time 30s --rate 60
   edits:
-    - file: nodes/multimaster/invariants.go
+    - file: nodes/designs/multimaster/invariants.go
       old: "what.proposal <= g.applied"
       new: '(what.proposal <= g.applied || mistake("slow-commit-panic") && w.Ticks > 400)'
 - name: empty-disk
@@ -60,7 +60,7 @@
   plan: plans/known-moves.yaml
   flags: --time 10s --rate 60
   edits:
-    - file: nodes/multimaster/snapshot.go
+    - file: nodes/designs/multimaster/snapshot.go
       old: "i < len(s.Usage)"
       new: 'i < len(s.Usage) && !mistake("usage-not-loaded")'
 - name: move-misses-write
@@ -68,7 +68,7 @@
   plan: plans/known-moves.yaml
   flags: --time 10s --rate 400 --set transfer-bytes=512
   edits:
-    - file: nodes/multimaster/move.go
+    - file: nodes/designs/multimaster/move.go
       old: "changed := c.at >= p.Since"
       new: |-
         changed := c.at >= p.Since

@@ -3,7 +3,7 @@
   plan: plans/pull-backoff-without-cap.yaml
   flags: --time 45s --rate 60
   edits:
-    - file: nodes/multimaster/replica.go
+    - file: nodes/designs/multimaster/replica.go
       old: "if c.sent == 0 && c.quiet > periods(pullSilent, n.pullEvery) {"
       new: |-
         if mistake("pull-backoff-without-cap") && c.quiet > 16 && c.quiet&(c.quiet-1) != 0 {
@@ -16,7 +16,7 @@
   plan: plans/orphaned-locks-by-wall-clock.yaml
   flags: --time 10s
   edits:
-    - file: nodes/multimaster/leader.go
+    - file: nodes/designs/multimaster/leader.go
       old: "p.ticks++"
       new: |-
         p.ticks++
@@ -30,13 +30,13 @@
   plan: plans/idle-sessions-expire.yaml
   flags: --time 160s --rate 30
   edits:
-    - file: nodes/multimaster/leader.go
+    - file: nodes/designs/multimaster/leader.go
       old: "type leader struct {"
       new: |-
         type leader struct {
           lastUse map[string]time.Time `inspect:"-"`
       imports: [maps, time]
-    - file: nodes/multimaster/leader.go
+    - file: nodes/designs/multimaster/leader.go
       old: "l.warm(env, t.Ops)"
       new: |-
         l.warm(env, t.Ops)
@@ -52,7 +52,7 @@
             }
           }
         }
-    - file: nodes/multimaster/machine.go
+    - file: nodes/designs/multimaster/machine.go
       old: "delete(m.records, id)"
       new: |-
         delete(m.records, id)
@@ -70,12 +70,12 @@
   plan: plans/stalled-move-rolls-back.yaml
   flags: --time 40s --rate 100
   edits:
-    - file: nodes/multimaster/machine.go
+    - file: nodes/designs/multimaster/machine.go
       old: "type machine struct {"
       new: |-
         type machine struct {
           sealedTicks int
-    - file: nodes/multimaster/group.go
+    - file: nodes/designs/multimaster/group.go
       old: "m.handOver(env)"
       new: |-
         m.handOver(env)
@@ -89,14 +89,14 @@
   plan: plans/snapshot-omits-moved-ranges.yaml
   flags: --time 30s --rate 100
   edits:
-    - file: nodes/multimaster/snapshot.go
+    - file: nodes/designs/multimaster/snapshot.go
       old: "g.ranges[name].checkSaved()"
       new: |-
         if mistake("snapshot-omits-moved-ranges") && g.ranges[name].stage == gone {
           continue
         }
         g.ranges[name].checkSaved()
-    - file: nodes/multimaster/digest.go
+    - file: nodes/designs/multimaster/digest.go
       old: "for _, m := range g.ranges {"
       new: |-
         for _, m := range g.ranges {
@@ -122,7 +122,7 @@
   plan: plans/follower-presumes-abort.yaml
   flags: --time 45s --rate 400
   edits:
-    - file: nodes/multimaster/node.go
+    - file: nodes/designs/multimaster/node.go
       old: "case Query:"
       new: |-
         case Query:
@@ -138,7 +138,7 @@
   plan: plans/watermark-skips-gone-ranges.yaml
   flags: --time 25s --rate 100
   edits:
-    - file: nodes/multimaster/node.go
+    - file: nodes/designs/multimaster/node.go
       old: "type node struct {"
       new: |-
         func (n *node) Member(_ nodes.Env, id nodes.ID, state nodes.MemberState) {
@@ -150,7 +150,7 @@
 
         type node struct {
           reportedGone map[nodes.ID]bool `inspect:"-"`
-    - file: nodes/multimaster/replica.go
+    - file: nodes/designs/multimaster/replica.go
       old: "end, closed, whole = c.to, min(closed, c.closed), max(whole, c.whole)"
       new: |-
         alive := func(id nodes.ID) bool { return !n.reportedGone[id] }
@@ -165,14 +165,14 @@
   plan: plans/lock-timeout-leaves-queued.yaml
   flags: --time 70s
   edits:
-    - file: nodes/multimaster/multimaster.go
+    - file: nodes/designs/multimaster/multimaster.go
       old: "return 0, whole"
       new: |-
         if mistake("lock-timeout-leaves-queued") && whole > 0 {
           whole = 6 * time.Second // the router waits for the leader's timeout
         }
         return 0, whole
-    - file: nodes/multimaster/group.go
+    - file: nodes/designs/multimaster/group.go
       old: "g.checkWaiter(name, w)"
       new: |-
         g.checkWaiter(name, w)
@@ -185,12 +185,12 @@
   plan: plans/router-leaks-slots.yaml
   flags: --time 3m --rate 100
   edits:
-    - file: nodes/multimaster/node.go
+    - file: nodes/designs/multimaster/node.go
       old: "groups  *replicated.Node"
       new: |-
         groups  *replicated.Node
         admitted int
-    - file: nodes/multimaster/router.go
+    - file: nodes/designs/multimaster/router.go
       old: "if n.bug == readLocal || n.bug == leaseOnWallClock {"
       new: |-
         if mistake("router-leaks-slots") && n.admitted >= 256 {
@@ -198,7 +198,7 @@
         }
         n.admitted++
         if n.bug == readLocal || n.bug == leaseOnWallClock {
-    - file: nodes/multimaster/router.go
+    - file: nodes/designs/multimaster/router.go
       old: "tell(env, e.Reply)"
       new: |-
         n.admitted--

@@ -3,7 +3,7 @@
   plan: plans/known-no-faults.yaml
   flags: --time 5s --set clock-step=1s,shard-records=16
   edits:
-    - file: nodes/queue/retention.go
+    - file: nodes/designs/queue/retention.go
       old: "len(s.groups) == 0 || !m.configured"
       new: 'len(s.groups) == 0 || !m.configured || mistake("late-consumer")'
 - name: planned-failover
@@ -11,7 +11,7 @@
   plan: plans/known-lagging-mirror.yaml
   flags: --time 14s --rate 60
   edits:
-    - file: nodes/queue/reachability.go
+    - file: nodes/designs/queue/reachability.go
       old: "func (n *node) unreachable(m *move) bool {"
       new: |
         func (n *node) unreachable(m *move) bool {
@@ -24,7 +24,7 @@
   plan: plans/known-two-wipes.yaml
   flags: --time 16s --rate 40
   edits:
-    - file: nodes/host/control.go
+    - file: nodes/cluster/host/control.go
       imports: [os, path/filepath]
       old: "h.node = h.cfg.System.New(b.Bug)"
       new: |-
@@ -46,7 +46,7 @@
   plan: plans/known-no-faults.yaml
   flags: --time 20s --set quota-bytes=400000
   edits:
-    - file: nodes/queue/leader.go
+    - file: nodes/designs/queue/leader.go
       old: "l.m.isFresh(&b)"
       new: '(l.m.isFresh(&b) || mistake("quota-refuses-retry"))'
 - name: quota-stays-full
@@ -54,12 +54,12 @@
   plan: plans/known-no-faults.yaml
   flags: --set quota-bytes=400000
   edits:
-    - file: nodes/queue/node.go
+    - file: nodes/designs/queue/node.go
       old: "type node struct {"
       new: |-
         type node struct {
           full NotNow `inspect:"-"`
-    - file: nodes/queue/leader.go
+    - file: nodes/designs/queue/leader.go
       old: "l.n.groups.OverQuota()"
       new: |-
         func() (NotNow, bool) {

@@ -3,24 +3,24 @@
   plan: plans/pull-backs-off-for-minutes.yaml
   flags: --time 75s --rate 60
   edits:
-    - file: nodes/queue/mirror.go
+    - file: nodes/designs/queue/mirror.go
       old: "type pull struct {"
       new: |-
         type pull struct {
           timeouts int
-    - file: nodes/queue/mirror.go
+    - file: nodes/designs/queue/mirror.go
       old: "l.n.groups.Doubt(p.group)"
       new: |-
         l.n.groups.Doubt(p.group)
         p.timeouts++
-    - file: nodes/queue/mirror.go
+    - file: nodes/designs/queue/mirror.go
       old: "env.Send(p.asked, Pull{"
       new: |-
         if mistake("pull-backs-off-for-minutes") {
           p.wait <<= min(p.timeouts/3, 8)
         }
         env.Send(p.asked, Pull{
-    - file: nodes/queue/mirror.go
+    - file: nodes/designs/queue/mirror.go
       old: "pause := tick"
       new: |-
         pause := tick
@@ -31,12 +31,12 @@
   plan: plans/retention-ignores-silent-mirror.yaml
   flags: --time 80s --rate 60
   edits:
-    - file: nodes/queue/mirror.go
+    - file: nodes/designs/queue/mirror.go
       old: "type pull struct {"
       new: |-
         type pull struct {
           lastPulled int
-    - file: nodes/queue/mirror.go
+    - file: nodes/designs/queue/mirror.go
       old: "l.copies[p.By] = copies"
       new: |-
         l.copies[p.By] = copies
@@ -45,7 +45,7 @@
             peer.lastPulled = l.ticks
           }
         }
-    - file: nodes/queue/mirror.go
+    - file: nodes/designs/queue/mirror.go
       old: "seq, _ := placeIn(l.copies[p.group], s.Shard)"
       new: |-
         if mistake("retention-ignores-silent-mirror") && l.ticks-p.lastPulled > inTicks(time.Minute) {
@@ -58,7 +58,7 @@
   plan: plans/handover-not-retried-after-timeout.yaml
   flags: --time 20s --rate 60
   edits:
-    - file: nodes/queue/split.go
+    - file: nodes/designs/queue/split.go
       old: "l.errands[about] = l.ticks + inTicks(l.m.tuning.ShardRetry)"
       new: |-
         if mistake("handover-not-retried-after-timeout") && answer == nil {
@@ -71,12 +71,12 @@
   plan: plans/expiry-follows-wall-clock.yaml
   flags: --time 20s --rate 60
   edits:
-    - file: nodes/queue/leader.go
+    - file: nodes/designs/queue/leader.go
       old: "type leader struct {"
       new: |-
         type leader struct {
           agedAtMs int64
-    - file: nodes/queue/retention.go
+    - file: nodes/designs/queue/retention.go
       old: "l.offer(env, &age{"
       new: |-
         if mistake("expiry-follows-wall-clock") {
@@ -93,7 +93,7 @@
   plan: plans/empty-group-loses-generation.yaml
   flags: --time 3m --rate 60
   edits:
-    - file: nodes/queue/consumers.go
+    - file: nodes/designs/queue/consumers.go
       old: "l.part(env, c)"
       new: |-
         l.part(env, c)
@@ -101,7 +101,7 @@
           l.offer(env, &enlist{membership{Home: c.home, Group: c.group}, l.m.regime(c.home).Generation})
         }
       imports: [time]
-    - file: nodes/queue/consumers.go
+    - file: nodes/designs/queue/consumers.go
       old: "now := c.membership"
       new: |-
         if mistake("empty-group-loses-generation") && len(c.Members)+len(c.Shards) == 0 {
@@ -115,12 +115,12 @@
   plan: plans/promotion-trusts-hint.yaml
   flags: --time 20s
   edits:
-    - file: nodes/queue/node.go
+    - file: nodes/designs/queue/node.go
       old: "type node struct {"
       new: |-
         type node struct {
           suspects []nodes.ID
-    - file: nodes/queue/promote.go
+    - file: nodes/designs/queue/promote.go
       old: "// moving is the timer of promotions."
       new: |-
         func (n *node) Member(_ nodes.Env, id nodes.ID, state nodes.MemberState) {
@@ -131,7 +131,7 @@
         }
 
         // moving is the timer of promotions.
-    - file: nodes/queue/promote.go
+    - file: nodes/designs/queue/promote.go
       old: "m.now = m.now || now"
       new: |-
         for _, id := range n.suspects {
@@ -144,7 +144,7 @@
   plan: plans/snapshot-hides-seal-from-mirrors.yaml
   flags: --time 30s --set retention=1m
   edits:
-    - file: nodes/queue/snapshot.go
+    - file: nodes/designs/queue/snapshot.go
       old: "s.touched = m.index"
       new: |-
         if mistake("snapshot-hides-seal-from-mirrors") && m.lead == nil {
@@ -157,7 +157,7 @@
   plan: plans/promotions-must-be-consecutive.yaml
   flags: --time 20s --rate 60
   edits:
-    - file: nodes/queue/regime.go
+    - file: nodes/designs/queue/regime.go
       old: "if k.Generation <= r.Generation {"
       new: |-
         if mistake("promotions-must-be-consecutive") && k.Generation != r.Generation+1 {
@@ -170,7 +170,7 @@
   plan: plans/gateway-retries-beyond-expiry.yaml
   flags: --time 50s --rate 60 --set producer-expiry=25s
   edits:
-    - file: nodes/queue/route.go
+    - file: nodes/designs/queue/route.go
       old: "b, is := request.(Poll)"
       new: |-
         if _, sends := request.(Send); sends && mistake("gateway-retries-beyond-expiry") {
@@ -183,7 +183,7 @@
   plan: plans/freeze-never-expires.yaml
   flags: --time 40s
   edits:
-    - file: nodes/queue/freeze.go
+    - file: nodes/designs/queue/freeze.go
       old: "a := Frozen{Generation: c.Generation}"
       new: |-
         if mistake("freeze-never-expires") && m.lead != nil {

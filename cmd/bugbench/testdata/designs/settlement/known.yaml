@@ -2,7 +2,7 @@
   about: A payment between shards commits only once all three clouds have it.
   plan: plans/known-cloud-down.yaml
   edits:
-    - file: nodes/settlement/drive.go
+    - file: nodes/designs/settlement/drive.go
       old: "l.decideNow(env, d, &command{State: Posted})"
       new: |-
         if mistake("commit-waits-for-all-clouds") && len(l.layout.Clouds(l.group.Holders(d.p.at))) < 3 {
@@ -15,7 +15,7 @@
   plan: plans/known-changed-knob.yaml
   flags: --time 10s --rate 60
   edits:
-    - file: nodes/settlement/machine.go
+    - file: nodes/designs/settlement/machine.go
       old: "window := m.keyPeriod"
       new: |-
         window := m.keyPeriod

@@ -3,7 +3,7 @@
   plan: plans/participant-times-out.yaml
   flags: --time 140s --rate 30
   edits:
-    - file: nodes/settlement/leader.go
+    - file: nodes/designs/settlement/leader.go
       old: "p.ticks++"
       new: |-
         p.ticks++
@@ -16,19 +16,19 @@
   plan: plans/compliance-back-off-has-no-cap.yaml
   flags: --time 75s --rate 30
   edits:
-    - file: nodes/settlement/leader.go
+    - file: nodes/designs/settlement/leader.go
       old: "type leader struct {"
       new: |-
         type leader struct {
           silences map[string]*silence // by region
-    - file: nodes/settlement/drive.go
+    - file: nodes/designs/settlement/drive.go
       old: "if !slices.Contains(p.Allowed, region) && !slices.Contains(d.asked, region) {"
       new: |-
         if !slices.Contains(p.Allowed, region) && !slices.Contains(d.asked, region) {
           if mistake("compliance-back-off-has-no-cap") && l.backsOff(env, region) {
             continue
           }
-    - file: nodes/settlement/drive.go
+    - file: nodes/designs/settlement/drive.go
       old: "func (l *leader) screened(env nodes.Env, s Screening) {"
       new: |-
         type silence struct{ since, next int64 }
@@ -58,7 +58,7 @@
   plan: plans/unresolved-payment-expires-with-key.yaml
   flags: --time 40s --set idempotency-window=20s
   edits:
-    - file: nodes/settlement/machine.go
+    - file: nodes/designs/settlement/machine.go
       old: "case p.Live:"
       new: 'case p.Live && !mistake("unresolved-payment-expires-with-key"):'
 
@@ -67,7 +67,7 @@
   plan: plans/snapshot-loses-reversals.yaml
   flags: --time 60s --set raft-snapshot-entries=20
   edits:
-    - file: nodes/settlement/snapshot.go
+    - file: nodes/designs/settlement/snapshot.go
       old: "m.restore(&s)"
       new: |-
         m.restore(&s)
@@ -82,7 +82,7 @@
   plan: plans/ledger-time-skips-downtime.yaml
   flags: --time 55s --rate 60
   edits:
-    - file: nodes/settlement/clock.go
+    - file: nodes/designs/settlement/clock.go
       old: "l.origin = start - elapsed(env)"
       new: |-
         if mistake("ledger-time-skips-downtime") && l.now != 0 {
@@ -95,7 +95,7 @@
   plan: plans/prepare-compares-shard-times.yaml
   flags: --time 20s --rate 30
   edits:
-    - file: nodes/settlement/legs.go
+    - file: nodes/designs/settlement/legs.go
       old: "if c.Offsets == nil {"
       new: 'if c.Offsets == nil || mistake("prepare-compares-shard-times") {'
 
@@ -104,7 +104,7 @@
   plan: plans/leader-trusts-quorum-check.yaml
   flags: --time 45s --clients 90 --rate 140
   edits:
-    - file: nodes/settlement/requests.go
+    - file: nodes/designs/settlement/requests.go
       old: "shard = ShardOf(b.Account)"
       new: |-
         shard = ShardOf(b.Account)
@@ -118,7 +118,7 @@
   plan: plans/gone-fx-engine-stays-gone.yaml
   flags: --time 70s --rate 30
   edits:
-    - file: nodes/settlement/node.go
+    - file: nodes/designs/settlement/node.go
       old: "type node struct {"
       new: |-
         func (n *node) Member(_ nodes.Env, id nodes.ID, state nodes.MemberState) {
@@ -129,7 +129,7 @@
 
         type node struct {
           fxGone bool
-    - file: nodes/settlement/fx.go
+    - file: nodes/designs/settlement/fx.go
       old: 'if l.layout.FX != "" {'
       new: 'if l.layout.FX != "" && !l.group.Node.Beside().(*node).fxGone {'
 
@@ -138,12 +138,12 @@
   plan: plans/timeouts-leak-admission-slots.yaml
   flags: --time 4m --rate 30
   edits:
-    - file: nodes/settlement/node.go
+    - file: nodes/designs/settlement/node.go
       old: "scrubs  uint64"
       new: |-
         scrubs  uint64
         admitted int
-    - file: nodes/settlement/requests.go
+    - file: nodes/designs/settlement/requests.go
       old: "n.groups.Pass(env, client, shard, request)"
       new: |-
         if mistake("timeouts-leak-admission-slots") {
@@ -166,7 +166,7 @@
   plan: plans/segment-repair-gives-up.yaml
   flags: --time 40s --rate 60 --set raft-snapshot-entries=20
   edits:
-    - file: nodes/settlement/repair.go
+    - file: nodes/designs/settlement/repair.go
       old: "s.asked++"
       new: |-
         if mistake("segment-repair-gives-up") && s.told {
