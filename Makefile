@@ -56,7 +56,6 @@ generate:
 	$(TEST) ./nodes/cluster/gosim -run ListOfSystemCalls -rewrite
 	$(TEST) $(SCRIPTED) -run Script -rewrite
 	$(TEST) ./labs -v -run SameAsBefore -renew
-	$(TEST) ./cmd/lab -run IfHeaders -rewrite
 	$(MAKE) docs picture
 
 docs: lab
@@ -101,10 +100,11 @@ MAIN = ./labs/designs/multimaster ./labs/designs/queue ./labs/designs/settlement
 # make test also runs these tests of BUILDS, in which small ordinary programs and images run in the simulator.
 ORDINARY = ^Test(Ordinary|Guest|Images|AServiceRunsItsImage)
 # Of ./cmd/lab, it runs only the rules for the source code. make test-manual runs the other tests.
-RULES = RepositoryRules|IfHeaders|ReleasedGoName
-# except lists the packages $1 without the packages $2.
-except = $(filter-out $(patsubst ./%,faultlab/%,$2),$(shell go list $1))
-TIMEOUT = 10m
+RULES = RepositoryRules
+# except lists the packages $1 that have tests, without the packages $2.
+except = $(filter-out $(patsubst ./%,faultlab/%,$2),$(shell go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $1))
+# TIMEOUT ends a package whose tests hang. A slow or busy machine must stay well below it.
+TIMEOUT = 1h
 TEST = go test -vet=off -timeout $(TIMEOUT) $(EXEC)
 
 format-check:
@@ -118,18 +118,18 @@ lint: format-check
 
 quick: format-check
 	go vet ./...
-	$(TEST) -short -skip '^TestSweep|$(call exactly,$(SLOW))' $(call except,$(QUICK),$(REAL) $(COMPILING))
+	@$(TEST) -short -skip '^TestSweep|$(call exactly,$(SLOW))' $(call except,$(QUICK),$(REAL) $(COMPILING))
 
 # The two parts run at the same time, because each leaves a core idle while its last package runs.
 test:
 	@$(MAKE) --no-print-directory -j 2 test-packages test-main-designs
 
 test-packages:
-	GOGC=$${GOGC:-400} $(TEST) -skip '^TestBuild|$(call exactly,$(SLOW))' $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) $(MAIN) ./cmd/lab)
-	GOGC=$${GOGC:-400} $(TEST) -run '$(ORDINARY)|$(RULES)' ./nodes/cluster/gosim ./labs/compose ./cmd/lab
+	@GOGC=$${GOGC:-400} $(TEST) -skip '^TestBuild|$(call exactly,$(SLOW))' $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) $(MAIN) ./cmd/lab)
+	@GOGC=$${GOGC:-400} $(TEST) -run '$(ORDINARY)|$(RULES)' ./nodes/cluster/gosim ./labs/compose ./cmd/lab
 
 test-main-designs:
-	GOGC=$${GOGC:-400} $(TEST) -p 1 -short $(MAIN) -fewer-bugs
+	@GOGC=$${GOGC:-400} $(TEST) -p 1 -short $(MAIN) -fewer-bugs
 
 one:
 	$(TEST) -count=1 -v -run '$(RUN)' $(or $(PKG),$(error name a package, as in: make one PKG=./nemesis RUN=SameSeed))
