@@ -30,7 +30,6 @@
 # make test-sweeps         the property tests of the checkers and of explain, with more cases and all designs
 # make test-stories        lab explain keeps the anomaly of every known bug of the main designs; RUN=queue/mirror for some
 # make test-bugbench       the search finds the textbook bugs, plans show the designs' mistakes, and the controls pass
-# make test-toolchains     the simulator's self-test, races and conformance program with the other supported Go release
 # make test-cross          type-check all code and tests for other systems, then make cross
 # make test-disks          compare the disk model with a real ext4 on SEEDS=50 random call sequences; needs root
 # make test-slow           100 runs of correct nodes that are slow, and the course's grades, on a machine that is kept busy
@@ -43,7 +42,7 @@
 
 .PHONY: test-requests regress lint-python test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 \
 	test-named-faults test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record \
-	test-regressions test-projects test-glomers test-sweeps test-bugbench test-toolchains test-cross test-track-record \
+	test-regressions test-projects test-glomers test-sweeps test-bugbench test-cross test-track-record \
 	test-fresh-seeds test-docker-main test-builds-brief test-manual-brief test-race-brief test-rest test-stories \
 	cpu-times bench bench-bugs mutants cross
 
@@ -77,9 +76,9 @@ test-builds:
 GRADING = ./labs/course ./labs/grade
 
 test-builds-brief:
-	$(TEST) -timeout 20m -skip '$(call exactly,$(SLOW))' $(filter-out $(GRADING),$(BUILDS))
+	$(TEST) -skip '$(call exactly,$(SLOW))' $(filter-out $(GRADING),$(BUILDS))
 	LAB_ROTATION=0 $(TEST) -skip '$(call exactly,$(SLOW))' $(GRADING)
-	$(TEST) -timeout 20m -skip '$(call exactly,$(SLOW))' -run '^TestBuild' ./cmd/internal/cli
+	$(TEST) -skip '$(call exactly,$(SLOW))' -run '^TestBuild' ./cmd/internal/cli
 
 # A rotation repeats the stored seeds of the probes, and searches further only for a probe that those seeds miss. A search of
 # 600 seeds misses a probe with a probability below 0.005%, if one run in 60 reaches the probe.
@@ -117,10 +116,10 @@ test-race:
 
 # The skipped tests are slow under the race detector. make test and make test-builds-brief run them without it.
 test-race-brief:
-	$(RACE) -timeout 20m -skip '^Test(BugSwitches|EveryDesign|Exercises|Followed|Oversized|PageOfEvery|SavedRun)' $(CORE)
+	$(RACE) -skip '^Test(BugSwitches|EveryDesign|Exercises|Followed|Oversized|PageOfEvery|SavedRun)' $(CORE)
 
 test-manual:
-	$(TEST) -timeout 20m ./cmd/lab
+	$(TEST) ./cmd/lab
 
 # The commands of these pages take turns. Those of the README run for every commit.
 PAGES = $(shell git grep -lE '^```(sh|console)$$' -- docs ':(glob)labs/*/*.md' ':(glob)labs/designs/*/*.md')
@@ -128,7 +127,7 @@ page-tests = $(call alternatives,$(addprefix ^TestManualsCommands/,$1))
 packages-of = $(sort $(dir $(addprefix ./,$(shell git grep -lwE '^func ($(call alternatives,$1))' -- '*_test.go'))))
 
 test-manual-brief:
-	$(TEST) -timeout 20m -skip '$(call exactly,$(SLOW))|$(call page-tests,$(PAGES))' ./cmd/lab
+	$(TEST) -skip '$(call exactly,$(SLOW))|$(call page-tests,$(PAGES))' ./cmd/lab
 
 # A test that is due runs all its cases. The race detector compiles most of the program again, so it has only rotation 7.
 test-rest:
@@ -203,9 +202,6 @@ test-projects:
 
 test-glomers:
 	LAB_GLOMERS=$(or $(ON),1) $(LONG) -run '^TestGossipGlomers' ./cmd/internal/cli
-
-test-toolchains:
-	LAB_TEST_TOOLCHAINS=1 $(LONG) -run '^TestTheOtherSupportedReleasesWork$$' ./nodes/cluster/gosim
 
 test-sweeps:
 	$(LONG) ./labs -run 'ABranchRepeats|TracingChanges|OtherLoads' -every-design

@@ -1,5 +1,5 @@
-# Runs the long suites every night. The number of the run chooses the rotation, so ten nights cover every case, even if
-# the commit stays the same.
+# Runs the long suites every night. The number of the run chooses three rotations, so every suite runs each night.
+# Ten nights cover every case, even if the commit stays the same.
 name: long
 
 on:
@@ -43,8 +43,13 @@ jobs:
           for name in $(cat /sys/fs/cgroup/cgroup.controllers); do echo "+$name" >/sys/fs/cgroup/cgroup.subtree_control; done
           setsid dockerd >/var/log/dockerd.log 2>&1 &
           timeout 60 sh -c 'until docker info >/dev/null 2>&1; do sleep 1; done'
-      - run: .ci/long --rotation "$GITHUB_RUN_NUMBER"
-        timeout-minutes: 140 # the first run fills the caches
+      - run: |
+          status=0
+          for turn in 0 1 2; do
+            .ci/long --rotation $((3 * GITHUB_RUN_NUMBER + turn)) || { status=1; cp -r .git/long-suites ".git/failed-$turn"; }
+          done
+          exit $status
+        timeout-minutes: 240 # the first run fills the caches
       - if: always()
         uses: actions/cache/save@v6
         with:
@@ -56,5 +61,5 @@ jobs:
         uses: actions/upload-artifact@v7
         with:
           name: logs
-          path: .git/long-suites/*.log
+          path: .git/failed-*/*.log
           include-hidden-files: true

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -80,14 +81,30 @@ func (s sandbox) expect(args string, status int, ran ...string) string {
 	return string(out)
 }
 
-func TestCommitChoosesTheRotationOfEverySuite(t *testing.T) {
+func TestExpensiveSuitesTakeTurns(t *testing.T) {
 	s := newSandbox(t)
-	number := s.commit()
-	var all []string
-	for _, name := range longSuites(t) {
-		all = append(all, fmt.Sprint(name, " ", number))
+	groups := suiteGroups(t)
+	for turn := range groups {
+		number := 7*len(groups) + turn
+		var due []string
+		for _, name := range longSuites(t) {
+			switch slices.IndexFunc(groups, func(group []string) bool { return slices.Contains(group, name) }) {
+			case -1:
+				due = append(due, fmt.Sprint(name, " ", number))
+			case turn:
+				due = append(due, name+" 7")
+			}
+		}
+		s.expect(fmt.Sprint("--rotation ", number), 0, due...)
 	}
-	s.expect("", 0, all...)
+	named := groups[1][0]
+	s.expect(fmt.Sprint("--rotation ", 8*len(groups), " ", named), 0, named+" 8")
+	s.expect("--full "+named, 0, named+" ")
+}
+
+func TestCommitChoosesTheRotation(t *testing.T) {
+	s := newSandbox(t)
+	s.expect("disks", 0, fmt.Sprint("disks ", s.commit()))
 	s.expect("--rotation 7 disks", 0, "disks 7")
 	s.expect("--full disks", 0, "disks ")
 	for _, args := range []string{"disk", "--rotation", "--rotation 07", "--rotation -1", "--full --rotation 1"} {
@@ -127,7 +144,7 @@ func TestFailurePrintsTheCommandThatRepeatsIt(t *testing.T) {
 
 func TestPassIsDiscardedOnlyByAChangeThatCanAffectIt(t *testing.T) {
 	s := newSandbox(t)
-	s.expect("--rotation 1 disks subjects", 0, "disks 1", "subjects 1")
+	s.expect("--rotation 1 disks subjects", 0, "disks 1", "subjects 0")
 	for _, change := range []struct {
 		file, content string
 		ran           []string
@@ -135,22 +152,22 @@ func TestPassIsDiscardedOnlyByAChangeThatCanAffectIt(t *testing.T) {
 		{"README.md", "Corrected.\n", nil},
 		{"labs/designs/queue/README.md", "Corrected.\n", nil},
 		{"docs/reference/subjects.md", "Corrected.\n\n| a | b |\n", nil},
-		{"docs/reference/subjects.md", "Corrected.\n\n| a | c |\n", []string{"subjects 1"}},
+		{"docs/reference/subjects.md", "Corrected.\n\n| a | c |\n", []string{"subjects 0"}},
 		{"other/other_test.go", "package other\n", nil},
 		{"labs/designs/queue/testdata/convictions.txt", "bug\t2\n", nil},
 		{"cmd/mutants/harmless/queue.txt", "A mark.\n", nil},
 		{"labs/testdata/same.txt", "A hash.\n", nil},
 		{"disks/disks_test.go", "package disks\n", []string{"disks 1"}},
-		{"other/other.go", "package other\n", []string{"disks 1", "subjects 1"}},
+		{"other/other.go", "package other\n", []string{"disks 1", "subjects 0"}},
 	} {
 		s.write(change.file, change.content)
 		s.expect("--rotation 1 disks subjects", 0, change.ran...)
 	}
 	s.expect("--rotation 1 --again disks", 0, "disks 1")
 
-	s.expect("--rotation 1 arm64", 0, "arm64 1")
+	s.expect("--rotation 1 arm64", 0, "arm64 0")
 	s.write("labs/testdata/same.txt", "Another hash.\n")
-	s.expect("--rotation 1 arm64", 0, "arm64 1")
+	s.expect("--rotation 1 arm64", 0, "arm64 0")
 
 	s.expect("disks", 0, fmt.Sprint("disks ", s.commit()))
 	s.write("README.md", "Corrected in another commit.\n")
@@ -204,4 +221,16 @@ test -e interrupted`
 	if out, err := command(t, s.dir, "env", "--default-signal=INT", "bash", "-c", script).CombinedOutput(); err != nil {
 		t.Errorf("the job was not interrupted: %v: %s", err, out)
 	}
+}
+
+// suiteGroups returns the groups of suites that take turns in .ci/long.
+func suiteGroups(t *testing.T) (groups [][]string) {
+	line := regexp.MustCompile(`(?m)^groups=.*`).FindString(read(t, ".ci/long"))
+	for _, group := range regexp.MustCompile(`"([^"]+)"`).FindAllStringSubmatch(line, -1) {
+		groups = append(groups, strings.Fields(group[1]))
+	}
+	if len(groups) < 2 {
+		t.Fatal("found no groups of suites in .ci/long")
+	}
+	return groups
 }

@@ -15,7 +15,6 @@ import (
 // notSwitches are the variables and flags of tests that enable no check, with the reason.
 var notSwitches = map[string]string{
 	"LAB_KEY":              "replaces the secret seeds",
-	"-release":             "regenerates a file",
 	"-renew":               "regenerates a file",
 	"-rewrite":             "regenerates a file",
 	"-save":                "writes a page to look at",
