@@ -17,7 +17,7 @@ import (
 
 // version is the release number, which package names contain and assignments can pin. docs/develop/contributing.md says
 // when it rises.
-const version = "1.5.0"
+const version = "1.6.0"
 
 // commit and source are set by the Makefile. source identifies the source code independently of the commit, so that all
 // builds of the same source reproduce a run byte for byte, whatever else was committed in between.
@@ -54,7 +54,7 @@ func builtFrom() string {
 	return of
 }
 
-// versionID returns the version that grades record: 1.5.0+4f1c2ab90d3e, or 1.5.0 if the commit is not known.
+// versionID returns the version that grades record: 1.6.0+4f1c2ab90d3e, or 1.6.0 if the commit is not known.
 func versionID() string { return strings.TrimSuffix(version+"+"+builtFrom(), "+") }
 
 // versionText returns one line with the version, the commit if it is known, the Go release and the platform.
