@@ -108,6 +108,7 @@ func TestModelsValidateAndUseInitialValue(t *testing.T) {
 		{"kv", store, `{"x":2,"y":1}`, history.Fail, ""},
 		{"multi-register", several, `{"x":1,"y":"b"}`, history.Pass, ""},
 		{"multi-register", several, `{"x":1,"y":"c"}`, history.Fail, ""},
+		{"multi-register", `{:type :fail, :process 0, :f :txn, :value [[:write :x 1]]}`, ``, history.Undetermined, ""},
 		{"bank", `{:type :ok, :process 0, :f :read, :value [[1 50] [2 50]]}`, `100`, history.Pass, ""},
 		{"bank", `{:type :ok, :process 0, :f :read, :value 100}`, `100`, 0, "not read 100"},
 		{"counter", floats, `x`, 0, "the initial value of a counter must be a number"},

@@ -3,6 +3,7 @@ package queue
 import (
 	"fmt"
 	"math"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
+	"faultlab/nodes/pack"
 )
 
 // tunedWorld returns a world with the given knobs, without automatic splits, and with 120 ms between regions A and C.
@@ -127,5 +129,15 @@ func TestMirrorPausesUnlessOriginHasMore(t *testing.T) {
 		if end := expect[Records](w, "B", Read{Shard: First("A")[0]}).End; end != step.mirrored {
 			t.Errorf("after step %d the mirror ends at %d, want %d", i, end, step.mirrored)
 		}
+	}
+}
+
+func TestPackedReplyToAPullKeepsEveryField(t *testing.T) {
+	update := Update{After: 5, Records: []Record{{Producer: "p", Number: 6, Key: "k", Value: "v"}}, End: 7, Sealed: true, First: 8}
+	sent := Pulled{"g", "f", 1, []Brought{{"A", 2, true, 3, []Update{update}, 4, []string{"n"}}}, 9, []byte("entry"), true}
+	var got Pulled
+	pack.Share(pack.Bytes(sent.PackMessage), got.PackMessage)
+	if !reflect.DeepEqual(got, sent) {
+		t.Errorf("got %+v, want %+v", got, sent)
 	}
 }

@@ -68,3 +68,12 @@ func TestFileCallsWriteAndReportErrors(t *testing.T) {
 		t.Error("a closed file was written or synced")
 	}
 }
+
+// The kernel rejects an fsync of a pipe, so this error shows that Sync makes that call.
+func TestSyncCallsFsync(t *testing.T) {
+	_, w := pipe(t)
+	want := errors.Unwrap(w.Sync())
+	if err := Sync(w); want == nil || !errors.Is(err, want) {
+		t.Errorf("got the error %v, want %v", err, want)
+	}
+}
