@@ -28,7 +28,8 @@ func TestSamplesOfReleasedFormatsOpen(t *testing.T) {
 			opened[format] = true
 		}
 	}
-	for _, format := range []string{"run", "set", "campaign", "coverage", "regression", "plan", "assignment"} {
+	formats := []string{"run", "set", "campaign", "coverage", "regression", "plan", "assignment", "data folder"}
+	for _, format := range formats {
 		if !opened[format] {
 			t.Errorf("testdata/released has no sample of the %s format", format)
 		}
@@ -54,19 +55,26 @@ func TestSharedReleasedFilesOpen(t *testing.T) {
 	}
 }
 
-// openArchive opens every file of an archive as a user would, and returns the formats that it found.
-// A file of an unknown format fails the test.
-func openArchive(t *testing.T, archive string) (formats []string) {
+// unpackArchive returns a temporary folder with the files of an archive.
+func unpackArchive(t *testing.T, archive string) string {
 	t.Helper()
 	dir := t.TempDir()
 	if out, err := exec.Command("tar", "xf", archive, "-C", dir).CombinedOutput(); err != nil {
 		t.Fatalf("unpack %s: %v: %s", archive, err, out)
 	}
+	return dir
+}
+
+// openArchive opens every file of an archive as a user would, and returns the formats that it found.
+// A file of an unknown format fails the test.
+func openArchive(t *testing.T, archive string) (formats []string) {
+	t.Helper()
+	dir := unpackArchive(t, archive)
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.Name() == "latest" {
 			return err
 		}
-		if d.IsDir() && !exists(filepath.Join(path, "run.json")) || isProjectSource(d) {
+		if d.IsDir() && !exists(filepath.Join(path, "run.json")) && !isCluster(path) || isProjectSource(d) {
 			return nil
 		}
 		format, open := formatOf(path, d)
@@ -90,14 +98,19 @@ func isProjectSource(d fs.DirEntry) bool {
 	return slices.Contains(sources, filepath.Ext(d.Name())) || slices.Contains(names, d.Name())
 }
 
+// isCluster reports whether a folder holds the data folders of one cluster's real nodes.
+func isCluster(path string) bool { return filepath.Base(filepath.Dir(path)) == "node-disks" }
+
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
 }
 
-// formatOf returns the format of a run folder or file, and the test that opens it.
+// formatOf returns the format of a folder or file, and the test that opens it.
 func formatOf(path string, d fs.DirEntry) (string, func(*testing.T, string)) {
 	switch name := d.Name(); {
+	case isCluster(path):
+		return "data folder", openDataFolders
 	case d.IsDir():
 		return "run", openRun
 	case name == "summary.json":

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"faultlab/internal/restored"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 )
@@ -26,35 +27,8 @@ func Released(t *testing.T, lab string) (runs []string) {
 
 // Heirs returns s with nodes that load their disks from the saved run when they start, and then boot as after a restart.
 func Heirs(s nodes.System, run string) nodes.System {
-	begin := s.New
-	s.New = func(bug string) nodes.Node { return restoredNode{begin(bug), run} }
-	return s
-}
-
-type restoredNode struct {
-	nodes.Node
-	run string
-}
-
-// restartEnv is an Env that reports every boot as a restart.
-type restartEnv struct{ nodes.Env }
-
-func (restartEnv) Boot() nodes.Boot { return nodes.Restart }
-
-func (h restoredNode) Start(env nodes.Env) {
-	logs, _ := sim.ReadDisk(filepath.Join(h.run, "nodes", string(env.ID()), "disk")) // a service has none
-	for _, l := range logs {
-		to := env.Disk().Log(l.Name)
-		for range l.First - 1 {
-			to.Append([]byte{0})
-		}
-		if l.Snapshot != nil {
-			to.Snapshot(l.First-1, l.Snapshot)
-		}
-		for _, r := range l.Records {
-			to.Append(r)
-		}
-	}
-	env.Disk().Sync()
-	h.Node.Start(restartEnv{env})
+	return restored.System(s, func(id nodes.ID) []nodes.StoredLog {
+		logs, _ := sim.ReadDisk(filepath.Join(run, "nodes", string(id), "disk")) // a service has none
+		return logs
+	})
 }
