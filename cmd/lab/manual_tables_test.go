@@ -164,7 +164,6 @@ var explained = []string{
 	"subject | the fingerprint covers",
 	"situation | result",
 	"situation | result | reason",
-	"part | job | read first",
 	"you have | command | guide",
 	"tool | prefer it for | lab adds",
 	"field | meaning",

@@ -46,13 +46,14 @@ var arrows = []arrow{
 	{"other external systems", "labs/databases labs/maelstrom/...", "labs/maelstrom nodes/cluster/server " + engine},
 	{"traces", "labs/tools/trace", "checker/history nodes nodes/wire"},
 	{"tools", "labs/tools/... labs/inspect", "labs/tools/... labs/inspect " + engine},
-	{"teaching", "labs/course labs/grade", "labs/grade " + engine},
+	{"teaching", "labs/course labs/grade", "labs/grade nodes/cluster/guest " + engine},
 	{"tests of labs", "labs/internal/request* labs/internal/sizetest", "labs/tools/report nodes/cluster/sim nodes/cluster/host " + engine},
 	{"parts of labs", "labs/labstest labs/internal/...", engine},
 	{"the engine", "labs", "labs/tools/trace " + engine},
 
 	{"histories", "checker/history", ""},
 	{"all checkers", "checker", "checker/*"},
+	{"models in Starlark", "checker/internal/star", "checker/history checker/linear"},
 	{"one checker", "checker/...", "checker/history checker/merkle"},
 	{"faults", "nemesis", "nodes nodes/wire"},
 
