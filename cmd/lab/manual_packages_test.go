@@ -16,20 +16,21 @@ var (
 	mainPackage  = regexp.MustCompile(`(?m)^package main$`)
 )
 
+// ownPackages has the patterns of the public packages that only lab itself uses. See arrow for the syntax.
+const ownPackages = `
+	checker/ledger checker/merkle cmd/mutants/mutant
+	labs/designs/... labs/tools/... labs/compose labs/databases labs/maelstrom labs/examples labs/course labs/grade
+	nodes/designs/... nodes/raftlog nodes/pack nodes/wire nodes/nodestest nodes/cluster/*`
+
 func userPackagesAreListed(t *testing.T, rows [][]string) {
-	released := map[string]bool{}
-	for line := range strings.Lines(read(t, "cmd/lab/"+apiFile)) {
-		folder, _, _ := strings.Cut(line, ".")
-		released[folder] = true
-	}
-	for _, problem := range checkUserPackages(firstColumn(rows), publicPackages(t), released, examplesImports(t)) {
+	for _, problem := range checkUserPackages(firstColumn(rows), publicPackages(t), ownPackages, examplesImports(t)) {
 		t.Error(problem)
 	}
 }
 
-// checkUserPackages returns the errors in a list of packages for users. imports maps a package to an example that
-// imports it.
-func checkUserPackages(listed []string, public, released map[string]bool, imports map[string]string) (problems []string) {
+// checkUserPackages returns the errors in a list of packages for users. own has the patterns of lab's own packages.
+// imports maps a package to an example that imports it.
+func checkUserPackages(listed []string, public map[string]bool, own string, imports map[string]string) (problems []string) {
 	for _, folder := range listed {
 		if !public[folder] {
 			problems = append(problems, folder+" is listed for users, but is not a public package")
@@ -40,7 +41,7 @@ func checkUserPackages(listed []string, public, released map[string]bool, import
 		case slices.Contains(listed, folder):
 		case imports[folder] != "":
 			problems = append(problems, folder+" is not listed for users, but "+imports[folder]+" imports it")
-		case !released[folder]:
+		case !matchesAny(own, folder):
 			problems = append(problems, folder+" is new: list it for users, or move it under internal")
 		}
 	}
@@ -88,15 +89,14 @@ func examplesImports(t *testing.T) map[string]string {
 }
 
 func TestListOfUserPackagesMustFollowTheCode(t *testing.T) {
-	public := map[string]bool{"frozen": true, "new": true, "shown": true}
-	released := map[string]bool{"frozen": true, "shown": true}
+	public := map[string]bool{"own": true, "new": true, "shown": true}
 	for _, c := range []struct{ listed, want string }{
 		{"new shown", ""},
 		{"new shown gone", "gone is listed for users, but is not a public package"},
 		{"new", "shown is not listed for users, but page.md imports it"},
 		{"shown", "new is new: list it for users, or move it under internal"},
 	} {
-		problems := checkUserPackages(strings.Fields(c.listed), public, released, map[string]string{"shown": "page.md"})
+		problems := checkUserPackages(strings.Fields(c.listed), public, "own shown", map[string]string{"shown": "page.md"})
 		if got := strings.Join(problems, "; "); got != c.want {
 			t.Errorf("with %q: got %q, want %q", c.listed, got, c.want)
 		}
