@@ -258,7 +258,8 @@ func readLedger(c restoredCluster) {
 	for _, node := range []nodes.ID{"l1", "l2", "l3", "l4", "l5", "l6"} {
 		head := awaitReply[settlement.Head](c, node, settlement.GetHead{Shard: "EU1", Size: receipt.Head.Size})
 		c.equal("the root of "+string(node), head.Root, receipt.Head.Root)
-		c.equal("the damaged segments of "+string(node), awaitReply[settlement.Scrubbed](c, node, settlement.Scrub{}).Damaged, uint64(0))
+		scrubbed := awaitReply[settlement.Scrubbed](c, node, settlement.Scrub{})
+		c.equal("the damaged segments of "+string(node), scrubbed.Damaged, uint64(0))
 	}
 }
 
