@@ -62,7 +62,7 @@ func (g *Group) identifyOldLog(env nodes.Env, term uint64) {
 // sameFounding reports whether a message may come from this member's founding, and learns the sender's tokens.
 func (g *Group) sameFounding(env nodes.Env, from nodes.ID, r Raft) bool {
 	c := g.cfg.Founding
-	if !g.cfg.identifies() || r.identity == c.Identity && r.identity != "" {
+	if !g.cfg.identifies() || r.identity == c.Identity {
 		return true
 	}
 	own := c.Identity
@@ -76,11 +76,7 @@ func (g *Group) sameFounding(env nodes.Env, from nodes.ID, r Raft) bool {
 	if !followsElection(r.Message) {
 		return true
 	}
-	theirs := r.identity
-	if theirs == "" && r.Message.Type != raftpb.MsgVoteResp { // a voter may also have lost its identity to a disk fault
-		theirs = founding.Legacy
-	}
-	if merged := own.Merge(theirs); merged != c.Identity {
+	if merged := own.Merge(r.identity); merged != c.Identity {
 		c.Identity = merged
 		g.pulse = nil
 		c.Save(env)

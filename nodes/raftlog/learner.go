@@ -19,7 +19,7 @@ import (
 type copyingMachine interface{ Complete() bool }
 
 // A report says whether a member's machine lacks data. The index orders reports, because a machine that was complete
-// lacks data again after a snapshot. The zero value is no report, as from an earlier release.
+// lacks data again after a snapshot. The zero value is no report.
 type report struct {
 	Applied uint64 `json:"applied,omitempty"`
 	Lacks   bool   `json:"lacks,omitempty"`
@@ -81,8 +81,8 @@ func (g *Group) unsettled(id uint64) bool {
 }
 
 // announceVote logs that a member that lost its disk is a voter again. Operators then replace the next disk, so it is
-// called only if the leader does not report [Group.unsettled]. The member checks its own state too, because a leader of
-// an earlier release never reports that, and any leader may have sent another snapshot since.
+// called only if the leader does not report [Group.unsettled]. The member checks its own state too, because the leader
+// may have sent another snapshot since.
 func (g *Group) announceVote(env nodes.Env) {
 	if g.unannounced && slices.Contains(g.conf.Voters, g.id) && !g.report().Lacks {
 		g.unannounced = false

@@ -57,12 +57,10 @@ func (Raft) Sorts() (all []string) {
 }
 
 type raftJSON struct {
-	Group   string `json:"group"`
-	Message []byte `json:"message"`
-	Seq     uint64 `json:"seq,omitempty"`
-	Offer   *Offer `json:"offer,omitempty"`
-	// Offered replaces Message if there is an Offer. An earlier release would otherwise install an empty snapshot.
-	Offered   []byte            `json:"offered,omitempty"`
+	Group     string            `json:"group"`
+	Message   []byte            `json:"message"`
+	Seq       uint64            `json:"seq,omitempty"`
+	Offer     *Offer            `json:"offer,omitempty"`
 	Identity  founding.Identity `json:"founding,omitempty"`
 	LagMS     int64             `json:"lag_ms,omitempty"`
 	Unsettled bool              `json:"unsettled,omitempty"`
@@ -80,9 +78,6 @@ func (r Raft) MarshalJSON() ([]byte, error) {
 			return nil, fmt.Errorf("raftlog: encode a message of group %s: %w", r.Group, err)
 		}
 	}
-	if r.Offer != nil {
-		j.Offered, j.Message = j.Message, nil
-	}
 	return json.Marshal(j)
 }
 
@@ -91,9 +86,6 @@ func (r *Raft) UnmarshalJSON(data []byte) error {
 	var j raftJSON
 	if err := json.Unmarshal(data, &j); err != nil {
 		return fmt.Errorf("raftlog: decode a message: %w", err)
-	}
-	if j.Offer != nil {
-		j.Message = j.Offered
 	}
 	m := new(raftpb.Message)
 	if err := m.Unmarshal(j.Message); err != nil {
