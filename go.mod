@@ -26,16 +26,16 @@ require (
 	github.com/hashicorp/memberlist v0.7.0 // gossip among real nodes, a hint for nodes.Watcher
 	github.com/jackc/pgx/v5 v5.14.1 // the PostgreSQL adapter's client; its package pgconn never retries
 	github.com/landlock-lsm/go-landlock v0.11.3 // confines untrusted programs to their own files
-	github.com/mattn/go-shellwords v1.0.17 // splits the stored command of a Go test; compose-go splits a service's command with it, so this is the release that Docker Compose ships
+	github.com/mattn/go-shellwords v1.0.17 // splits commands, also for compose-go; held at the release of Docker Compose 5.8.1, which reads "a \<newline> b" as three words, where v1.0.19 reads two
 	github.com/moby/buildkit v0.35.2 // parses the Dockerfile of a simulated Go service, and expands its variables
 	github.com/moby/go-archive v0.3.3 // build contexts and copies of volumes, with owners and links as Docker keeps them
 	github.com/moby/moby/api v1.57.1 // the types of the engine's client
 	github.com/moby/moby/client v0.6.4 // Docker calls that testcontainers-go lacks: pause, signals, volumes, labels
 	github.com/moby/patternmatcher v0.6.1 // reads .dockerignore
-	github.com/nats-io/jwt/v2 v2.9.1 // issues NATS credentials in tests; v2.10.0 needs nkeys v1, with which nats-server does not compile
+	github.com/nats-io/jwt/v2 v2.9.1 // issues NATS credentials in tests; held, because v2.10.0 needs nkeys v1
 	github.com/nats-io/nats-server/v2 v2.15.4 // the embedded server of lab nats, and the baseline in the queue's benchmark
 	github.com/nats-io/nats.go v1.56.0 // hands out the seeds of campaigns over JetStream
-	github.com/nats-io/nkeys v0.5.1 // the keys of those credentials
+	github.com/nats-io/nkeys v0.5.1 // the keys of those credentials; held, because nats-server v2.15.4 calls CreatePairWithAlg, which v1.0.0 has removed
 	github.com/ncruces/go-sqlite3 v0.39.1 // the lakehouse's SQL engine, and the oracle for its query results
 	github.com/opencontainers/image-spec v1.1.1 // names the platform of a pull or a build
 	github.com/parquet-go/parquet-go v0.34.3 // the files in which the lakehouse keeps rows
@@ -68,12 +68,12 @@ require (
 
 require (
 	code.dny.dev/ssrf v0.3.0 // indirect
-	dario.cat/mergo v1.0.2 // indirect
+	dario.cat/mergo v1.1.0 // indirect
 	github.com/Azure/go-ansiterm v0.0.0-20261013165250-51075c6ea6bc // indirect
 	github.com/BurntSushi/toml v1.6.0 // indirect
 	github.com/Microsoft/go-winio v0.6.4 // indirect
 	github.com/andybalholm/brotli v1.4.0 // indirect
-	github.com/antithesishq/antithesis-sdk-go v0.9.0-default-no-op // indirect
+	github.com/antithesishq/antithesis-sdk-go v0.9.0-default-no-op // indirect; v0.9.0 with the assertions of nats-server turned off
 	github.com/cenkalti/backoff/v4 v4.3.0 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
 	github.com/containerd/errdefs/pkg v0.3.0 // indirect
@@ -128,7 +128,7 @@ require (
 	github.com/parquet-go/jsonlite v1.5.7 // indirect
 	github.com/pierrec/lz4/v4 v4.2.1 // indirect
 	github.com/pkg/errors v0.9.1 // indirect
-	github.com/planetscale/vtprotobuf v0.6.1-0.20240319094008-0393e58bdf10 // indirect
+	github.com/planetscale/vtprotobuf v0.6.2 // indirect
 	github.com/pmezard/go-difflib v1.0.0 // indirect
 	github.com/power-devops/perfstat v0.0.0-20260916203055-22a1a467d9f0 // indirect
 	github.com/sean-/seed v0.0.0-20170313163322-e2103e2c3529 // indirect
