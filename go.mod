@@ -51,7 +51,7 @@ require (
 	github.com/vishvananda/netlink v1.3.1 // delays packets by netem where the kernel has it
 	go.etcd.io/etcd/api/v3 v3.7.5 // etcd's gRPC stub and its typed errors, which tell a rejected request from an unknown outcome
 	go.etcd.io/etcd/client/v3 v3.7.5 // the etcd adapter's client
-	go.etcd.io/raft/v3 v3.6.0 // Raft without input or output of its own; nodes/raftlog says why this release
+	go.etcd.io/raft/v3 v3.6.0 // Raft without input or output of its own; held, because v3.7.0 allocates each field of a message, and three seeds with partitions then take 17% more CPU time for queue, 12% for multi-master and 10% for settlement
 	go.starlark.net v0.0.0-20261021141710-4f4267fb140d // users' models, and the programs that rollout ships: the same input gives the same result, in bounded steps
 	go.yaml.in/yaml/v3 v3.0.6 // parses plans, with the line and column of each error
 	go.yaml.in/yaml/v4 v4.0.0 // the parser of compose-go, used directly to find the line of an error

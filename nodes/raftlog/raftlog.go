@@ -12,15 +12,6 @@
 //   - linearizable reads;
 //   - members that come back without their disk.
 //
-// The library is v3.6.0 and not v3.7.0, which turned every field of every message into a pointer. That would break the
-// users of [Raft], whose field Message has the library's type. It is also slower. This benchmark has three
-// RawNodes in one loop and 100-byte entries (AMD EPYC, Go 1.26.8, `go test -bench .`):
-//
-//	                          v3.6.0                 v3.7.0
-//	one proposal at a time    6.5 µs, 17 allocs      11.0 µs, 125 allocs
-//	64 proposals at a time    5.2 µs,  2 allocs       6.2 µs,  66 allocs
-//	an idle tick              1.7 µs,  4 allocs       2.4 µs,  36 allocs
-//
 // The package does not forward proposals to the leader, retry them, or detect duplicates, because only the caller knows what
 // its entries mean. It reads no clock: safety depends only on durable state, and liveness on timers.
 package raftlog
