@@ -28,7 +28,7 @@ With -race, the program crashes at its first data race, and prints the stacks of
 -race=effects it only logs races, and the simulator preempts it at racing accesses, so that the guarantees show
 their effects. Both check all packages; -racepkg selects fewer, as -coverpkg does.
 
-Building needs Go 1.26 or 1.27 and a program without cgo. LAB_UNTESTED_GO=1 allows another release of Go if it
+Building needs Go 1.27 and a program without cgo. LAB_UNTESTED_GO=1 allows another release of Go if it
 passes a self-test. See docs/reference/go-build.md.`,
 		Example: `  lab build -o bin/ ./cmd/server ./cmd/client
   lab build -o node -tags purego .`,

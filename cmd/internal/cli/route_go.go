@@ -36,7 +36,7 @@ type goSettings struct {
 	GOVERSION, GOROOT, GOHOSTOS, GOHOSTARCH, GOCACHE, GOMODCACHE, GOFLAGS, GOEXPERIMENT, GOWORK string
 }
 
-// release returns the release without the experiments that may follow it: "go1.26.8".
+// release returns the release without the experiments that may follow it: "go1.27.5".
 func (s goSettings) release() string {
 	release, _, _ := strings.Cut(strings.ReplaceAll(s.GOVERSION, "-", " "), " ")
 	return release

@@ -81,7 +81,7 @@ func Build(ctx context.Context, o BuildOptions) (err error) {
 		return err
 	}
 	if b.goPath, err = exec.LookPath("go"); err != nil {
-		return machineErrorf("there is no go command on PATH;\ninstall %s from https://go.dev/dl", supportedReleases)
+		return machineErrorf("there is no go command on PATH;\ninstall %s from https://go.dev/dl", supportedRelease)
 	}
 	temp, err := scratch.Renew(os.Getenv("GOTMPDIR"), "lab-build-")
 	if err != nil {

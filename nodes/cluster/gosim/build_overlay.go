@@ -51,8 +51,7 @@ func (b *builder) addRuntime(t toolchain) error {
 		b.flags = append(b.flags, b.raceLinkerFlags()...)
 	}
 	src := filepath.Join(t.GOROOT, "src")
-	files, err := overlay.Files(os.DirFS(src),
-		overlay.Options{Specialized: t.specializesAllocators(), Tests: b.tests, Race: b.raced != nil})
+	files, err := overlay.Files(os.DirFS(src), overlay.Options{Tests: b.tests, Race: b.raced != nil})
 	if err != nil {
 		return t.unsupported("lab's changes do not fit its source\n(" + err.Error() + ")")
 	}

@@ -15,9 +15,6 @@ import (
 
 // The name of each case in Go's suite says whether it has a race. Some races need a particular schedule.
 func TestTheDetectorAgreesWithGosRaceTests(t *testing.T) {
-	if os.Getenv("LAB_TEST_TOOLCHAINS") == "" {
-		t.Skip("make test-toolchains runs this test")
-	}
 	// One file has a race during initialization, which Go's own driver ignores. It would end every case.
 	const racy = "var _ LogImpl = NewLog()"
 	dir := t.TempDir()

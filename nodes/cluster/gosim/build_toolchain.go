@@ -12,23 +12,22 @@ import (
 	"strings"
 )
 
-// The Go releases that the overlay supports. Each is given as the patch release with which the overlay was tested.
+// The Go release that the overlay supports, and the patch release with which the overlay was tested.
 const (
-	oldestRelease     = "go1.26.8"
-	newestRelease     = "go1.27.5"
-	supportedReleases = "Go 1.26 or 1.27"
+	supportedRelease = "Go 1.27"
+	testedRelease    = "go1.27.5"
 )
 
 // untestedGoVariable allows another release, if that release passes the self-test.
 const untestedGoVariable = "LAB_UNTESTED_GO"
 
 // A toolchain is the output of go env.
-type toolchain struct{ GOROOT, GOVERSION, GOMODCACHE, GOFLAGS, GOEXPERIMENT string }
+type toolchain struct{ GOROOT, GOVERSION, GOMODCACHE, GOFLAGS string }
 
 // selectToolchain finds the release of Go that go.mod and GOTOOLCHAIN select, and prepares it for the overlay.
 func (b *builder) selectToolchain(ctx context.Context) (t toolchain, err error) {
 	var out bytes.Buffer
-	err = b.run(ctx, &out, "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOFLAGS", "GOEXPERIMENT")
+	err = b.run(ctx, &out, "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOFLAGS")
 	if err != nil {
 		return t, machineErrorf("%v", err)
 	}
@@ -37,7 +36,7 @@ func (b *builder) selectToolchain(ctx context.Context) (t toolchain, err error) 
 	}
 	if allowed, _ := strconv.ParseBool(os.Getenv(untestedGoVariable)); !allowed && !t.supported() {
 		return t, machineErrorf("%v\nTo try your release after a self-test, set %s=1.",
-			t.unsupported("the simulator needs "+supportedReleases), untestedGoVariable)
+			t.unsupported("the simulator needs "+supportedRelease), untestedGoVariable)
 	}
 	if inside, err := filepath.Rel(t.GOMODCACHE, t.GOROOT); err != nil || !filepath.IsLocal(inside) {
 		return t, nil
@@ -59,32 +58,20 @@ func (b *builder) selectToolchain(ctx context.Context) (t toolchain, err error) 
 // command returns the path of the toolchain's own go command. The one on PATH may select a release for each module.
 func (t toolchain) command() string { return filepath.Join(t.GOROOT, "bin", "go") }
 
-// language returns a version such as "go1.26", or "" if GOVERSION has none.
+// language returns a version such as "go1.27", or "" if GOVERSION has none.
 func (t toolchain) language() string {
 	release, _, _ := strings.Cut(strings.TrimPrefix(t.GOVERSION, "devel "), " ")
 	return version.Lang(release)
 }
 
 // supported reports whether lab's tests cover the toolchain's release.
-func (t toolchain) supported() bool {
-	return version.Compare(t.language(), version.Lang(oldestRelease)) >= 0 &&
-		version.Compare(t.language(), version.Lang(newestRelease)) <= 0
-}
+func (t toolchain) supported() bool { return t.language() == version.Lang(testedRelease) }
 
-// specializesAllocators reports whether small allocations may bypass mallocgc. Before Go 1.27, that is an experiment.
-func (t toolchain) specializesAllocators() bool {
-	return version.Compare(t.language(), "go1.27") >= 0 || strings.Contains(t.GOEXPERIMENT, "sizespecializedmalloc")
-}
-
-// unsupported returns the error for a toolchain that lab cannot use. It names the nearest tested release.
+// unsupported returns the error for a toolchain that lab cannot use. It names the tested release.
 func (t toolchain) unsupported(why string) error {
-	nearest := oldestRelease
-	if version.Compare(t.language(), version.Lang(newestRelease)) >= 0 {
-		nearest = newestRelease
-	}
-	fix := "Set GOTOOLCHAIN=" + nearest + ", and go downloads that release."
+	fix := "Set GOTOOLCHAIN=" + testedRelease + ", and go downloads that release."
 	if version.Compare(t.language(), "go1.21") < 0 { // has no GOTOOLCHAIN
-		fix = "Install " + nearest + " from https://go.dev/dl."
+		fix = "Install " + testedRelease + " from https://go.dev/dl."
 	}
 	return machineErrorf("cannot build with %s: %s.\n%s", t.GOVERSION, why, fix)
 }

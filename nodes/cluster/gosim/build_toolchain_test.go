@@ -5,7 +5,6 @@ package gosim
 import (
 	"debug/buildinfo"
 	"fmt"
-	"go/version"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,13 +15,13 @@ import (
 func TestAnUnsupportedGoIsRefusedWithTheFix(t *testing.T) {
 	t.Setenv(untestedGoVariable, "0")
 	for release, want := range map[string]string{
-		"go1.19.8":               "Install go1.26.8",
-		"go1.25.3 X:greenteagc":  "Set GOTOOLCHAIN=go1.26.8",
+		"go1.19.8":               "Install go1.27.5",
+		"go1.26.8 X:greenteagc":  "Set GOTOOLCHAIN=go1.27.5",
 		"go1.28rc1":              "Set GOTOOLCHAIN=go1.27.5",
 		"devel go1.28-0123abc X": "Set GOTOOLCHAIN=go1.27.5",
 	} {
 		t.Setenv("PATH", filepath.Dir(script(t, "go", `echo '{"GOVERSION": "`+release+`"}'`)))
-		refused(t, "", "", true, "needs Go 1.26 or 1.27.\n"+want)
+		refused(t, "", "", true, "needs Go 1.27.\n"+want)
 		refused(t, "", "", true, "set LAB_UNTESTED_GO=1")
 	}
 	t.Setenv("PATH", t.TempDir())
@@ -39,10 +38,6 @@ func goEnv(t *testing.T, name string) string {
 		t.Fatalf("go env %s: %v", name, err)
 	}
 	return strings.TrimSpace(string(out))
-}
-
-func selectedToolchain(t *testing.T) toolchain {
-	return toolchain{GOVERSION: goEnv(t, "GOVERSION"), GOEXPERIMENT: goEnv(t, "GOEXPERIMENT")}
 }
 
 // disguiseGo makes the selected toolchain report another release, and opts in to that release. The go command drops the
@@ -69,16 +64,8 @@ func disguiseGo(t *testing.T, release, ignored string) {
 	t.Setenv(untestedGoVariable, "1")
 }
 
-// untestedTwin returns an unsupported release that gets the same overlay as the selected one.
-func untestedTwin(t *testing.T) string {
-	if selectedToolchain(t).specializesAllocators() {
-		return "go1.99.0"
-	}
-	return "go1.25.0"
-}
-
 func TestAnUntestedGoBuildsAfterTheSelfTest(t *testing.T) {
-	disguiseGo(t, untestedTwin(t), "nothing")
+	disguiseGo(t, "go1.99.0", "nothing")
 	dir := module(t, serverAndClient)
 	if out := mustBuild(t, dir, "-ldflags=-w", "./cmd/server"); !strings.Contains(out, "self-test") {
 		t.Errorf("the build does not mention the self-test:\n%s", out)
@@ -91,7 +78,7 @@ func TestAnUntestedGoBuildsAfterTheSelfTest(t *testing.T) {
 }
 
 func TestAnUntestedGoIsRefusedIfAtomicOperationsBypassTheOverlay(t *testing.T) {
-	disguiseGo(t, untestedTwin(t), "-gcflags=all=*intrinsics/off")
+	disguiseGo(t, "go1.99.0", "-gcflags=all=*intrinsics/off")
 	dir := module(t, serverAndClient)
 	const cause = "fails lab's self-test\n(the scheduling points of atomic.LoadPointer take 0s instead of 50ns;"
 	refused(t, dir, "./cmd/server", true, cause)
@@ -115,72 +102,13 @@ func TestAnUntestedGoThatThePatchesDoNotFitGetsOneRefusal(t *testing.T) {
 	}
 }
 
-// The toolchain claims to precede the specialized allocators, so lab hooks only mallocgc.
-func TestAnUntestedGoIsRefusedIfAllocationsBypassTheOverlay(t *testing.T) {
-	if version.Compare(selectedToolchain(t).language(), "go1.27") < 0 {
-		t.Skip("this release has no specialized allocators; make test-toolchains runs the test with " + newestRelease)
-	}
-	disguiseGo(t, "go1.25.0", "nothing")
-	refused(t, module(t, serverAndClient), "./cmd/server", true, "of new([1]byte) take 0s instead of 100ns")
-}
-
 func TestABuildUsesTheSelectedToolchainUnchanged(t *testing.T) {
-	tools := selectedToolchain(t)
+	release, experiments := goEnv(t, "GOVERSION"), goEnv(t, "GOEXPERIMENT")
 	info, err := buildinfo.ReadFile(program(t, "races").Path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if info.GoVersion != tools.GOVERSION || tools.GOEXPERIMENT == "" && strings.Contains(info.String(), "GOEXPERIMENT") {
-		t.Errorf("the toolchain is %+v, but the program has\n%v", tools, info)
-	}
-}
-
-// overlayTests returns the tests whose result depends most on the release of Go.
-func overlayTests() []string {
-	return []string{
-		"TestTheToolchainPassesTheSelfTest", "TestTheDetectorAgreesWithGosRaceTests",
-		"TestPreemptionExposesCheckThenActRaces", "TestPreemptionKeepsCorrectProgramsCorrect", "TestSpinLoopsEnd",
-		"TestPreemptionExposesALostUpdate", "TestProgramOutputIsDeterministicPerSeed", "TestBusyWaitingEnds",
-		"TestABlockingCallParksOnlyItsGoroutine", "TestDumpingGoroutinesDoesNotChangeTheRun",
-		"TestTheKernelAgreesWithLinux",
-		"TestATestBinaryMarksFailuresAndMissingPrograms", "TestAtomicsOfTheStandardLibraryAreNoPointsInATestBinary",
-		"TestABuildUsesTheSelectedToolchainUnchanged", "TestBuildTakesTheFlagsOfGoBuildAndDoesNoWorkTwice",
-		"TestAnUntestedGoBuildsAfterTheSelfTest", "TestAnUntestedGoIsRefusedIfAllocationsBypassTheOverlay",
-	}
-}
-
-// This test downloads each supported release that is not the selected one, and compiles its standard library.
-func TestTheOtherSupportedReleasesWork(t *testing.T) {
-	if os.Getenv("LAB_TEST_TOOLCHAINS") == "" {
-		t.Skip("set LAB_TEST_TOOLCHAINS=1 to test all of " + supportedReleases)
-	}
-	selected := selectedToolchain(t).language()
-	for _, release := range []string{oldestRelease, newestRelease} {
-		if version.Lang(release) == selected { // make test has run the other overlayTests
-			t.Run(release, TestTheDetectorAgreesWithGosRaceTests)
-			continue
-		}
-		t.Run(release, func(t *testing.T) {
-			t.Setenv("GOTOOLCHAIN", release)
-			if got := goEnv(t, "GOVERSION"); got != release {
-				t.Fatalf("GOTOOLCHAIN selects %s", got)
-			}
-			tests := "-test.run=^(" + strings.Join(overlayTests(), "|") + ")$"
-			out, err := exec.CommandContext(t.Context(), os.Args[0], "-test.v", tests).CombinedOutput()
-			if err != nil {
-				t.Fatalf("%v; to repeat a test: GOTOOLCHAIN=%s make one PKG=./nodes/cluster/gosim RUN=NAME\n%s",
-					err, release, out)
-			}
-			for _, name := range overlayTests() {
-				if !strings.Contains(string(out), "=== RUN   "+name+"\n") {
-					t.Errorf("there is no test %s", name)
-				}
-			}
-			for line := range strings.Lines(string(out)) {
-				if strings.HasPrefix(line, "--- ") || strings.Contains(line, "--- SKIP") {
-					t.Log(strings.Trim(line, "- \n"))
-				}
-			}
-		})
+	if info.GoVersion != release || experiments == "" && strings.Contains(info.String(), "GOEXPERIMENT") {
+		t.Errorf("the toolchain is %s with the experiments %q, but the program has\n%v", release, experiments, info)
 	}
 }

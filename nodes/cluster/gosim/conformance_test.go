@@ -69,7 +69,7 @@ func hasContainerCapabilities() bool {
 func ordinaryConformance(t *testing.T) string {
 	t.Helper()
 	return buildOnce(t, "ordinary-conformance", func(path string) error {
-		cmd := exec.Command("go", slices.Concat([]string{"build"}, programFlags(t, path), []string{"./" + conformanceSource})...)
+		cmd := exec.Command("go", "build", "-ldflags=-w", "-o", path, "./"+conformanceSource)
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 		return compile(cmd)
 	})

@@ -9,7 +9,7 @@ import (
 )
 
 // This file reads Go's coverage counters from the memory of a program. The layouts are those of package internal/coverage
-// in Go 1.26 and 1.27. A program may have overwritten anything, so invalid data is skipped.
+// in Go 1.27. A program may have overwritten anything, so invalid data is skipped.
 
 // Limits on the coverage data that is read from a program's memory.
 const (

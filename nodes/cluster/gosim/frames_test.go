@@ -3,7 +3,6 @@
 package gosim
 
 import (
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -14,9 +13,6 @@ import (
 )
 
 func TestSitesNameGenericFunctionsWithoutTypeArguments(t *testing.T) {
-	if os.Getenv("GOTOOLCHAIN") == oldestRelease {
-		t.Skip("the program has a generic method")
-	}
 	c := startWith(t, nodes.Spec{Seed: 1}, Options{}, Service{ID: "a", Program: program(t, "generic")})
 	c.runFor(time.Second)
 	syncs := slices.DeleteFunc(slices.Clone(c.Sites()), func(s *sites.Site) bool { return s.Call != sites.Sync })

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -58,31 +57,12 @@ func compile(compiler *exec.Cmd) error {
 	return nil
 }
 
-// programFlags returns the flags that build one of testdata/programs. The oldest supported release refuses lab's go.mod, so
-// it gets one that requires only what those programs import.
-func programFlags(t testing.TB, output string) []string {
-	t.Helper()
-	flags := []string{"-ldflags=-w", "-o", output}
-	if os.Getenv("GOTOOLCHAIN") != oldestRelease {
-		return flags
-	}
-	own, modErr := os.ReadFile("../../../go.mod")
-	sums, sumErr := os.ReadFile("../../../go.sum")
-	required := regexp.MustCompile(`golang.org/x/sys \S+`).Find(own)
-	module := fmt.Appendf(nil, "module faultlab\ngo %s\nrequire %s\n", strings.TrimPrefix(oldestRelease, "go"), required)
-	err := errors.Join(modErr, sumErr, os.WriteFile(output+".mod", module, 0o644), os.WriteFile(output+".sum", sums, 0o644))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return append(flags, "-modfile="+output+".mod")
-}
-
 // program builds testdata/programs/NAME once, and returns it with these arguments.
 func program(t testing.TB, name string, args ...string) Program {
 	t.Helper()
 	path := buildOnce(t, name, func(path string) error {
 		return Build(context.Background(), BuildOptions{
-			Args: programFlags(t, path), Packages: []string{"./testdata/programs/" + name},
+			Args: []string{"-ldflags=-w", "-o", path}, Packages: []string{"./testdata/programs/" + name},
 		})
 	})
 	return Program{Path: path, Args: append([]string{name}, args...)}

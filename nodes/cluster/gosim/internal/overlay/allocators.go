@@ -5,18 +5,15 @@ import (
 	"regexp"
 )
 
-// This file makes each allocation one step if Go has allocators that are specialized by size. The compiler calls such an
+// This file makes each allocation one step. Go has allocators that are specialized by size. The compiler calls such an
 // allocator directly if it knows the size, and mallocgc calls it otherwise.
 
 const allocatorFile = "runtime/malloc_generated.go"
 
 // mallocPrologue returns the change to mallocgc, which leaves the step to a specialized allocator if it calls one.
-func mallocPrologue(specialized bool) prologue {
-	code := "labStep()"
-	if specialized {
-		code = "if !sizeSpecializedMallocEnabled || size == 0 || size >= uintptr(len(mallocNoScanTable)) { labStep() }"
-	}
-	return prologue{"runtime/malloc.go", "mallocgc", code}
+func mallocPrologue() prologue {
+	return prologue{"runtime/malloc.go", "mallocgc",
+		"if !sizeSpecializedMallocEnabled || size == 0 || size >= uintptr(len(mallocNoScanTable)) { labStep() }"}
 }
 
 // hookAllocators adds a step to each allocator in allocatorFile. Their names end with a size or a size class. The other

@@ -35,19 +35,16 @@ func NoticePrefix() string {
 
 // Options select the parts of an overlay.
 type Options struct {
-	Specialized bool // the toolchain may use allocators that are specialized by size
-	Tests       bool // the program is a test binary; see tests.go
-	Race        bool // the program has the race detector; see race.go
+	Tests bool // the program is a test binary; see tests.go
+	Race  bool // the program has the race detector; see race.go
 }
 
 // Files returns the overlay for a standard library: the new text of each file by its path below GOROOT/src, or "" for a
 // file that is removed. An error means that the overlay does not fit this release of Go.
 func Files(src fs.FS, o Options) (map[string]string, error) {
 	e := &editor{src: src, files: map[string]string{}}
-	e.patch(append(prologues(), mallocPrologue(o.Specialized)), replacements())
-	if o.Specialized {
-		e.edit(allocatorFile, hookAllocators)
-	}
+	e.patch(append(prologues(), mallocPrologue()), replacements())
+	e.edit(allocatorFile, hookAllocators)
 	e.remove(removed()...)
 	for _, name := range atomicFiles() {
 		e.edit(name, func(text string) (string, error) { return defineAtomics(text, o.Race) })
