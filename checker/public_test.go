@@ -17,7 +17,7 @@ func public(t *testing.T, name string) *history.History {
 		t.Skipf("SKIPPED: the public histories are not here: %v", err)
 	}
 	defer f.Close()
-	h, err := history.Collect(history.JepsenJSON(f))
+	h, err := history.Collect(history.ReadAny(f))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,7 +2,7 @@ package nemesis
 
 import "slices"
 
-// AdversaryOmits returns the supported specs that [Adversary] never uses. A fault at the leader counts as used if its
+// AdversaryOmits returns the supported specs that the adversary never uses. A fault at the leader counts as used if its
 // kind is, because the tactics aim at the leader.
 func AdversaryOmits(g Ground, specs []string, cluster any) []string {
 	a := newAdversary(seed{}, g, specs, 0, cluster)
@@ -10,7 +10,7 @@ func AdversaryOmits(g Ground, specs []string, cluster any) []string {
 		slices.Concat(a.corrupting, a.http, a.silences, a.rollouts))
 }
 
-// SweepOmits is like [AdversaryOmits] for [Sweep].
+// SweepOmits is like [AdversaryOmits] for the sweep of call sites.
 func SweepOmits(g Ground, specs []string, cluster any) []string {
 	a := newAdversary(seed{}, g, specs, 0, cluster)
 	return a.omitted([]string{stall.Name, reset.Name}, a.diskErrors)

@@ -7,7 +7,8 @@ import (
 	"faultlab/nodes"
 )
 
-// This file has the adversary's rounds for call sites; see [Sweep].
+// This file has the adversary's rounds for call sites. Each round injects a fault at one of the least tried sites: a crash, a
+// stall of the call, a reset of connections, or a disk error. Most rounds first inject a fault that makes further sites reachable.
 
 // reachSite starts a round. Afterwards the main target stands at a call site.
 func (a *adversary) reachSite() {

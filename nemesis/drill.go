@@ -8,20 +8,13 @@ import (
 	"time"
 )
 
-// Drill generates a step-triggered fault schedule: a sequence of the system's admin operations, each with a fault that is
+// drill generates a step-triggered fault schedule: a sequence of the system's admin operations, each with a fault that is
 // injected at one of its steps, or with other faults on the nodes involved. Each operation ends before the next starts, and no
 // group loses more members than it tolerates. If the system has no operations, faults are injected at arbitrary steps.
 //
 // Operations and faults are not paired at random: drills with consecutive numbers go through all combinations in a fixed order.
 // Every fourth drill has long-lasting faults instead; see lasting. All faults match the specs (see Parse), whose options are
 // ignored, and can be injected into the cluster.
-func Drill(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, number uint64) (s Schedule) {
-	a := newAdversary(seedOf(r), g, specs, over, cluster)
-	a.number = number
-	return a.drill()
-}
-
-// drill generates the schedule of [Drill].
 func (a *adversary) drill() (s Schedule) {
 	d := drill{seed: a.seed, g: a.g, specs: a.listed, cluster: a.cluster, over: a.over}
 	if a.number%longTurn == longTurn-1 {
@@ -47,7 +40,7 @@ func (a *adversary) drill() (s Schedule) {
 	return s
 }
 
-// combined returns the indexes of the combinations of operation and fault that the [Drill] schedule with the given
+// combined returns the indexes of the combinations of operation and fault that the drill with the given
 // number tries. It returns max(1, some) indexes. The parameter all is the total number of combinations.
 func combined(number uint64, all, some int) []int {
 	some = max(1, some)
@@ -69,7 +62,7 @@ const (
 	stepWait  = 700 * time.Millisecond  // an operation has taken its first steps by then
 )
 
-// A drill holds the state for generating a step-triggered fault schedule; see [Drill]. r is the random number generator
+// A drill holds the state for generating a step-triggered fault schedule; see [adversary.drill]. r is the random number generator
 // for the part of the schedule that is being built.
 type drill struct {
 	seed    seed

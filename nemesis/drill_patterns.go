@@ -7,7 +7,7 @@ import (
 	"faultlab/nodes"
 )
 
-// This file defines the faults that accompany admin operations in a step-triggered fault schedule; see [Drill].
+// This file defines the faults that accompany admin operations in a step-triggered fault schedule; see [adversary.drill].
 
 // A stepFault generates a fault that is triggered by a step: a message, an event or a probe. Most such faults name no
 // target, and hit a node that is involved in the step.

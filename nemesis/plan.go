@@ -163,19 +163,6 @@ type plan struct {
 	Actions []string `json:"actions,omitempty"`
 }
 
-// WritePlan writes s as a plan file, which ReadPlan reads.
-func WritePlan(w io.Writer, s Schedule) error {
-	if s == nil {
-		s = Schedule{}
-	}
-	data, err := json.MarshalIndent(plan{Format: 1, Faults: s}, "", "  ")
-	if err != nil {
-		return err
-	}
-	_, err = w.Write(append(data, '\n'))
-	return err
-}
-
 // A namedReader is a reader that knows its file name, such as *os.File.
 type namedReader interface{ Name() string }
 

@@ -1,7 +1,6 @@
 package history
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,25 +29,6 @@ type Codec interface {
 	Append(dst []byte, body any) ([]byte, error)
 	// Decode is the inverse of Append. It does not retain data.
 	Decode(data []byte) (any, error)
-}
-
-// JSON is the Codec for systems that declare no body types. It encodes anything that encoding/json can. It decodes into maps,
-// slices, strings and json.Number, so that no digit is lost.
-type JSON struct{}
-
-// Append appends the json.Marshal encoding of body.
-func (JSON) Append(dst []byte, body any) ([]byte, error) {
-	b, err := json.Marshal(body)
-	return append(dst, b...), err
-}
-
-// Decode returns nil, bool, json.Number, string, []any or map[string]any.
-func (JSON) Decode(data []byte) (any, error) {
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.UseNumber()
-	var v any
-	err := d.Decode(&v)
-	return v, err
 }
 
 // AppendOp appends op to dst as one line of JSON, including the line break.

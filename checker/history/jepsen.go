@@ -2,7 +2,6 @@ package history
 
 import (
 	"cmp"
-	"io"
 	"iter"
 	"slices"
 	"strings"
@@ -41,40 +40,6 @@ func (j Jepsen) Body() (body Value, ok bool) {
 		j.Origin.all.bodiesRead = true
 	}
 	return *j.body, true
-}
-
-// JepsenJSON reads a Jepsen history with one JSON event per line:
-//
-//	{"type":"invoke","f":"cas","value":[1,4],"process":3,"time":99286665244,"index":0}
-//
-// Events of the same process are paired into operations. ok is OK, fail is Failed, and info or a missing completion is
-// Unknown. Further rules:
-//   - If a process has several operations in progress, which never happens in Jepsen, a completion belongs to the latest one
-//     that it matches.
-//   - Nemesis events are skipped, and so are log lines: events of type log or sleep, and info events without a process.
-//   - If no event has a process, all events belong to one sequential process.
-//   - An operation without an invocation may have started at any time since the previous operation of its process ended. That
-//     time is its Call, or 0 if there is no previous operation or its end is unknown.
-//   - A field "key" next to the value is combined with it into [key value], as in jepsen.independent.
-//   - Line order is real-time order. Each time is increased by the least amount that makes it later than the previous line's.
-//     Without times, lines are counted. If the times contradict the line order, the last error is [ErrOrder].
-//
-// Operations are yielded in completion order, so that the reader need not retain them. Index gives their call order. The
-// sequence ends after an error, which is a *SyntaxError if the text is malformed.
-func JepsenJSON(r io.Reader) iter.Seq2[Op, error] {
-	return readAs(JepsenLine, r)
-}
-
-// JepsenArray is like [JepsenJSON], but reads one JSON array of events, or objects that span several lines.
-func JepsenArray(r io.Reader) iter.Seq2[Op, error] {
-	return readAs(JepsenList, r)
-}
-
-// JepsenEDN is like [JepsenJSON], but reads EDN: one map per event, in sequence or in a list or vector.
-//
-//	{:type :invoke, :f :cas, :value [1 4], :process 3, :time 99286665244}
-func JepsenEDN(r io.Reader) iter.Seq2[Op, error] {
-	return readAs(EDN, r)
 }
 
 // Collect builds a history from operations in any order, and renumbers them in call order.

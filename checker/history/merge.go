@@ -60,13 +60,6 @@ func ReadFiles(files []File, order Order) iter.Seq2[Op, error] {
 	}
 }
 
-// readAs reads one file of Jepsen's events in a known dialect.
-func readAs(d Dialect, r io.Reader) iter.Seq2[Op, error] {
-	return func(yield func(Op, error) bool) {
-		readEvents([]input{{d, r, &Origin{all: &notes{}}}}, Checked, yield)
-	}
-}
-
 // An input is an opened file.
 type input struct {
 	dialect Dialect
@@ -85,6 +78,25 @@ type eventSource struct {
 	origin *Origin
 }
 
+// readEvents reads files of Jepsen's events, such as:
+//
+//	{"type":"invoke","f":"cas","value":[1,4],"process":3,"time":99286665244,"index":0}
+//	{:type :invoke, :f :cas, :value [1 4], :process 3, :time 99286665244}
+//
+// Events of the same process are paired into operations. ok is OK, fail is Failed, and info or a missing completion is
+// Unknown. Further rules:
+//   - If a process has several operations in progress, which never happens in Jepsen, a completion belongs to the latest one
+//     that it matches.
+//   - Nemesis events are skipped, and so are log lines: events of type log or sleep, and info events without a process.
+//   - If no event has a process, all events belong to one sequential process.
+//   - An operation without an invocation may have started at any time since the previous operation of its process ended. That
+//     time is its Call, or 0 if there is no previous operation or its end is unknown.
+//   - A field "key" next to the value is combined with it into [key value], as in jepsen.independent.
+//   - Line order is real-time order. Each time is increased by the least amount that makes it later than the previous line's.
+//     Without times, lines are counted. If the times contradict the line order, the last error is [ErrOrder].
+//
+// Operations are yielded in completion order, so that the reader need not retain them. Index gives their call order. The
+// sequence ends after an error, which is a *SyntaxError if the text is malformed.
 func readEvents(inputs []input, order Order, yield func(Op, error) bool) {
 	sources := make([]eventSource, len(inputs))
 	firstJSON := false

@@ -3,18 +3,16 @@ package history
 import (
 	"bytes"
 	"io"
-	"iter"
 	"regexp"
 	"strconv"
 )
 
-// JepsenText reads the events of history.txt or jepsen.log, as [JepsenJSON] does. An event is a process, a type, a
-// function and a value, and perhaps an error, which may continue on further lines. In jepsen.log an event follows the
-// prefix of its logger, and other log messages stand between the events.
+// This file reads the events of history.txt or jepsen.log. An event is a process, a type, a function and a value, and
+// perhaps an error, which may continue on further lines. In jepsen.log an event follows the prefix of its logger, and
+// other log messages stand between the events.
 //
 //	3	:invoke	:cas	[1 4]
 //	INFO [2026-03-01 09:00:00,120] jepsen worker 3 - jepsen.util 3	:ok	:cas	[1 4]
-func JepsenText(r io.Reader) iter.Seq2[Op, error] { return readAs(JepsenLog, r) }
 
 const wantTextEvent = "a process, a type, a function and a value, as in history.txt (or check history.edn instead)"
 

@@ -64,9 +64,6 @@ type replica struct {
 // and must have the roots of those leaves. Replicas must agree, and the entries must follow the rules.
 //
 // For each shard, a disk has one log per segment of entries, one log of blocks and, after a compaction, one log of balances.
-func Disks(stored []*Stored) *Audit { return Config{}.Disks(stored) }
-
-// Disks is like the function [Disks], for a ledger with this configuration.
 func (c Config) Disks(stored []*Stored) *Audit {
 	a := &Audit{config: c.withDefaults(), Entries: map[string]uint64{}, roots: map[string]map[uint64]Hash{}}
 	byNode := map[string][]*Stored{}

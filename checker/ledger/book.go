@@ -90,9 +90,6 @@ type Book struct {
 }
 
 // NewBook replays the logs of all shards and records the violations in Breaches.
-func NewBook(logs []*Log) *Book { return Config{}.NewBook(logs) }
-
-// NewBook is like the function [NewBook], for a ledger with this configuration.
 func (c Config) NewBook(logs []*Log) *Book {
 	b := &Book{
 		config: c,

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A Config holds the parameters of a ledger that its logs do not state. [NewBook] and [Disks] use the zero Config.
+// A Config holds the parameters of a ledger that its logs do not state.
 type Config struct {
 	KeyWindow   time.Duration // ledger time after a payment's end at which its key may be reused; 0: never
 	BlockSize   uint64        // entries in a block; 0: 32

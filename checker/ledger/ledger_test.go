@@ -27,7 +27,7 @@ func (p *pen) write(shard string, e Entry) *Entry {
 	return &e
 }
 
-func (p *pen) book() *Book { return NewBook([]*Log{p.logs["EU1"], p.logs["US1"]}) }
+func (p *pen) book() *Book { return Config{}.NewBook([]*Log{p.logs["EU1"], p.logs["US1"]}) }
 
 // A step of a payment, as a test may leave one out or change it.
 type step struct {

@@ -111,7 +111,7 @@ func TestCellModelJudgesSmallHistories(t *testing.T) {
 				return
 			}
 			var page bytes.Buffer
-			if err := r.Picture(&page); err != nil || !strings.Contains(page.String(), "<html") {
+			if err := r.Result().Picture(&page); err != nil || !strings.Contains(page.String(), "<html") {
 				t.Errorf("picture: %v, %d bytes", err, page.Len())
 			}
 		})

@@ -101,7 +101,7 @@ func TestPictureShowsMarkupAsText(t *testing.T) {
 	const markup = "<img src=x></script>"
 	ops := []Op{at(0, "a", 0, 1, Write{"x", markup}, nil), at(1, "b", 2, 3, Read{"x"}, "other")}
 	var page bytes.Buffer
-	if err := Check(Register("0"), ops, Budget{}).Picture(&page); err != nil {
+	if err := Check(Register("0"), ops, Budget{}).Result().Picture(&page); err != nil {
 		t.Fatal(err)
 	}
 	_, states, _ := strings.Cut(page.String(), `"StateDescription":`)

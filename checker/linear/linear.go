@@ -222,15 +222,6 @@ func (r *Report) blame(ops []Op, f Finding) {
 	}
 }
 
-// Picture writes Porcupine's visualization of the failed object as a self-contained HTML page. It runs a new search. It
-// returns an error unless the report is a failure with a picture.
-func (r Report) Picture(w io.Writer) error {
-	if r.draw == nil {
-		return fmt.Errorf("linear: cannot draw a counterexample, because the history did not fail")
-	}
-	return r.draw(w)
-}
-
 // Check checks operations against a model. The budget applies to each object. Objects are checked in parallel, but the report
 // is the same as for a sequential check: it has the worst verdict and, among equals, the object that was called first.
 func Check[S comparable](m Model[S], ops []Op, b Budget) Report {

@@ -29,7 +29,7 @@ func TestPictureOfHardFailureIsBoundedAndDeterministic(t *testing.T) {
 	for range 2 {
 		r := Check(Cell(), crowded(60), Budget{})
 		var page bytes.Buffer
-		if err := r.Picture(&page); r.Verdict != history.Fail || err != nil || !strings.Contains(page.String(), "<html") {
+		if err := r.Result().Picture(&page); r.Verdict != history.Fail || err != nil || !strings.Contains(page.String(), "<html") {
 			t.Fatalf("%s: %v, %d bytes", r.Verdict, err, page.Len())
 		}
 		if !strings.HasSuffix(page.String(), jumpToError) || !strings.Contains(page.String(), `id="jump-link"`) {

@@ -27,7 +27,7 @@ func say[S comparable](t *testing.T, m Model[S], all []one) {
 				t.Errorf("%s by %s: %s %v", r.Verdict, r.Engine, r.Reason, r.Ops)
 			}
 			var page bytes.Buffer
-			if r.Verdict == history.Fail && (r.Picture(&page) != nil || page.Len() == 0) {
+			if r.Verdict == history.Fail && (r.Result().Picture(&page) != nil || page.Len() == 0) {
 				t.Error("no picture")
 			}
 		})
@@ -145,7 +145,7 @@ func TestExhaustedBudgetGivesUnknown(t *testing.T) {
 	if r := Check(CASRegister("0"), nil, Budget{}); r.Verdict != history.NotJudged {
 		t.Errorf("no operations: %s", r.Verdict)
 	}
-	if r := (Report{}); r.Picture(nil) == nil {
+	if r := (Report{}); r.Result().Picture != nil {
 		t.Error("a picture of nothing")
 	}
 }

@@ -41,7 +41,7 @@ func needOrdinary(t *testing.T, tools ...string) {
 
 // writeCourseAssignment writes a.yaml, a small assignment with the builds of the course, and its kit.
 func (x teacher) writeCourseAssignment(head string) {
-	files := course.Files()
+	files := courseFiles(x.T)
 	_, builds, _ := strings.Cut(string(files["python/6-store/assignment.yaml"]), "\nbuild:")
 	x.write("a.yaml", "format: 1\nname: a\nnodes: 1\nrate: 20\ncalm: 2s\nseeds: {public: [1]}\n"+head+"\nbuild:"+builds)
 	for _, name := range []string{"node.py", "restart.yaml"} {
@@ -191,4 +191,13 @@ func (x teacher) chmod(mode os.FileMode, names ...string) {
 			x.Fatal(err)
 		}
 	}
+}
+
+func courseFiles(t *testing.T) map[string][]byte {
+	t.Helper()
+	files, err := course.Options{}.Files()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
 }

@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"faultlab/cmd"
-	"faultlab/labs/course"
 	"faultlab/labs/grade"
 	"faultlab/nodes/cluster/process"
 )
@@ -233,7 +232,7 @@ build:
     env: {GOOS: wasip1, GOARCH: wasm}
     program: [node.wasm]
 `
-	x, files := newTeacher(t, map[string]string{"a.yaml": assignment + fairTasks}), course.Files()
+	x, files := newTeacher(t, map[string]string{"a.yaml": assignment + fairTasks}), courseFiles(t)
 	for _, name := range []string{"go.mod", "main.go", "node.go"} {
 		x.write("s/"+name, string(files["solutions/1-echo/"+name]))
 	}

@@ -31,8 +31,6 @@ type Options struct {
 	SavedDate *time.Time
 	// SavedMachine is the profile of that run's simulated machines, or "" if it has none. It counts only with SavedDate.
 	SavedMachine string
-	// FirstStart has no effect: every run starts with empty volumes.
-	FirstStart bool
 
 	// AllowHostAccess permits privileged containers, host networking and mounts of the Docker socket.
 	AllowHostAccess bool

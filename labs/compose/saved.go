@@ -96,11 +96,6 @@ func Source(lab labs.Lab) (paths []string, o Options) {
 	return paths, o
 }
 
-// NeedsFirstStart returns true, because every run starts with empty volumes.
-//
-// Deprecated: [Options.FirstStart] has no effect.
-func NeedsFirstStart(labs.Lab, *labs.Run) bool { return true }
-
 // relocate returns path, unless that file is gone and the current directory has it at the same relative path.
 func (d description) relocate(path string) string {
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {

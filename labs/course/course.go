@@ -65,15 +65,6 @@ const (
 	ConsensusNone    = "none"    // students implement consensus
 )
 
-// Files returns the course with the default options. See [Options.Files].
-func Files() map[string][]byte {
-	all, err := Options{}.Files()
-	if err != nil {
-		panic(err)
-	}
-	return all
-}
-
 // Files returns the content of each file of the course, by its path with slashes. It fails only for invalid options.
 func (o Options) Files() (map[string][]byte, error) {
 	o.Consensus = cmp.Or(o.Consensus, ConsensusLibrary)

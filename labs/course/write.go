@@ -16,9 +16,6 @@ const unfinished = ".unfinished-"
 // ErrNotEmpty means that the folder for the course already has files.
 var ErrNotEmpty = errors.New("the folder is not empty; name a new or an empty one")
 
-// New writes the course with the default options. See [Options.New].
-func New(dir string) error { return Options{}.New(dir) }
-
 // New writes the course into a new or empty folder. It writes all files or none. If the process is killed, the next call
 // removes the temporary files.
 func (o Options) New(dir string) (err error) {

@@ -1,7 +1,7 @@
 // Package pack encodes and decodes values for the logs and snapshots of systems. One function lists the fields of a value, and
 // serves for both writing and reading. Numbers are varints; a string or a list is its length followed by its contents. The
 // package avoids reflection because every replica reads every entry of its log: with a general decoder, that took an eighth of
-// a run's time. It also provides [Names], a large set of strings that is packed as a list.
+// a run's time.
 //
 // The format has no versions and no checksums. The reader must know what was written, and that the data is complete.
 package pack

@@ -32,13 +32,6 @@ func (e *Counted) After(d time.Duration, name string) {
 	e.Env.After(d, name)
 }
 
-// Asks returns a counter that increases by one for each request that this node's gateway starts.
-func (n *Node) Asks() uint64 { return n.next }
-
-// Doubts returns how often [Node.Doubt] has been called since the node booted. A design uses it to assert that it
-// reacts to a timeout.
-func (n *Node) Doubts() int { return n.doubts }
-
 // Mute is an Env that discards events and probes. A design uses it to apply a command again and assert that nothing changes.
 type Mute struct{ nodes.Env }
 

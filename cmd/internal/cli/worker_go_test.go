@@ -33,7 +33,7 @@ func testGoCampaign(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	conn, err := campaign.Connect(url, "administrator", nil)
+	conn, err := campaign.Credentials{}.Connect(url, "administrator", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -80,7 +80,7 @@ func TestReadsOfAListShareTheirElements(t *testing.T) {
 }
 
 // A foreignCodec decodes into a type that this module does not declare.
-type foreignCodec struct{ history.JSON }
+type foreignCodec struct{ history.Codec }
 
 func (foreignCodec) Decode(data []byte) (any, error) {
 	var body struct{ List []int64 }

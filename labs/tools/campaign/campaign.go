@@ -33,9 +33,8 @@ type Task struct {
 	Vary     []uint64 `json:"vary,omitempty"`
 	Promise  string   `json:"promise,omitempty"` // the violated guarantee of the run to shrink; "" if a node broke
 
-	Signature string             `json:"signature,omitempty"` // of the group of the run to shrink
-	Parents   []guidance.Lineage `json:"parents,omitempty"`   // ignored; earlier versions mutated the faults of these runs
-	Sites     sites.Table        `json:"sites,omitempty"`     // of earlier batches, for the seeds that sweep
+	Signature string      `json:"signature,omitempty"` // of the group of the run to shrink
+	Sites     sites.Table `json:"sites,omitempty"`     // of earlier batches, for the seeds that sweep
 }
 
 // A Result is the outcome of a Task.

@@ -19,13 +19,6 @@ import (
 // configuration does not allow a request.
 var ErrRefused = errors.New("the NATS server refused")
 
-// Connect connects to the NATS server. Whenever the server is down, the connection waits for it and reports the wait to
-// the "say" callback, which may be nil. Wrong credentials make Connect fail, or Work and Lead if the server comes up
-// later.
-func Connect(url, name string, say func(string)) (*nats.Conn, error) {
-	return Credentials{}.Connect(url, name, say)
-}
-
 // Credentials are the paths of the files with which a client and a server authenticate each other. Each may be "".
 type Credentials struct {
 	File string // a NATS credentials file, with a user's JWT and seed
@@ -61,7 +54,9 @@ func (cr Credentials) options() (options []nats.Option, err error) {
 	return options, err
 }
 
-// Connect is like the function [Connect], with these credentials. It reads the files again for each reconnection.
+// Connect connects to the NATS server. Whenever the server is down, the connection waits for it and reports the wait to
+// the "say" callback, which may be nil. Wrong credentials make Connect fail, or Work and Lead if the server comes up
+// later. The files are read again for each reconnection.
 func (cr Credentials) Connect(url, name string, say func(string)) (*nats.Conn, error) {
 	if say == nil {
 		say = func(string) {}

@@ -37,7 +37,7 @@ func serve(t *testing.T, o *server.Options) *server.Server {
 
 func connect(t *testing.T, url string) *nats.Conn {
 	t.Helper()
-	c, err := Connect(url, "test", nil)
+	c, err := Credentials{}.Connect(url, "test", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +72,7 @@ func TestWrongCredentialsAreRefusedAtOnce(t *testing.T) {
 	t.Parallel()
 	address := serve(t, &server.Options{Authorization: "right"}).Addr().String()
 	for _, user := range []string{"WRONG@", "u:WRONG@", ""} {
-		_, err := Connect(user+address, "test", nil)
+		_, err := Credentials{}.Connect(user+address, "test", nil)
 		wantRefused(t, err, "token")
 	}
 }

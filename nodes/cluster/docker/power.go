@@ -21,16 +21,13 @@ import (
 // A Powered is a cluster of third-party nodes ([Foreign]) that also supports power loss and disk faults.
 type Powered struct{ *Foreign }
 
-// Powered returns the cluster with disk faults, or nil if this machine does not support them. NoPower then gives the reason.
+// Powered returns the cluster with disk faults, or nil if this machine does not support them.
 func (f *Foreign) Powered() *Powered {
 	if f.c.containers.NoPower() != "" {
 		return nil
 	}
 	return &Powered{f}
 }
-
-// NoPower returns why the disks of this cluster can neither lose power nor fail, or "" if they can.
-func (f *Foreign) NoPower() string { return f.c.containers.can.NoPower }
 
 // allowMounting gives a sidecar the privileges to mount and serve powerfs.
 func allowMounting(c *container.HostConfig) {

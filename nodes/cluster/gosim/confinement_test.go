@@ -41,7 +41,7 @@ func TestGuestReachesNoRealSocketOrFile(t *testing.T) {
 	defer local.Close()
 
 	s := guest(t, "outside", fmt.Sprint(tcp.Addr().(*net.TCPAddr).Port), dir, fmt.Sprint(os.Getpid()))
-	s.Root = HostRoot(given)
+	s.Root = hostRootWith(given)
 	c := start(t, 1, s)
 	c.runToExit("n1")
 	c.expect("n1", "tcp: ECONNREFUSED\nunix: -1\nhidden: ENOENT\nlink: ENOENT\nparent: ENOENT\n"+

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/url"
 	"os"
@@ -22,15 +21,12 @@ type disk interface {
 	corrupt(nodes.Damage)
 	wipe() error
 	copyFrom(source disk, from, to string) error
-	export(name string, limit int64) (File, error)
-	restore(top File) error
 
 	// impair starts a fault that lasts until it is healed, or ends it if sign is -1.
 	impair(d nodes.Damage, sign int)
 	sync()
 	Reliance() (file, why string)
 	ForgetReliance()
-	hashMounts(io.Writer) error
 	readDir(name string) map[string]fs.FileMode
 	save(to *os.Root, dir string) (omitted int, err error)
 

@@ -8,10 +8,13 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/rootfs"
 )
 
 // hostRoot is shared, so that each library is prepared once.
-var hostRoot = sync.OnceValue(func() *Root { return HostRoot() })
+var hostRoot = sync.OnceValue(func() *Root { return hostRootWith() })
+
+func hostRootWith(paths ...string) *Root { return hostRootOf(rootfs.Host{Given: paths}) }
 
 // ordinary returns a service that runs an ordinary executable with the host's programs and libraries.
 func ordinary(id nodes.ID, args ...string) Service {

@@ -25,12 +25,9 @@ func ArchiveRoot(layers ...string) (*Root, error) {
 	return &Root{dir: dir, isImage: true}, nil
 }
 
-// HostRoot returns the programs and libraries that are installed on this machine, and these further absolute paths. Of the
-// installed files it has only those that every user may read. It has no special files, and its symbolic links lead only
-// to its own files.
-func HostRoot(paths ...string) *Root { return hostRootOf(rootfs.Host{Given: paths}) }
-
-// hostRootOf adds the operating system's files to a selection.
+// hostRootOf returns a selection of this machine's files, and the programs and libraries that are installed on it. Of the
+// installed files the root has only those that every user may read. It has no special files, and its symbolic links lead
+// only to its own files.
 func hostRootOf(h rootfs.Host) *Root {
 	h.Public = append(h.Public, installed.Folders()...)
 	for _, pattern := range []string{ // the part of /etc that belongs to libraries and interpreters
@@ -45,7 +42,7 @@ func hostRootOf(h rootfs.Host) *Root {
 
 // A HostProgram is a command of this machine that [FromHost] has prepared for simulated machines. Clusters may share it.
 type HostProgram struct {
-	Root    *Root   // like [HostRoot], with the program's interpreter and its own files
+	Root    *Root   // the installed programs and libraries, the program's interpreter and its own files
 	Program Program // its Dir is /app, which has the program's own files
 	// Digest is a hash of the command, the program's own files and its interpreter. It does not depend on their folder.
 	Digest string

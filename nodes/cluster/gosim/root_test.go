@@ -20,7 +20,7 @@ func TestHostRootShowsOnlyInstalledAndGivenFiles(t *testing.T) {
 	const script = `for f; do if [ -e "$f" ]; then echo "has $f"; fi; done; echo changed > "$1"`
 	s := ordinary("n1", "sh", "-c", script, "sh", given+"/file", given+"/link/file", other+"/file", "/etc/shadow",
 		"/etc/ssl/private", "/root/.profile")
-	s.Root = HostRoot(given)
+	s.Root = hostRootWith(given)
 	c := start(t, 1, s)
 	c.runToExit("n1")
 	if got, want := strings.TrimSpace(c.output("n1")), "has "+given+"/file"; !strings.HasSuffix(got, want) || strings.Contains(got, "\n") {

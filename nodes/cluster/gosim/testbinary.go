@@ -119,9 +119,6 @@ func (e *TestExit) recordGaps(m *machine) {
 	}
 }
 
-// ChooseDate returns the first date of [TestPackage.ChooseDates].
-func (p *TestPackage) ChooseDate() time.Time { return p.ChooseDates().First }
-
 // Run runs the package's test binary once. The seed chooses the schedule of goroutines, and the latency of sockets and of
 // the disk. Run may be called concurrently. If ctx ends, Run returns its error.
 func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error) {

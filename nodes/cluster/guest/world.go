@@ -58,6 +58,3 @@ func system(s nodes.System, command []string, tap nodes.Tap, a Allowance) (nodes
 	}
 	return s, w, nil
 }
-
-// A ProgramLine is a message from a program to another program or to a service, or the reply of a service.
-type ProgramLine = talk.ProgramLine

@@ -54,20 +54,17 @@ type Compact struct {
 
 // Order is an admin request that a router forwards to the leader of a range.
 type Order struct {
-	Request uint64 `json:"request,omitempty"` // Deprecated: replicated.Relay has one.
-	Range   string `json:"range,omitempty"`   // Deprecated: the range is the one that holds Key.
-	Key     string `json:"key"`               // that the administrator named
-	Do      string `json:"do"`                // "fence", "move" or "split"
-	To      string `json:"to,omitempty"`
+	Key string `json:"key"` // that the administrator named
+	Do  string `json:"do"`  // "fence", "move" or "split"
+	To  string `json:"to,omitempty"`
 }
 
 // Ordered answers Order.
 type Ordered struct {
-	Request uint64 `json:"request,omitempty"` // Deprecated: replicated.Relayed has one.
-	Range   string `json:"range"`
-	Epoch   uint64 `json:"epoch"`
-	Done    bool   `json:"done"`
-	Why     string `json:"why,omitempty"`
+	Range string `json:"range"`
+	Epoch uint64 `json:"epoch"`
+	Done  bool   `json:"done"`
+	Why   string `json:"why,omitempty"`
 }
 
 // Done and NotYet are the replies to admin requests. Done, which is not used for Fence, means that the desired result holds.

@@ -75,9 +75,8 @@ func (t Txn) id() ID { return ID{t.Session, t.Number} }
 
 // Executed is the leader's reply to a transaction that it has run to completion.
 type Executed struct {
-	Range   string `json:"range"`
-	Request uint64 `json:"request,omitempty"` // Deprecated: replicated.Relayed has one.
-	Reply   Reply  `json:"reply"`
+	Range string `json:"range"`
+	Reply Reply  `json:"reply"`
 }
 
 // A Reply is a transaction's outcome. If Abort is not empty, the transaction aborted and Abort is the reason.
@@ -88,18 +87,15 @@ type Reply struct {
 
 // NotLeader is the reply to a message between range leaders that reached a member which does not lead the range.
 type NotLeader struct {
-	Range   string   `json:"range,omitempty"`
-	Group   string   `json:"group,omitempty"`   // Deprecated: replicated.Relayed says who leads a group.
-	Leader  nodes.ID `json:"leader,omitempty"`  // as far as is known
-	Request uint64   `json:"request,omitempty"` // Deprecated: replicated.Relayed has one.
+	Range  string   `json:"range,omitempty"`
+	Leader nodes.ID `json:"leader,omitempty"` // as far as is known
 
 	Place Place `json:"place,omitzero"` // of Range; the receiver may know only a former owner
 }
 
 // Moved is the reply to any request sent to the wrong range or group. It lists the current locations of ranges.
 type Moved struct {
-	Places  []Place `json:"places"`
-	Request uint64  `json:"request,omitempty"` // Deprecated: replicated.Relayed has one.
+	Places []Place `json:"places"`
 
 	Lacks string `json:"lacks,omitempty"` // the range of the two-phase commit message that the sender could not handle
 }

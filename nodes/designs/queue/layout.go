@@ -68,9 +68,6 @@ func (l *Layout) groupsOf(region string) []string {
 	return names
 }
 
-// Keyspace reports whether the named keyspace exists. Each region is home to one.
-func (l *Layout) Keyspace(home string) bool { return l.byName[name(home, 1)] != nil }
-
 // name returns the name of a group of a region.
 func name(region string, number int) string { return region + strconv.Itoa(number) }
 

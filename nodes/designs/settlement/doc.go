@@ -165,7 +165,6 @@ const (
 	SegmentSize = 256                   // entries in a segment: a power of two, so that a full segment is a subtree
 
 	TScrub = 30 * time.Second // time after a boot within which damage on the disk must be reported
-	TBoot  = time.Second      // time after a boot within which these nodes report it, since a boot reads the whole disk
 )
 
 // Defaults of knobs. [TuningOf] returns the values of a run.

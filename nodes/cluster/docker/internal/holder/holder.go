@@ -33,8 +33,7 @@ type Request struct {
 	Wipe   bool            `json:"wipe,omitempty"`
 	Damage *Damage         `json:"damage,omitempty"`
 	Save   bool            `json:"save,omitempty"` // keep a copy of the files for a rollback
-	Back   bool            `json:"rollback,omitempty"`
-	Ail    *powerfs.Faults `json:"ail,omitempty"` // sets the disk faults of a third-party node
+	Ail    *powerfs.Faults `json:"ail,omitempty"`  // sets the disk faults of a third-party node
 	Probe  *Probe          `json:"probe,omitempty"`
 	Heard  *Expect         `json:"heard,omitempty"`
 	Extra  json.RawMessage `json:"extra,omitempty"` // for Disk.Extra

@@ -24,9 +24,6 @@ type FS struct {
 	filled time.Time // when Reset last ended
 }
 
-// Mount is MountModel with the model "ext4".
-func Mount(back, at string) (*FS, error) { return MountModel(back, at, "") }
-
 // MountModel mounts a file system on the folder given by "at", and stores its files in the folder given by "back". Both
 // folders must exist. The crash-consistency model is "ext4" (the default) or "strict". Mounting needs CAP_SYS_ADMIN and
 // /dev/fuse, and uses a free loop device if it can. Any user may use the file system.

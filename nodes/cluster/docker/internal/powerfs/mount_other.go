@@ -12,9 +12,6 @@ var errSystem = errors.New("powerfs: mounting needs Linux")
 // A FS is a mounted file system. Only Linux supports it.
 type FS struct{}
 
-// Mount returns an error.
-func Mount(string, string) (*FS, error) { return nil, errSystem }
-
 // MountModel returns an error.
 func MountModel(string, string, string) (*FS, error) { return nil, errSystem }
 

@@ -66,13 +66,3 @@ func (fs *FS) Import(name string, t *Tree) error {
 	dir.fill(t)
 	return nil
 }
-
-// Restore is like [FS.Import], but the files count as written by the machine's programs.
-func (fs *FS) Restore(name string, t *Tree) error {
-	if err := fs.Import(name, t); err != nil {
-		return err
-	}
-	dir := fs.root.makeAll(name)
-	dir.walk(name, func(_ string, n *inode) { n.touched = n.touched || n.volume == dir.volume })
-	return nil
-}
