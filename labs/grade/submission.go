@@ -34,7 +34,7 @@ type Submission struct {
 	folders  []string // the folders at the top of a submission that the assignment mentions
 }
 
-// Unpack is like [Submission.Unpack], but uses the assignment's build rules. It does not rename files that a rule
+// Unpack is like [Submission.unpack], but uses the assignment's build rules. It does not rename files that a rule
 // mentions. If no rule matches at the top, it searches the submission's folders and archives. The error is
 // [ErrReview] if several of them have different code.
 func (a *Assignment) Unpack(s Submission, to string) (root, why string, err error) {
@@ -109,12 +109,10 @@ type copier struct {
 // A copied records one copied file: its name in the submission, and where it was copied from.
 type copied struct{ name, source string }
 
-// Unpack copies a submission into an empty destination folder, and returns the folder that holds its files. It unpacks
+// unpack copies a submission into an empty destination folder, and returns the folder that holds its files. It unpacks
 // a lone archive and descends into a lone subfolder. Links are left out. If the submission itself is invalid, the
 // result why gives the reason. It is an error if two of the submission's paths contain different files with the same
 // name.
-func (s Submission) Unpack(to string) (root, why string, err error) { return s.unpack(&copier{}, to) }
-
 func (s Submission) unpack(c *copier, to string) (root, why string, err error) {
 	r, err := os.OpenRoot(to)
 	if err != nil {

@@ -163,3 +163,6 @@ func TestSubmissionBuildReturnsCommandOrFailureReason(t *testing.T) {
 		}
 	}
 }
+
+// Unpack unpacks a submission without the rules of an assignment.
+func (s Submission) Unpack(to string) (root, why string, err error) { return s.unpack(&copier{}, to) }
