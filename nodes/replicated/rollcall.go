@@ -46,7 +46,7 @@ type rollCall struct {
 	Started []string         `json:"started,omitempty"` // the groups that the sender knows to have started
 	Fixed   map[string]int64 `json:"fixed,omitempty"`   // the sender's fixed knobs
 	Stored  bool             `json:"stored,omitempty"`  // the sender's disk has recorded them
-	List    uint32           `json:"list,omitempty"`    // a checksum of the sender's list of nodes; 0 from release 1.4.0
+	List    uint32           `json:"list,omitempty"`    // a checksum of the sender's list of nodes
 
 	Foundings map[string]founding.Identity `json:"foundings,omitempty"` // of the groups that have held an election
 }

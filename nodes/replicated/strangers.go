@@ -23,13 +23,13 @@ type stranger struct {
 	folder bool   // the nodes have the same configuration, but folders of different clusters
 }
 
-// listChecksum returns a checksum of this boot's list of nodes. It is never 0.
+// listChecksum returns a checksum of this boot's list of nodes.
 func (r *recorder) listChecksum() uint32 {
 	var sum uint32
 	for _, node := range r.list {
 		sum = crc32.Update(sum, crc32.IEEETable, []byte(node+"\n"))
 	}
-	return max(sum, 1)
+	return sum
 }
 
 // strangerOf reports whether a call comes from a stranger, and why.
@@ -40,7 +40,7 @@ func (n *Node) strangerOf(env nodes.Env, from nodes.ID, call rollCall) (s strang
 		s.why = fmt.Sprintf("%s is fixed for the life of a cluster: node %s has %s, but this node has %s",
 			k.Name, from, k.Format(call.Fixed[k.Name]), k.Format(n.record.Knobs[k.Name]))
 		s.remedy = "to join, the node needs that value and an empty data folder"
-	case call.List != 0 && call.List != n.record.listChecksum():
+	case call.List != n.record.listChecksum():
 		s.why = fmt.Sprintf("%s: node %s has another list than this node, which has %v", listIsFixed, from, n.record.list)
 		s.remedy = "start all nodes with the list of the cluster's first start"
 	case n.ofAnotherCluster(env.ID(), from, call):

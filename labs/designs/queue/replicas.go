@@ -75,7 +75,7 @@ func (j *judge) compacted(h *history.History) (result history.Result) {
 		}
 		digests++
 		limit := judging.LogLimit(every, 0)
-		if d.SnapshotBytes == 0 { // earlier releases report no sizes
+		if d.SnapshotBytes == 0 { // the replica has no snapshot, or the run recorded no sizes
 			limit = judging.LogLimit(every, d.Index)
 		} else if d.LogBytes < d.SnapshotBytes {
 			limit = d.Kept

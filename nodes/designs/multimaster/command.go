@@ -82,7 +82,7 @@ func (c *command) pack(p *pack.Pack) {
 	}
 }
 
-// packMode encodes Again and Checked, which exclude each other, in one byte. Earlier releases read that byte as Again.
+// packMode encodes Again and Checked, which exclude each other, in one byte. Stored entries have no other byte for Checked.
 func (c *command) packMode(p *pack.Pack) {
 	const again, checked = 1, 2
 	var mode byte

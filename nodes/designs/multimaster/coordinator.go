@@ -162,7 +162,7 @@ func (l *leader) divided(env nodes.Env, c *command) {
 	if l == nil {
 		return
 	}
-	// Coordinators of earlier releases ignore Vote.Places.
+	// The vote repeats these places. Without this message, saved plans with a split would replay differently.
 	if len(l.children) > 0 {
 		env.Send(l.n().leaderOf(c.Coordinator), Moved{Places: l.children})
 	}

@@ -1,7 +1,6 @@
 package multimaster
 
 import (
-	"math"
 	"slices"
 	"sort"
 	"time"
@@ -40,7 +39,7 @@ type Pull struct {
 	After uint64 `json:"after,omitempty"`
 	Want  uint64 `json:"want"`
 
-	Parts int    `json:"parts,omitempty"` // the most replies; an earlier release sends 0, and needs one complete reply
+	Parts int    `json:"parts,omitempty"` // the most replies
 	Skip  int    `json:"skip,omitempty"`  // the replica has this many changes of the entry that follows After
 	Key   string `json:"key,omitempty"`   // continue at this key with the copy that started at After
 	Known uint64 `json:"known,omitempty"` // a copy may omit the keys that were last written at this mark or earlier
@@ -215,14 +214,11 @@ func (n *node) onPull(env nodes.Env, from nodes.ID, p Pull) {
 func (m *machine) sendParts(env nodes.Env, to nodes.ID, p Pull, start Pulled) {
 	for sent := 1; ; sent++ {
 		a, b := start, budget{limit: m.n().partBytes}
-		if p.Parts == 0 {
-			b.limit = math.MaxInt
-		}
 		if a.Whole {
 			a.Known = p.Known
 			m.store.fillCopy(&a, b)
 		} else {
-			m.feed.fillChanges(&a, b, p.Parts == 0)
+			m.feed.fillChanges(&a, b)
 			start.After, start.Skip = a.Index, a.NextSkip
 		}
 		a.Paused = a.More && sent >= min(p.Parts, m.n().windowParts)
@@ -251,7 +247,7 @@ func (s *store) fillCopy(a *Pulled, b budget) {
 }
 
 // fillChanges adds the changes that follow a.After and a.Skip, while they fit.
-func (f *feed) fillChanges(a *Pulled, b budget, wholeLists bool) {
+func (f *feed) fillChanges(a *Pulled, b budget) {
 	first := f.upTo(a.After)
 	first += min(max(a.Skip, 0), len(f.changes)-first)
 	end := first
@@ -260,9 +256,6 @@ func (f *feed) fillChanges(a *Pulled, b budget, wholeLists bool) {
 	}
 	a.Changes = slices.Grow(a.Changes, end-first)
 	for _, w := range f.changes[first:end] {
-		if wholeLists {
-			w.base = 0
-		}
 		a.Changes = append(a.Changes, w.change())
 	}
 	if end < len(f.changes) {

@@ -171,7 +171,7 @@ type Offer struct {
 	Range string `json:"range"`
 	Epoch uint64 `json:"epoch"` // the range's epoch before the move
 
-	Bytes int `json:"bytes,omitempty"` // the range's size for the quota; an earlier release sends 0
+	Bytes int `json:"bytes,omitempty"` // the range's size for the quota
 }
 
 // Ready is the reply to Offer. It means that the group has a leader that can reach a majority.

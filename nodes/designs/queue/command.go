@@ -241,8 +241,7 @@ func detached[T any](v T, each func(*T, *pack.Pack)) (c T) {
 	return c
 }
 
-// packMark packs a placeholder. The first release stored an id here by which the leader found the request that awaited a
-// command.
+// packMark packs an unused number, which is part of the stored encoding of several commands.
 func packMark(p *pack.Pack) {
 	var none uint64
 	p.Number(&none)

@@ -180,7 +180,7 @@ func (m *machine) published() Regimes {
 // The encoding of the directory itself has no room for it.
 func losslessOf(home string) string { return home + "/lossless" }
 
-// packStored encodes the directory as a node stores it. Earlier releases stored neither Lossless nor Removed.
+// packStored encodes the directory as a node stores it. Empty lists at the end are omitted.
 func (r *Regimes) packStored(p *pack.Pack) {
 	r.pack(p)
 	if p.Reading() && p.Left() || len(r.Lossless)+len(r.Removed) > 0 {

@@ -174,7 +174,7 @@ func (l *leader) narrow(env nodes.Env, c *comparison) {
 	l.n.ask(env, name(c.Region, l.Number), q, func(env nodes.Env, answer any) {
 		switch s, ok := answer.(Sums); {
 		case l.m.lead != l:
-		case !ok, len(q.Fetch) > 0 && len(s.Fetched) == 0: // an origin of an earlier release ignores Fetch
+		case !ok:
 			l.compared(env, c.Home, NotYet{Why: "who serves the keyspace does not answer"})
 		case l.m.regime(c.Home).Generation != c.Generation:
 			l.compared(env, c.Home, NotYet{Why: "promoted meanwhile"})

@@ -87,7 +87,7 @@ func (s *sink) effects(after string, max int) Effected {
 	return e
 }
 
-// pack encodes a sink without its trimmed names. That is the whole encoding of earlier releases, which trimmed none.
+// pack encodes a sink without its trimmed names. packArchives encodes those.
 func (s *sink) pack(p *pack.Pack) {
 	if p.Reading() {
 		*s = *newSink()

@@ -87,7 +87,9 @@ func (m *machine) pack(p *pack.Pack) {
 	pack.List(p, &m.list, pack.New((*shard).pack))
 	pack.List(p, &m.handovers, pack.New((*handover).pack))
 	m.packPromotions(p)
-	if !p.Reading() || p.Left() { // snapshots of earlier releases end before one of these parts
+	// A snapshot may end before each of the following parts. Earlier releases lack some parts, and a group without
+	// logged settings may omit the last two.
+	if !p.Reading() || p.Left() {
 		m.packFrozen(p)
 	}
 	var codec archiveCodec

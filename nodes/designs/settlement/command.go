@@ -169,7 +169,7 @@ func (c *command) pack(p *pack.Pack) {
 		p.Sum(&c.Agreed.Sum)
 	case adopt:
 		pack.Optional(p, &c.Rules, (*Rules).pack)
-		// Rules that use no newer field keep the encoding of earlier versions.
+		// The extension is omitted if the rules do not use it.
 		if c.Rules.extended() || p.Reading() && p.Left() {
 			c.Rules.packExtension(p)
 		}

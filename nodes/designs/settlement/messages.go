@@ -488,8 +488,7 @@ type ShardClosed struct {
 	Nets   []Net  `json:"nets"`
 }
 
-// AskItems asks a shard for the items on its accounts with other shards. The read is linearizable. Earlier versions
-// set no field, and get all items.
+// AskItems asks a shard for the items on its accounts with other shards. The read is linearizable.
 type AskItems struct {
 	After string `json:"after,omitempty"` // requests the unmatched and unconfirmed items after this name
 	Bytes int    `json:"bytes,omitempty"` // limits those items
@@ -525,7 +524,7 @@ type Fetch struct {
 	Shard   string `json:"shard"`
 	Segment uint64 `json:"segment"`
 	Offset  uint64 `json:"offset,omitempty"` // of the first requested item in the segment
-	Bytes   int    `json:"bytes,omitempty"`  // limits each part of the reply; earlier versions send 0, and get one part
+	Bytes   int    `json:"bytes,omitempty"`  // limits each part of the reply
 }
 
 // Fetched is one part of the reply to Fetch. Its items are canonical entries, or leaf hashes if the segment was compacted.

@@ -132,22 +132,10 @@ func (m *machine) match(c *command) {
 
 // listItems answers AskItems.
 func (m *machine) listItems(b AskItems) Items {
-	switch {
-	case b.Names != nil:
+	if b.Names != nil {
 		return m.namedItems(*b.Names)
-	case b.Bytes > 0:
-		return m.openItems(b.After, b.Bytes)
 	}
-	items := Items{All: m.copyItems(), Unconfirmed: sortedKeys(m.unconfirmed)}
-	for _, p := range m.unfinished() {
-		items.Live = append(items.Live, p.ID)
-	}
-	for _, item := range sortedKeys(m.planted) {
-		if m.layout.isPaymentID(item) {
-			items.Shadowed = append(items.Shadowed, item)
-		}
-	}
-	return items
+	return m.openItems(b.After, b.Bytes)
 }
 
 // openItems returns up to limit bytes of the unmatched and unconfirmed items after a name.

@@ -200,7 +200,7 @@ func (l *ledger) fetch(env nodes.Env, b Fetch, from nodes.ID) {
 		}
 	}
 	count := f.end()
-	if b.Bytes == 0 || count == 0 {
+	if count == 0 {
 		env.Send(from, f)
 		return
 	}

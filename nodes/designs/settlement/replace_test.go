@@ -169,7 +169,7 @@ func TestHoleIsRepairedOnceAPeerHasTheSegmentAgain(t *testing.T) {
 
 func TestLaggingReplicaDoesNotDenyHavingASegment(t *testing.T) {
 	disk := newDesk()
-	filled(disk, SegmentSize).fetch(disk, Fetch{Shard: "EU1", Segment: 1}, "l2")
+	filled(disk, SegmentSize).fetch(disk, Fetch{Shard: "EU1", Segment: 1, Bytes: wholeSegment}, "l2")
 	if len(disk.sent) > 0 {
 		t.Errorf("it sent %+v", disk.sent)
 	}

@@ -31,7 +31,7 @@ func (l *leader) compactNext(env nodes.Env) {
 	}
 	l.compacting = true
 	if l.fitsPart(l.opening) {
-		if all := addBalances(l.opening, changes); l.fitsPart(all) { // earlier versions can read this command
+		if all := addBalances(l.opening, changes); l.fitsPart(all) {
 			l.propose(env, &command{Do: expire, Base: base, Balances: all})
 			return
 		}

@@ -152,7 +152,7 @@ func (r *Rules) pack(p *pack.Pack) {
 	})
 }
 
-// extended reports whether the rules use a field that the disks of earlier versions lack.
+// extended reports whether the rules use a field that packExtension encodes.
 func (r *Rules) extended() bool { return r.Audited || len(r.DestinationLimits) > 0 }
 
 // packExtension packs those fields. They come last in a command or a snapshot, so that they can be absent.

@@ -73,9 +73,12 @@ func (l *ledger) missing() (count uint64) {
 	return count
 }
 
+// wholeSegment is a part size with which a segment is transferred in one part.
+const wholeSegment = 1 << 20
+
 // filled is a ledger of n entries.
 func filled(d *desk, n int) *ledger {
-	l := &ledger{shard: "EU1", blockSize: BlockSize}
+	l := &ledger{shard: "EU1", blockSize: BlockSize, partBytes: wholeSegment}
 	for i := range n {
 		e := &Entry{
 			Shard: "EU1", Index: uint64(i), Time: int64(i) * 1000, Kind: KindPosted, Payment: fmt.Sprint("EU1-", i),
@@ -155,7 +158,7 @@ func TestBootDetectsCorruptionAndKeepsAppending(t *testing.T) {
 			good, d := newDesk(), newDesk()
 			whole, before := filled(good, size+5), filled(d, size)
 			c.harm(d.logs[fmt.Sprint("EU1.", number)])
-			l := &ledger{shard: "EU1", blockSize: BlockSize, blocks: slices.Clone(before.blocks)}
+			l := &ledger{shard: "EU1", blockSize: BlockSize, partBytes: wholeSegment, blocks: slices.Clone(before.blocks)}
 			l.tree.load(before.tree.save())
 			l.recover(d)
 			if x, is := d.events[len(d.events)-1].(Damaged); !is || x.How != c.how || x.Segment != uint64(number) {
@@ -166,7 +169,7 @@ func TestBootDetectsCorruptionAndKeepsAppending(t *testing.T) {
 				l.append(d, e)
 			}
 			good.sent = nil
-			whole.fetch(good, Fetch{Shard: "EU1", Segment: uint64(number)}, "l1")
+			whole.fetch(good, Fetch{Shard: "EU1", Segment: uint64(number), Bytes: wholeSegment}, "l1")
 			l.fetched(d, good.sent[0].Body.(Fetched), "l2")
 			for i := range uint64(size + 5) {
 				got, err := l.entries(d, i, 1)
@@ -189,7 +192,7 @@ func TestCompactedLogGivesSameProofsAsFullLog(t *testing.T) {
 	good, d := newDesk(), newDesk()
 	whole, l := filled(good, size), filled(d, size)
 	l.compact(d, 2*SegmentSize, nil)
-	again := &ledger{shard: "EU1", blockSize: BlockSize, blocks: slices.Clone(l.blocks), base: l.base}
+	again := &ledger{shard: "EU1", blockSize: BlockSize, partBytes: wholeSegment, blocks: slices.Clone(l.blocks), base: l.base}
 	again.tree.load(l.tree.save())
 	again.recover(d)
 	for _, x := range []*ledger{l, again} {
@@ -227,7 +230,7 @@ func TestACompactedSegmentThatWasRolledBackIsReportedAtBoot(t *testing.T) {
 	uncompacted.err = errors.New("damaged")
 	*d.logs["EU1.0"] = uncompacted
 
-	booted := &ledger{shard: "EU1", blockSize: BlockSize, blocks: slices.Clone(l.blocks), base: l.base}
+	booted := &ledger{shard: "EU1", blockSize: BlockSize, partBytes: wholeSegment, blocks: slices.Clone(l.blocks), base: l.base}
 	booted.tree.load(l.tree.save())
 	booted.recover(d)
 	if want := (Damaged{"EU1", "EU1.0", 0, 0, SegmentSize, "unreadable"}); !slices.Contains(d.events, any(want)) {
@@ -283,7 +286,7 @@ func TestReplicaServesFetchesAfterReapplyingCompaction(t *testing.T) {
 		d := newDesk()
 		filled(d, size).compact(d, 2*SegmentSize, nil)
 		then := filled(newDesk(), from)
-		again := &ledger{shard: "EU1", blockSize: BlockSize, blocks: then.blocks}
+		again := &ledger{shard: "EU1", blockSize: BlockSize, partBytes: wholeSegment, blocks: then.blocks}
 		again.tree.load(then.tree.save())
 		again.recover(d)
 		for i := uint64(from); i < size; i++ {
@@ -299,7 +302,7 @@ func TestReplicaServesFetchesAfterReapplyingCompaction(t *testing.T) {
 		}
 		for segment := range uint64(2) {
 			d.sent = nil
-			again.fetch(d, Fetch{Shard: "EU1", Segment: segment}, "l2")
+			again.fetch(d, Fetch{Shard: "EU1", Segment: segment, Bytes: wholeSegment}, "l2")
 			if f := d.sent[0].Body.(Fetched); len(f.Leaves) != SegmentSize {
 				t.Errorf("from entry %d on: of segment %d it has %d leaf hashes and %d entries for others", from, segment, len(f.Leaves), len(f.Entries))
 			}
@@ -375,7 +378,7 @@ func TestScrubWaitsUntilReplicaHasMerkleTree(t *testing.T) {
 	d := newDesk()
 	filled(d, 5*BlockSize)
 	d.events = nil
-	rejoining := &ledger{shard: "EU1", blockSize: BlockSize}
+	rejoining := &ledger{shard: "EU1", blockSize: BlockSize, partBytes: wholeSegment}
 	if read := rejoining.scrubRest(d); read != 0 || len(d.events) > 0 || len(d.logs["EU1.blocks"].records) != 5 {
 		t.Errorf("it read %d blocks, left %d and reported %v", read, len(d.logs["EU1.blocks"].records), d.events)
 	}

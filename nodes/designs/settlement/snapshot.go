@@ -34,8 +34,7 @@ type saved struct {
 	Marks    []savedMark
 	Opening  []SavedBalance
 
-	// The snapshots of earlier versions end before Rules, Offsets, Exported or PlantedLegs. So does the encoding, if
-	// the rest is empty.
+	// The encoding ends before Rules, Offsets, Exported or PlantedLegs if the rest is empty.
 	Rules     []*adopted
 	Offsets   offsets
 	Downtimes []savedDowntime

@@ -28,18 +28,17 @@ type boot[Sender comparable] struct {
 	prefix uint64
 }
 
-// Fresh reports whether a number is higher than all that came from the same boot of its sender, and remembers it. A message
-// without a number, from an earlier version, is always fresh.
+// Fresh reports whether a number is higher than all that came from the same boot of its sender, and remembers it.
 //
 // A filter does not survive a restart of the receiver, which may then accept a few old messages, in their original order.
 func (f *Filter[Sender]) Fresh(from Sender, number uint64) bool {
 	key := boot[Sender]{from, number >> countBits}
-	if number != 0 && number <= f.highest[key] {
+	if number <= f.highest[key] {
 		return false
 	}
 	if f.highest == nil {
 		f.highest = map[boot[Sender]]uint64{}
 	}
-	f.highest[key] = max(f.highest[key], number)
+	f.highest[key] = number
 	return true
 }

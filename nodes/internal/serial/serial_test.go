@@ -16,7 +16,7 @@ func TestOnlyTheNewestMessageOfEachBootIsFresh(t *testing.T) {
 		fresh  bool
 	}{
 		{"a", second, true}, {"a", second, false}, {"a", first, false}, {"b", first, true},
-		{"a", rebooted, true}, {"a", second, false}, {"a", 0, true}, {"a", 0, true},
+		{"a", rebooted, true}, {"a", second, false},
 	} {
 		if f.Fresh(c.from, c.number) != c.fresh {
 			t.Errorf("message %d: fresh is %t", i, !c.fresh)
