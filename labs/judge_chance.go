@@ -201,3 +201,26 @@ func (run *Run) mostlyServedBetween(faults []history.Window) bool {
 	}
 	return undisturbed.Asked > 0 && undisturbed.mostlyOK()
 }
+
+// faultEffects reports, for each kind and form of fault in the schedule, whether such a fault took effect. It omits
+// an admin operation if each attempt was [blockedByTypes], because the run does not show whether it can succeed.
+func (run *Run) faultEffects() map[string]bool {
+	took := map[string]bool{}
+	for _, f := range run.Schedule {
+		took[faultName(f.Kind, f.Form)] = false
+	}
+	windows, unblocked := run.History.Windows, map[string]bool{}
+	for _, w := range windows {
+		name := faultName(w.Kind, w.Form)
+		if w.Took && !run.callsNeverWorked(w) || shadowed(w, windows) {
+			took[name] = true
+		}
+		unblocked[name] = unblocked[name] || !blockedByTypes(w, windows)
+	}
+	for name, some := range unblocked {
+		if !some && !took[name] {
+			delete(took, name)
+		}
+	}
+	return took
+}

@@ -32,22 +32,6 @@ func (run *Run) Failed() bool { return run.Verdict == history.Fail || run.Doubte
 // Failed reports whether the check has found a violation, doubted or not.
 func (j Judged) Failed() bool { return j.Verdict == history.Fail || j.Doubt }
 
-// Failed is like [Run.Failed].
-func (l Line) Failed() bool { return l.Verdict == history.Fail || l.Doubted }
-
-// Failed reports whether the runs of the group have a failure, doubted or not.
-func (g Group) Failed() bool { return g.Verdict == history.Fail || g.Doubted }
-
-// Doubted returns the number of runs whose failures are all doubted, and not all known.
-func (s *Sum) Doubted() (runs int) {
-	for _, k := range s.Kinds {
-		if k.Doubted && !s.Known.Covers(k.Signatures) {
-			runs += k.Runs
-		}
-	}
-	return runs
-}
-
 // withDoubt returns the result of a guarantee, changed to a doubted violation if the test itself could have caused it.
 // A critical call or a failed fault can cause a later violation of safety. A fatal call only takes a node down, which safety
 // guarantees must tolerate. Either kind of call puts violations of other guarantees in doubt, whenever they occur.

@@ -150,3 +150,9 @@ func (run *Run) evidentAt(j Judged) time.Duration {
 	}
 	return at
 }
+
+// Has reports whether the run is complete and violated the guarantee or check with the given id. If id is "", it
+// reports whether a node crashed.
+func (run *Run) Has(id string) bool {
+	return !run.Stopped && (id == "" && run.FirstCrash() != nil || run.Broke(id))
+}

@@ -219,3 +219,13 @@ func shadowed(w history.Window, windows []history.Window) bool {
 	}
 	return len(w.Nodes) > 0
 }
+
+// unsuccessful returns the operations that failed or have an unknown outcome.
+func (run *Run) unsuccessful() (ops []*history.Op) {
+	for i := range run.History.Ops {
+		if op := &run.History.Ops[i]; op.Outcome != history.OK {
+			ops = append(ops, op)
+		}
+	}
+	return ops
+}

@@ -272,3 +272,17 @@ func (o Options) withDefaults(lab Lab) Options {
 	}
 	return o
 }
+
+// SetOptions are the options of a multi-seed run.
+type SetOptions struct {
+	// Cover lets the first runs replace their random faults with faults that exercise the guarantees not yet judged. It
+	// applies if --nemesis is "all" or "swarm". Line.Vary reproduces such a run.
+	Cover bool
+	// Offset is the number of preceding seeds, if this multi-seed run is one part of a larger range of seeds.
+	Offset int
+	// FailFast ends the multi-seed run at the first failing run in seed order. Later runs are cancelled and not
+	// reported. The keep callback of [DoSet] does not receive them, unless they passed with Options.Brief set.
+	FailFast bool
+	// Jobs is the number of simulated runs in progress at a time; 0 means GOMAXPROCS. The results do not depend on it.
+	Jobs int
+}

@@ -129,3 +129,15 @@ func (s *script) Done(c *Client, op *history.Op) {
 		s.final[c.ID] = left[1:]
 	}
 }
+
+// cutAt returns the options with a fault phase that ends at that time. Faults that are active then are healed early.
+func cutAt(o Options, end time.Duration) Options {
+	o.Time = end
+	o.Plan = slices.DeleteFunc(slices.Clone(o.Plan), func(f nemesis.Fault) bool { return f.At >= end })
+	for i := range o.Plan {
+		if f := &o.Plan[i]; f.At+f.For > end {
+			f.For, f.Until = end-f.At, nil
+		}
+	}
+	return o
+}

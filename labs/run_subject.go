@@ -54,9 +54,6 @@ func (lab Lab) Traits(o Options) Traits {
 // Traits returns the traits of the run's subject; see [Lab.Traits].
 func (run *Run) Traits() Traits { return Lab{Description: run.Description}.Traits(run.Options) }
 
-// Traits returns the traits that the results of a set show: those of its lab and runtime.
-func (s *Set) Traits() Traits { return Lab{Description: s.Description}.Traits(Options{On: s.On}) }
-
 func (t Traits) policy() policy.Rules { return policy.Of(t) }
 
 // policyOf returns the rules for the faults of g. A user's lab may set g.Services without being a compose file.

@@ -8,10 +8,6 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// ErrorCounts lists the commonest errors that clients got from each node. Each entry has the fields Node, Text and Times,
-// and Varied if it stands for several similar texts.
-type ErrorCounts = errorcount.Table
-
 // errorCounts returns the errors of the whole run, if they may explain its verdict: the run is unknown, or it violates a
 // guarantee of availability or recovery. Timeouts alone explain nothing, so at least one reply must be an error.
 func (run *Run) errorCounts() ErrorCounts {
@@ -29,14 +25,4 @@ func (run *Run) errorCounts() ErrorCounts {
 		return nil
 	}
 	return ErrorCounts{}.Plus(errorcount.Of(failures))
-}
-
-// unsuccessful returns the operations that failed or have an unknown outcome.
-func (run *Run) unsuccessful() (ops []*history.Op) {
-	for i := range run.History.Ops {
-		if op := &run.History.Ops[i]; op.Outcome != history.OK {
-			ops = append(ops, op)
-		}
-	}
-	return ops
 }

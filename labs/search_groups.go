@@ -170,16 +170,6 @@ func (s *Sum) group(shared symptom, members []Kind) Group {
 	return g
 }
 
-// appendNew appends the values that the list does not have yet.
-func appendNew[T comparable](list []T, values ...T) []T {
-	for _, v := range values {
-		if !slices.Contains(list, v) {
-			list = append(list, v)
-		}
-	}
-	return list
-}
-
 // Groups is like [Sum.Groups] for a multi-seed run. It also returns the index of each run's group, or -1 for a run that
 // passed. It uses the per-run entries of summary.json, because older versions wrote no Sum.
 func (s *Set) Groups() (groups []Group, of []int) {
@@ -211,4 +201,17 @@ func (s *Set) Groups() (groups []Group, of []int) {
 		of = append(of, at)
 	}
 	return groups, of
+}
+
+// Failed reports whether the runs of the group have a failure, doubted or not.
+func (g Group) Failed() bool { return g.Verdict == history.Fail || g.Doubted }
+
+// Doubted returns the number of runs whose failures are all doubted, and not all known.
+func (s *Sum) Doubted() (runs int) {
+	for _, k := range s.Kinds {
+		if k.Doubted && !s.Known.Covers(k.Signatures) {
+			runs += k.Runs
+		}
+	}
+	return runs
 }

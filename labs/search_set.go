@@ -11,20 +11,6 @@ import (
 	"faultlab/internal/soften"
 )
 
-// SetOptions are the options of a multi-seed run.
-type SetOptions struct {
-	// Cover lets the first runs replace their random faults with faults that exercise the guarantees not yet judged. It
-	// applies if --nemesis is "all" or "swarm". Line.Vary reproduces such a run.
-	Cover bool
-	// Offset is the number of preceding seeds, if this multi-seed run is one part of a larger range of seeds.
-	Offset int
-	// FailFast ends the multi-seed run at the first failing run in seed order. Later runs are cancelled and not
-	// reported. The keep callback of [DoSet] does not receive them, unless they passed with Options.Brief set.
-	FailFast bool
-	// Jobs is the number of simulated runs in progress at a time; 0 means GOMAXPROCS. The results do not depend on it.
-	Jobs int
-}
-
 // A Share identifies one of the consecutive parts into which a range of seeds is split (lab run --part). It is saved
 // with the part's results, so that a missing part can be detected when the parts are added up.
 type Share struct {
@@ -284,3 +270,9 @@ func (s *Set) seeds(of func(l *Line) bool) (seeds []uint64) {
 	}
 	return seeds
 }
+
+// Failed is like [Run.Failed].
+func (l Line) Failed() bool { return l.Verdict == history.Fail || l.Doubted }
+
+// Traits returns the traits that the results of a set show: those of its lab and runtime.
+func (s *Set) Traits() Traits { return Lab{Description: s.Description}.Traits(Options{On: s.On}) }

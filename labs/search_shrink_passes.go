@@ -100,18 +100,6 @@ func (s *shrinker) cutEnd() (done bool) {
 	}
 }
 
-// cutAt returns the options with a fault phase that ends at that time. Faults that are active then are healed early.
-func cutAt(o Options, end time.Duration) Options {
-	o.Time = end
-	o.Plan = slices.DeleteFunc(slices.Clone(o.Plan), func(f nemesis.Fault) bool { return f.At >= end })
-	for i := range o.Plan {
-		if f := &o.Plan[i]; f.At+f.For > end {
-			f.For, f.Until = end-f.At, nil
-		}
-	}
-	return o
-}
-
 // evidenceTime returns when the run's most basic violation became visible, not counting the final reads. It returns the
 // end of the run if that is unknown.
 func (run *Run) evidenceTime() (last time.Duration) {

@@ -1,7 +1,6 @@
 package labs
 
 import (
-	"math"
 	"slices"
 
 	"faultlab/internal/situations"
@@ -133,38 +132,4 @@ func (s *search) report(runs []Line, a *Activity) {
 	for i := range runs {
 		a.addSituation(SituationCount{runs[i].Situation, 1})
 	}
-}
-
-// An Options.Vary that starts with 0 and one of these marks holds the choices of a set, and not the seeds of mutations. The
-// planner never starts from seed 0, so seed and Vary identify every run of a set.
-const (
-	picksMark = 0 // sites.Sweep.Picks follow
-	turnMark  = 1 // the two numbers of a situations.Turn follow, and then any picks
-)
-
-// turnOf returns the turn in an Options.Vary, and whether it has one.
-func turnOf(vary []uint64) (turn situations.Turn, marked bool) {
-	if len(vary) < 4 || vary[0] != 0 || vary[1] != turnMark {
-		return turn, false
-	}
-	return situations.Turn{Row: int(min(vary[2], math.MaxInt32)), Number: vary[3]}, true
-}
-
-// picksOf returns the picks in an Options.Vary, and whether it has one of the marks.
-func picksOf(vary []uint64) (picks []uint64, marked bool) {
-	if _, marked := turnOf(vary); marked {
-		return vary[4:], true
-	}
-	if len(vary) < 3 || vary[0] != 0 || vary[1] != picksMark {
-		return nil, false
-	}
-	return vary[2:], true
-}
-
-// varyWithPicks adds picks to an Options.Vary that is empty or has only a turn.
-func varyWithPicks(vary, picks []uint64) []uint64 {
-	if len(vary) == 0 {
-		vary = []uint64{0, picksMark}
-	}
-	return slices.Concat(vary, picks)
 }

@@ -21,9 +21,6 @@ const SetRule = "each required guarantee must be judged in at least 5% of the ru
 // largeSet is the number of runs from which a gap in all of them is not put down to chance.
 const largeSet = 20
 
-// maxNamed is the number of unknown guarantees that a clause of a set's reason names. The set's counts have all of them.
-const maxNamed = 3
-
 // judge counts the verdicts of the lines, builds the set's [Sum], and gives the set the verdict of that sum.
 //
 // stopped means that the set ended early at its first failure.
@@ -145,29 +142,6 @@ func (s *Sum) excuses(k *Kind) bool {
 		}
 	}
 	return !slices.ContainsFunc(k.Missed, func(spec string) bool { return 2*s.Faults[spec].Took <= s.Faults[spec].Had })
-}
-
-// faultEffects reports, for each kind and form of fault in the schedule, whether such a fault took effect. It omits
-// an admin operation if each attempt was [blockedByTypes], because the run does not show whether it can succeed.
-func (run *Run) faultEffects() map[string]bool {
-	took := map[string]bool{}
-	for _, f := range run.Schedule {
-		took[faultName(f.Kind, f.Form)] = false
-	}
-	windows, unblocked := run.History.Windows, map[string]bool{}
-	for _, w := range windows {
-		name := faultName(w.Kind, w.Form)
-		if w.Took && !run.callsNeverWorked(w) || shadowed(w, windows) {
-			took[name] = true
-		}
-		unblocked[name] = unblocked[name] || !blockedByTypes(w, windows)
-	}
-	for name, some := range unblocked {
-		if !some && !took[name] {
-			delete(took, name)
-		}
-	}
-	return took
 }
 
 // MissedFaults returns the sorted kinds and forms of the scheduled faults that took effect in no run.

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"faultlab/checker/history"
 	"faultlab/nodes"
 )
 
@@ -67,25 +66,6 @@ type Aborted struct {
 	Run  *Run // has the options and the logs, but no history; its saved folder can be replayed
 
 	unstarted bool // the system never became ready
-}
-
-// unstartedLine returns the summary of one seed of a multi-seed run, if err means that the system did not start. ok is
-// false for any other error.
-func unstartedLine(err error, guarantees int) (line Line, ok bool) {
-	run, is := errors.AsType[*Aborted](err)
-	if !is || !run.unstarted {
-		return line, false
-	}
-	why, _, _ := strings.Cut(run.Error(), "\n")
-	knobs := run.Run.Knobs()
-	if knobs != nil {
-		why += " (knobs: " + strings.Join(knobs, " ") + ")"
-	}
-	return Line{
-		Seed: run.Seed, Verdict: history.Undetermined, Whole: history.Undetermined, Knobs: knobs,
-		Reason:   "the system did not start (run this seed alone to see the logs): " + why,
-		verdicts: make([]history.Verdict, guarantees), could: make([]bool, guarantees),
-	}, true
 }
 
 // Error returns the text of Err, and a line with the knobs that the run has set, because their values may be the cause.
