@@ -10,3 +10,6 @@ func (j Journal) UpdatedWhen(due func(now time.Duration) bool) *Journal {
 	j.due = due
 	return &j
 }
+
+// LedTerms is ledTerms.
+var LedTerms = ledTerms

@@ -20,9 +20,6 @@ type Availability struct {
 	P99     time.Duration `json:"p99_ns"`
 }
 
-// Answered counts the operations with a definite outcome: successes and rejections. The tables show OK alone.
-func (a Availability) Answered() int { return a.OK + a.Failed }
-
 // Values of Availability.Fault for periods in which no fault is active.
 const (
 	Calm   = "no fault"   // in the safety phase

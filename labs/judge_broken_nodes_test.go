@@ -39,7 +39,7 @@ func (scarceSamples) Check(*history.History) history.Result { return history.Sca
 
 func TestUnsupportedCallLeavesUnknownByChanceExcusable(t *testing.T) {
 	g := Guarantee{ID: "R1", Checker: scarceSamples{}}
-	run := Run{History: &history.History{Ops: []history.Op{{Outcome: history.OK}}}, UnsupportedUse: "a1 used acct"}
+	run := Run{History: &history.History{Ops: []history.Op{{Outcome: history.OK}}}, unsupportedUse: "a1 used acct"}
 	run.Judge(Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{g} }})
 	if !run.Judged[0].Chance || run.Whole != history.NotJudged || run.Reason != "" {
 		t.Errorf("R1 is %+v, and the run as a whole is %v: %s", run.Judged[0].Result, run.Whole, run.Reason)

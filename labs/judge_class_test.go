@@ -36,13 +36,6 @@ func TestStallExcusesOnlyWhatItCouldHaveCaused(t *testing.T) {
 			return violation
 		}
 	}
-	inTime := func(at time.Duration) checker.Checker {
-		facts := &Facts[bool]{Of: func(h *history.History) bool {
-			h.Ops[0].Call, h.Ops[0].Return = at, at
-			return true
-		}}
-		return facts.InTime(func(bool) history.Result { return violation })
-	}
 	for name, c := range map[string]struct {
 		class   Class
 		checker checker.Checker
@@ -57,8 +50,6 @@ func TestStallExcusesOnlyWhatItCouldHaveCaused(t *testing.T) {
 		"a later violation":         {ClassLiveness, returning(near.Or(near).Or(far)), false},
 		"another checker":           {ClassLiveness, checker.All{returning(near), returning(violation)}, false},
 		"all checkers":              {ClassLiveness, checker.All{returning(near), returning(near)}, true},
-		"near the cited operation":  {ClassLiveness, inTime(15 * s), true},
-		"long before the operation": {ClassLiveness, inTime(50 * s), false},
 		"a skipped sample":          {ClassLiveness, skipping(10*s, 20*s), true},
 		"a barely disturbed sample": {ClassLiveness, skipping(0, 60*s), false},
 	} {

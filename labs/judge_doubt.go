@@ -116,8 +116,8 @@ func (run *Run) doubt(couldCause func(nodes.UnsupportedCall) bool) string {
 	if i := slices.IndexFunc(run.UnsupportedCalls, couldCause); i >= 0 {
 		return doubtLead + run.UnsupportedCalls[i].String()
 	}
-	if run.UnsupportedCalls == nil && run.UnsupportedUse != "" { // an earlier version did not record what the call did
-		return doubtLead + run.UnsupportedUse
+	if run.UnsupportedCalls == nil && run.unsupportedUse != "" { // an earlier version did not record what the call did
+		return doubtLead + run.unsupportedUse
 	}
 	return ""
 }

@@ -46,7 +46,7 @@ func TestViolationIsDoubtedOnlyIfFailedCallCouldHaveCausedIt(t *testing.T) {
 	} {
 		test.g.Checker = citesFirstOp{}
 		run := runWithCalls(test.call)
-		run.UnsupportedUse = "a1 used acct"
+		run.unsupportedUse = "a1 used acct"
 		run.Judge(labOf(test.g))
 		run.complete()
 		want := map[bool]history.Verdict{false: history.Fail, true: history.Undetermined}[test.doubted]
@@ -90,9 +90,9 @@ func TestFailedUserFaultDoubtsOnlyLaterViolation(t *testing.T) {
 
 func TestFailureOfEarlierVersionWithUnsupportedCallStaysUnknown(t *testing.T) {
 	run := runWithCalls()
-	run.UnsupportedUse = "a1 used acct"
+	run.unsupportedUse = "a1 used acct"
 	run.Judge(labOf(Guarantee{ID: "S1", Checker: citesFirstOp{}}))
-	if !run.Doubted() || !strings.Contains(run.Judged[0].Reason, run.UnsupportedUse) {
+	if !run.Doubted() || !strings.Contains(run.Judged[0].Reason, run.unsupportedUse) {
 		t.Errorf("the run is %v, with %+v", run.Verdict, run.Judged[0].Result)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs/internal/judging"
 )
 
 // compactionGrace is how long a replica's log may exceed its length limit. A healed partition delivers hundreds of
@@ -26,9 +25,4 @@ func (u Uncut) Exceeds(e *history.Event, group string, kept, limit int) (since t
 		u[me] = e.At
 	}
 	return u[me], e.At > u[me]+compactionGrace
-}
-
-// Long is [Uncut.Exceeds] for a replica that has applied the entry at index and takes a snapshot every 1,000 entries.
-func (u Uncut) Long(e *history.Event, group string, index uint64, kept int) (since time.Duration, long bool) {
-	return u.Exceeds(e, group, kept, judging.LogLimit(1000, index))
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
 )
 
 func TestLogMustBeCompactedInTime(t *testing.T) {
@@ -23,10 +24,11 @@ func TestLogMustBeCompactedInTime(t *testing.T) {
 		{"a large state", 6000, [3]int{4500, 4500, 4500}, [3]time.Duration{0, second, 3 * second}, false},
 	} {
 		u := Uncut{}
+		limit := judging.LogLimit(1000, c.index)
 		var long bool
 		for i := range c.kept {
-			_, long = u.Long(&history.Event{At: c.at[i], Node: "a1"}, "A1", c.index, c.kept[i])
-			u.Long(&history.Event{At: c.at[i], Node: "a2"}, "A1", c.index, 1)
+			_, long = u.Exceeds(&history.Event{At: c.at[i], Node: "a1"}, "A1", c.kept[i], limit)
+			u.Exceeds(&history.Event{At: c.at[i], Node: "a2"}, "A1", 1, limit)
 		}
 		if long != c.long {
 			t.Errorf("%s: long %t", c.name, long)

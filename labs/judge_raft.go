@@ -141,7 +141,7 @@ var survivablePause = time.Duration(replicated.ElectionTimeout.Min - replicated.
 // longestAdaptedFsync is the longest fsync delay to which nodes/raftlog fully adapts its timeouts.
 const longestAdaptedFsync = 2 * time.Second
 
-// LedTerms checks that few terms pass without a leader, using the events that nodes emit when they win an election. Such a term
+// ledTerms checks that few terms pass without a leader, using the events that nodes emit when they win an election. Such a term
 // comes from competing candidates, and leaves the group unavailable for one more election. Some faults make failed
 // elections unavoidable, and excuse them:
 //
@@ -151,11 +151,8 @@ const longestAdaptedFsync = 2 * time.Second
 //   - A crash during an election excuses one term; see interruptedElections.
 //   - A slow disk excuses one term, or more if it stalls; see slowDiskElections.
 //
-// LedTerms does not know the groups' members, so it accepts a delay or a pause at any node. The check of [Steady] accepts
-// only those at a group's own voters.
-func LedTerms(h *history.History) history.Result { return ledTerms(h, nil) }
-
-// ledTerms implements [LedTerms]. founders holds the original voters of the groups for which they are known.
+// founders holds the original voters of the groups for which they are known. Only a delay or a pause at a group's own
+// voters excuses an election. If they are unknown, one at any node does.
 func ledTerms(h *history.History, founders map[string][]nodes.ID) (result history.Result) {
 	var tally exempt.Tally
 	defer tally.AddTo(&result)
@@ -259,7 +256,7 @@ func hitsAny(w history.Window, ids []string) bool {
 	return len(targets) == 0 || slices.ContainsFunc(targets, among)
 }
 
-// unexcusedElections returns how many of the failed elections between two victories count for [LedTerms].
+// unexcusedElections returns how many of the failed elections between two victories count for [ledTerms].
 func unexcusedElections(h *history.History, voters []string, failed int, from, to time.Duration) int {
 	recently := to - judging.Recovery
 	if soften.Disturbed(h, recently, to) {

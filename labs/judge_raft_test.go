@@ -111,7 +111,7 @@ func TestElectionsThatFailWhileMessagesAreDelayedAreNotCounted(t *testing.T) {
 				{At: 4 * time.Second, Event: raftlog.Leads{Group: "g", Term: 7}},
 			},
 		}
-		if r := labs.LedTerms(h); r.Verdict != want {
+		if r := labs.LedTerms(h, nil); r.Verdict != want {
 			t.Errorf("under %s: %v: %s", kind, r.Verdict, r.Reason)
 		}
 	}
@@ -151,7 +151,7 @@ func TestOnlyALongAndRecentFsyncDelayExcusesFailedElections(t *testing.T) {
 		if c.excused > 0 {
 			want = fmt.Sprintf("and 20 failed, of which faults excuse %d;", c.excused)
 		}
-		if r := labs.LedTerms(h); r.Verdict != history.Fail || !strings.Contains(r.Reason, want) {
+		if r := labs.LedTerms(h, nil); r.Verdict != history.Fail || !strings.Contains(r.Reason, want) {
 			t.Errorf("%s: %v: %s; want %d excused", c.name, r.Verdict, r.Reason, c.excused)
 		}
 	}
@@ -198,7 +198,7 @@ func TestEndOfPauseExcusesOneFailedElection(t *testing.T) {
 				{At: 20 * time.Second, Event: raftlog.Leads{Group: "g", Term: 3 + c.failed}},
 			},
 		}
-		if r := labs.LedTerms(h); r.Verdict != c.want {
+		if r := labs.LedTerms(h, nil); r.Verdict != c.want {
 			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
 		}
 	}
@@ -229,7 +229,7 @@ func TestCrashDuringElectionExcusesOneFailedElection(t *testing.T) {
 				{At: 5 * time.Second, Event: raftlog.Leads{Group: "g", Node: "n2", Term: 3 + c.failed}},
 			},
 		}
-		if r := labs.LedTerms(h); r.Verdict != c.want {
+		if r := labs.LedTerms(h, nil); r.Verdict != c.want {
 			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
 		}
 	}
@@ -247,7 +247,7 @@ func TestBriefPauseDoesNotDeposeALeader(t *testing.T) {
 				{At: 20 * time.Second, Event: raftlog.Leads{Group: "g", Node: "n2", Term: 7}},
 			},
 		}
-		if r := labs.LedTerms(h); r.Verdict != want {
+		if r := labs.LedTerms(h, nil); r.Verdict != want {
 			t.Errorf("a pause of %s: %v: %s", pause, r.Verdict, r.Reason)
 		}
 	}
@@ -258,7 +258,7 @@ func TestElectionThatIsReportedLateHasNotFailed(t *testing.T) {
 	for i, term := range []uint64{2, 7, 3} {
 		h.Events = append(h.Events, history.Event{At: time.Duration(i) * time.Second, Event: raftlog.Leads{Group: "g", Term: term}})
 	}
-	if r := labs.LedTerms(h); r.Verdict != history.Pass {
+	if r := labs.LedTerms(h, nil); r.Verdict != history.Pass {
 		t.Errorf("%v: %s", r.Verdict, r.Reason)
 	}
 }

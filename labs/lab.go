@@ -107,7 +107,7 @@ type Lab struct {
 	// ActionOf returns the kind of action that a request is, and its description. kind is empty for other requests.
 	ActionOf func(request any) (kind, text string)
 	// Traffic returns the event that reports how many messages the nodes sent each other in the whole run. The event is recorded
-	// at the end of a run on a [Carrier]. Traffic is nil if no guarantee needs the count.
+	// at the end of a run on a cluster that counts messages. Traffic is nil if no guarantee needs the count.
 	Traffic func(messages uint64) any
 	// MeasuresDisks makes a run record the size of the files of each node program in History.Disks.
 	MeasuresDisks bool

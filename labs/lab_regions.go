@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -84,30 +83,6 @@ func OneDown(members int, windows []history.Window) bool {
 		return false
 	}
 	return len(lame) <= 1
-}
-
-// OneRegionCut returns the region that is cut off from all others in both directions, if no other fault is active or recent.
-func OneRegionCut(f checker.Faults) (region string, ok bool) {
-	if len(f.Active) != 1 || len(f.Recent) != 0 || !IsRegionCut(f.Active[0]) {
-		return "", false
-	}
-	return RegionOf(f.Active[0].Nodes[0]), true
-}
-
-// IsRegionCut reports whether a window cuts one region off from all others in both directions. It counts the cut links, because
-// a handwritten plan may label any partition "region".
-func IsRegionCut(w history.Window) bool {
-	if w.Kind != "partition" || w.Form != "region" || len(w.Nodes) == 0 {
-		return false
-	}
-	region := RegionOf(w.Nodes[0])
-	links := 0
-	for _, l := range w.Cuts {
-		if (RegionOf(l.From) == region) != (RegionOf(l.To) == region) {
-			links++
-		}
-	}
-	return links == 2*2*len(w.Nodes)*len(w.Nodes) // there are two other regions of the same size
 }
 
 // CutsRegion returns why a schedule cannot exercise guarantees about a cut-off region, or "" if it may.

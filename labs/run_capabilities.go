@@ -13,8 +13,8 @@ import (
 // This file declares the optional capabilities of a [Cluster]. The engine detects each one with a type assertion.
 // The capabilities for injecting faults are in nemesis/target.go.
 
-// A Carrier is a Cluster that counts the messages that nodes have sent to other nodes.
-type Carrier interface {
+// A carrier is a Cluster that counts the messages that nodes have sent to other nodes.
+type carrier interface {
 	Carried() uint64
 }
 
@@ -136,7 +136,7 @@ type checkpointer interface{ Checkpoints() nodes.Checkpoints }
 
 // An incompleteKernel is a cluster whose simulated kernel lacks some system calls.
 type incompleteKernel interface {
-	// UnsupportedUse and UnsupportedCalls return the fields of [Run] with those names. They may be called after Close.
+	// UnsupportedUse and UnsupportedCalls return the values for the fields of [Run]. They may be called after Close.
 	UnsupportedUse() string
 	UnsupportedCalls() []nodes.UnsupportedCall
 }

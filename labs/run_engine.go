@@ -233,7 +233,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	e.sampleDisks(e.h.End)
 	e.recordLeaders()
 	e.warnOfCalls()
-	if c, counts := e.cluster.(Carrier); counts && e.lab.Traffic != nil {
+	if c, counts := e.cluster.(carrier); counts && e.lab.Traffic != nil {
 		e.h.Events = append(e.h.Events, history.Event{At: e.h.End, Event: e.lab.Traffic(c.Carried())})
 	}
 	if e.tapped != nil {
@@ -342,7 +342,7 @@ func (e *engine) runRecovery(ctx context.Context, p *phases, end time.Duration) 
 
 // sampleTraffic records, at most once per second, how many messages the nodes have sent each other.
 func (e *engine) sampleTraffic(now time.Duration) {
-	c, counts := e.cluster.(Carrier)
+	c, counts := e.cluster.(carrier)
 	if n := len(e.h.Carried); counts && (n == 0 || now-e.h.Carried[n-1].At >= time.Second) {
 		e.h.Carried = append(e.h.Carried, history.Carried{At: now, Messages: c.Carried()})
 	}
@@ -462,6 +462,6 @@ func (e *engine) close() error {
 // noteUnsupportedUse records the system calls that the cluster's simulated kernel lacks.
 func (run *Run) noteUnsupportedUse(cluster Cluster) {
 	if c, ok := cluster.(incompleteKernel); ok {
-		run.UnsupportedUse, run.UnsupportedCalls = c.UnsupportedUse(), c.UnsupportedCalls()
+		run.unsupportedUse, run.UnsupportedCalls = c.UnsupportedUse(), c.UnsupportedCalls()
 	}
 }

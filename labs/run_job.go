@@ -23,8 +23,8 @@ type Job interface {
 	Close() (output []byte)
 }
 
-// JobFile is the file of a run folder that holds Run.Output.
-const JobFile = "command.log"
+// jobFile is the file of a run folder that holds Run.Output.
+const jobFile = "command.log"
 
 // A jobState holds the engine's state for a [Job]. It is nil in a run without a job, and its methods accept a nil
 // receiver.

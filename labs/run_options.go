@@ -168,9 +168,9 @@ type Run struct {
 
 	// UnsupportedCalls lists the system calls that the nodes used and the simulator lacks; see [Run.Doubted].
 	UnsupportedCalls []nodes.UnsupportedCall
-	// UnsupportedUse describes the first such call of an ordinary executable. If UnsupportedCalls is nil, as in the runs
+	// unsupportedUse describes the first such call of an ordinary executable. If UnsupportedCalls is nil, as in the runs
 	// of earlier versions, it makes every failure doubted.
-	UnsupportedUse string
+	unsupportedUse string
 
 	Impact  *Impact // from Lab.Impact; nil if the lab has none or the run was not judged
 	Cluster Cluster // closed; a runtime may still be able to save its disks; nil in a run that was loaded

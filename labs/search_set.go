@@ -81,16 +81,16 @@ type Count struct {
 // Judged returns the number of runs that judged the guarantee.
 func (c Count) Judged() int { return c.Pass + c.Fail + c.Unknown }
 
-// Enough reports whether at least 5% of the runs judged the guarantee. Runs that were unknown for lack of samples
-// count only through Pooled. If Enough is true, those runs do not affect the overall verdict.
-func (c Count) Enough(runs int) bool { return max(c.Judged()-c.Chance, c.Pooled)*20 >= runs }
+// enough reports whether at least 5% of the runs judged the guarantee. Runs that were unknown for lack of samples
+// count only through Pooled. If enough is true, those runs do not affect the overall verdict.
+func (c Count) enough(runs int) bool { return max(c.Judged()-c.Chance, c.Pooled)*20 >= runs }
 
 // Verdict returns the guarantee's overall verdict, given the total number of runs.
 func (c Count) Verdict(runs int) history.Verdict {
 	switch {
 	case c.Fail > 0:
 		return history.Fail
-	case c.Unknown > c.Chance, c.Chance > 0 && !c.Enough(runs), c.Unmet():
+	case c.Unknown > c.Chance, c.Chance > 0 && !c.enough(runs), c.Unmet():
 		return history.Undetermined
 	case c.Pass > 0, c.Pooled > 0:
 		return history.Pass

@@ -123,14 +123,6 @@ func ShrinkCostly(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec)
 	return p.shrink(ctx, lab, run, run.firstViolation(), start, tried)
 }
 
-// ShrinkReal is [ShrinkCostly] for a run on real time.
-func ShrinkReal(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Cluster, error), attempts int,
-	tried func(r *Run, smaller bool)) (*Run, error) {
-	from := *run
-	from.Options.Real = true
-	return ShrinkCostly(ctx, lab, &from, start, attempts, tried)
-}
-
 // A shrinker runs the candidates that its passes propose.
 type shrinker struct {
 	shrinkPolicy

@@ -147,7 +147,7 @@ func TestRaceShrinkCostlyCutsEndFirstOnAnyNumberOfProcessors(t *testing.T) {
 	}
 }
 
-// The simulator stands in for real time: ShrinkReal only decides which runs to do.
+// The simulator stands in for real time: ShrinkCostly only decides which runs to do.
 func TestShrinkingOnRealTimeStaysWithinItsAttempts(t *testing.T) {
 	lab := register.Lab()
 	run, err := labs.Do(t.Context(), lab, labs.Options{
@@ -157,8 +157,9 @@ func TestShrinkingOnRealTimeStaysWithinItsAttempts(t *testing.T) {
 	if err != nil || !run.Broke("R1") || len(run.Schedule) < 5 {
 		t.Fatalf("%v, under %v: %v", run.Verdict, run.Schedule, err)
 	}
+	run.Options.Real = true
 	shrink := func(ctx context.Context, attempts int, tried func()) (least *labs.Run, runs int) {
-		least, err := labs.ShrinkReal(ctx, lab, run, simulated, attempts, func(*labs.Run, bool) {
+		least, err := labs.ShrinkCostly(ctx, lab, run, simulated, attempts, func(*labs.Run, bool) {
 			runs++
 			tried()
 		})

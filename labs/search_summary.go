@@ -82,8 +82,8 @@ type Part struct {
 	Statement string `json:"statement,omitempty"`
 }
 
-// Enough reports whether at least 5% of the runs judged the guarantee; see [Count.Enough].
-func (p Part) Enough(runs int) bool { return p.counted(Guarantee{}).Enough(runs) }
+// enough reports whether at least 5% of the runs judged the guarantee; see [Count.enough].
+func (p Part) enough(runs int) bool { return p.counted(Guarantee{}).enough(runs) }
 
 func (c Count) part(should, could bool) Part {
 	p := Part{

@@ -137,7 +137,7 @@ func (s *Sum) excuses(k *Kind) bool {
 		return false
 	}
 	for _, f := range k.Found {
-		if !slices.ContainsFunc(s.Guarantees, func(p Part) bool { return p.ID == f.ID && p.Enough(s.Runs) }) {
+		if !slices.ContainsFunc(s.Guarantees, func(p Part) bool { return p.ID == f.ID && p.enough(s.Runs) }) {
 			return false
 		}
 	}
@@ -201,7 +201,7 @@ func (s *Sum) coverageGaps() (reasons []string) {
 		if len(s.Known) > 0 { // a known failure hides that its run left other guarantees undecided
 			p.Chance = p.Unknown
 		}
-		if p.Should && p.Could && !p.Enough(max(1, s.Runs-s.Drilled)) {
+		if p.Should && p.Could && !p.enough(max(1, s.Runs-s.Drilled)) {
 			rare = append(rare, spelling.Guarantee(p.ID, p.Name))
 		} else if s.neverSampled(p) {
 			never = append(never, spelling.Guarantee(p.ID, p.Name))

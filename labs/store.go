@@ -33,7 +33,7 @@ func Files() []string { return []string{runFile, historyFile, eventsFile, Result
 // OptionalFiles returns the names of the human-readable files that Save writes for this run in addition to [Files].
 func (run *Run) OptionalFiles() (names []string) {
 	if run.Output != nil {
-		names = append(names, JobFile)
+		names = append(names, jobFile)
 	}
 	if len(run.History.Admin) > 0 {
 		names = append(names, AdminFile)
@@ -45,7 +45,7 @@ func (run *Run) OptionalFiles() (names []string) {
 		names = append(names, MergedLogFile)
 	}
 	if run.recorded != nil {
-		names = append(names, TraceFile)
+		names = append(names, traceFile)
 	}
 	if run.Coverage != nil {
 		names = append(names, coverfiles.Table)

@@ -136,7 +136,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 			load: a.Load, withoutCrossChecks: !a.CrossChecks,
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken,
-		Reached: j.Reached, Unfit: j.Unfit, UnsupportedUse: j.UnsupportedUse, abort: j.Error,
+		Reached: j.Reached, Unfit: j.Unfit, unsupportedUse: j.UnsupportedUse, abort: j.Error,
 		Stopped:    j.Stopped || j.Unfinished && j.EndedEarly == "", // a run that an error ended can be repeated
 		EndedEarly: j.EndedEarly, unfinished: j.Unfinished, UnsupportedCalls: j.UnsupportedCalls, noPass: j.NoPass,
 		Logs: map[nodes.ID][]string{},

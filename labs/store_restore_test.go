@@ -48,7 +48,7 @@ func TestARunThatCannotStartKeepsItsLogs(t *testing.T) {
 	if !errors.As(err, &aborted) || !errors.Is(err, broken) {
 		t.Fatalf("got %v", err)
 	}
-	dir, err := aborted.Save(t.TempDir() + "/run")
+	dir, err := aborted.Run.Save(t.TempDir()+"/run", labs.Origin{}, described().System, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,6 @@
 package labs
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -110,7 +109,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 		}
 	}
 	if run.recorded != nil {
-		if err := atomicfile.Write(filepath.Join(dir, TraceFile), run.recorded.trace().Write); err != nil {
+		if err := atomicfile.Write(filepath.Join(dir, traceFile), run.recorded.trace().Write); err != nil {
 			return err
 		}
 	}
@@ -124,7 +123,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 		return err
 	}
 	if run.Output != nil {
-		if err := os.WriteFile(filepath.Join(dir, JobFile), run.Output, 0o666); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, jobFile), run.Output, 0o666); err != nil {
 			return err
 		}
 	}
@@ -162,7 +161,7 @@ func (run *Run) runJSON(o Origin) runJSON {
 		Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Disks: h.Disks, LongLogs: h.Logs,
 		Leaders: h.Leaders, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
 		Phase: phase, Recorded: linesOf(h), Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
-		UnsupportedUse: run.UnsupportedUse, EndedEarly: run.EndedEarly, Unfinished: run.unfinished, Error: run.abort,
+		UnsupportedUse: run.unsupportedUse, EndedEarly: run.EndedEarly, Unfinished: run.unfinished, Error: run.abort,
 		Description: run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,
 		Fingerprint: run.Options.Fingerprint, UnsupportedCalls: run.UnsupportedCalls, NoPass: run.noPass,
 	}
@@ -183,13 +182,6 @@ func writeLogs(dir string, members []nodes.ID, logs map[nodes.ID][]string) error
 		}
 	}
 	return nil
-}
-
-// Save writes the error and the logs into a new folder, as [Run.Save] does for a run, and returns the folder.
-func (a *Aborted) Save(path string) (string, error) {
-	return saveFolder(path, func(dir string) error {
-		return errors.Join(os.WriteFile(filepath.Join(dir, errorFile), []byte(a.Error()+"\n"), 0o666), writeLogs(dir, nil, a.Logs))
-	})
 }
 
 func writeJSON(w io.Writer, v any) error {

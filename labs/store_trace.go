@@ -12,13 +12,13 @@ import (
 	"faultlab/nodes"
 )
 
-// TraceFile is the file of a run folder that has the trace. Only runs on processes have it, because they cannot be replayed.
-const TraceFile = "trace.jsonl.gz"
+// traceFile is the file of a run folder that has the trace. Only runs on processes have it, because they cannot be replayed.
+const traceFile = "trace.jsonl.gz"
 
-// LoadTrace returns the trace of a run that [Load] read from dir: the content of its TraceFile, or else the result of
+// LoadTrace returns the trace of a run that [Load] read from dir: the content of its trace file, or else the result of
 // [Run.TraceOrDerived]. It fails if the file is damaged or too large.
 func LoadTrace(dir string, run *Run, lab Lab) (*trace.Trace, error) {
-	path := filepath.Join(dir, TraceFile)
+	path := filepath.Join(dir, traceFile)
 	f, _, err := openRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return run.TraceOrDerived(lab), nil

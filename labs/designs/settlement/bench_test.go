@@ -55,7 +55,7 @@ func benchmarkRun(b *testing.B, nemesis string, length time.Duration) {
 				payments[paid.Payment] = true
 			}
 		}
-		messages = run.Cluster.(labs.Carrier).Carried()
+		messages = run.Cluster.(interface{ Carried() uint64 }).Carried()
 	}
 	spent := processorTime(b) - began
 	b.ReportMetric(virtual.Seconds()/spent.Seconds(), "virtual-s/cpu-s")

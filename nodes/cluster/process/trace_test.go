@@ -114,7 +114,7 @@ func TestRaceRunOnProcessesSavesTrace(t *testing.T) {
 		t.Errorf("a reply, a log line or the crash is missing: %+v", saved.Events)
 	}
 
-	path := filepath.Join(dir, labs.TraceFile)
+	path := filepath.Join(dir, "trace.jsonl.gz")
 	if err := os.Truncate(path, 100); err != nil {
 		t.Fatal(err)
 	}
