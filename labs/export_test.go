@@ -10,6 +10,3 @@ func (j Journal) UpdatedWhen(due func(now time.Duration) bool) *Journal {
 	j.due = due
 	return &j
 }
-
-// LedTerms is ledTerms.
-var LedTerms = ledTerms

@@ -25,6 +25,10 @@ const (
 	planFile    = "plan.yaml" // of a run whose faults were injected by hand
 	errorFile   = "error.txt" // of a run that was aborted
 	nodesFolder = "nodes"     // nodes/ID/log and nodes/ID/disk
+
+	// MergedLogFile interleaves the logs of all nodes and the faults in time order. It is written for runs of compose
+	// files and of simulated Go programs.
+	MergedLogFile = "merged.log"
 )
 
 // Files returns the names of the files that every run folder has, apart from those of its nodes.

@@ -14,10 +14,6 @@ import (
 	"faultlab/nodes"
 )
 
-// MergedLogFile is the file of a run folder that interleaves the logs of all nodes and the faults in time order. It is
-// written for runs of compose files and of simulated Go programs.
-const MergedLogFile = "merged.log"
-
 // A mergedLine is a line of MergedLogFile.
 type mergedLine struct {
 	at           time.Duration

@@ -6,9 +6,9 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
-	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
 	mm "faultlab/nodes/designs/multimaster"
 	"faultlab/nodes/raftlog"
@@ -76,7 +76,7 @@ func (j *judge) keepUp(h *history.History) (result history.Result) {
 	var order []place
 	changed := j.flippings(h)
 	steady := map[string]time.Duration{} // by group: when its membership counts as stable
-	over := labs.Uncut{}
+	over := judging.Uncut{}
 	step, last := digestInterval(h), map[[2]string]uint64{} // the index of the last digest, by node and group
 	for i := range h.Events {
 		e := &h.Events[i]
@@ -145,7 +145,7 @@ func (j *judge) seats(h *history.History) history.Result {
 	for _, g := range j.layout.Groups() {
 		groups = append(groups, g.Name)
 	}
-	return labs.KeepsVotes(h, groups, j.voters, func(op *history.Op, id nodes.ID) bool {
+	return standard.KeepsVotes(h, groups, j.voters, func(op *history.Op, id nodes.ID) bool {
 		in, is := op.In.(mm.Members)
 		return is && slices.Contains(in.Out, id)
 	})

@@ -146,7 +146,7 @@ func (j *judge) checks() []labs.Guarantee {
 	elections.Statement += " A leader that crashes while no other fault is active is replaced within " + limit(j.failover) + "."
 	elections.Assumptions = append(elections.Assumptions, judging.IsolatedCrash)
 	elections.Checker = checker.All{
-		elections.Checker, checker.Func(func(h *history.History) history.Result { return labs.Succeeded(h, j.failover) }),
+		elections.Checker, checker.Func(func(h *history.History) history.Result { return standard.Succeeded(h, j.failover) }),
 	}
 	return []labs.Guarantee{
 		elections, {
@@ -211,7 +211,7 @@ func (j *judge) checks() []labs.Guarantee {
 		}, {
 			ID: "O20", Name: "one-leader-a-term", Class: labs.ClassSafety, Since: 2, Inside: true,
 			Statement: "Each Raft term has at most one leader, and the terms in which a node leads only increase.",
-			Checker:   checker.Func(labs.OneLeader),
+			Checker:   checker.Func(standard.OneLeader),
 		}, {
 			ID: "O21", Name: "members-keep-up", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: fmt.Sprintf("%severy replica applies a log entry within %s of the first replica, or %s across "+

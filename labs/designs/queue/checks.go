@@ -237,7 +237,7 @@ func (j *judge) raftChecks() []labs.Guarantee {
 	}, labs.Guarantee{
 		ID: "Q30", Name: "one-leader-a-term", Class: labs.ClassSafety, Since: 3, Inside: true,
 		Statement: "Each Raft term has at most one leader, and the terms in which a node leads a group only increase.",
-		Checker:   checker.Func(labs.OneLeader),
+		Checker:   checker.Func(standard.OneLeader),
 	}, labs.Guarantee{
 		ID: "Q43", Name: "logs-are-compacted", Class: labs.ClassBudget, Since: 3, Timed: true, Inside: true,
 		Statement: statement("A replica compacts its Raft log within 1 s once the log holds over %d entries.",

@@ -6,7 +6,6 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
-	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/designs/queue"
@@ -66,7 +65,7 @@ func (j *judge) compacted(h *history.History) (result history.Result) {
 	if r := judging.UncompactedLog(h, every, partBytes, &tally); r.Verdict == history.Fail {
 		return r
 	}
-	over, digests := labs.Uncut{}, 0
+	over, digests := judging.Uncut{}, 0
 	for i := range h.Events {
 		e := &h.Events[i]
 		d, is := e.Event.(q.Digest)

@@ -17,10 +17,10 @@ type RaftIDs struct {
 	KeepUp     string // members-keep-up
 }
 
-// Raft returns the Raft implementation checks of [labs.Steady], with bounds derived from the settings in t.
+// Raft returns the Raft implementation checks of [raftChecks], with bounds derived from the settings in t.
 func Raft(t nodes.Topology, groups []replicated.Group, ids RaftIDs) []labs.Guarantee {
 	var checks []labs.Guarantee
-	for _, g := range labs.Steady(groups, [4]string{ids.Elections, ids.Votes, ids.Operations, ids.KeepUp}) {
+	for _, g := range raftChecks(groups, [4]string{ids.Elections, ids.Votes, ids.Operations, ids.KeepUp}) {
 		if usual, is := g.Checker.(judging.AdminDeadline); is {
 			admin := judging.AdminDeadline(judging.Elections(t, time.Duration(usual)))
 			g.Statement, g.Checker = admin.Statement(), admin

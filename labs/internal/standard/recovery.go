@@ -142,7 +142,7 @@ func GroupsCommit(groups []replicated.Group) labs.Guarantee {
 	}
 }
 
-// Voters returns the initial voters of each group, as [labs.Vacant] and [labs.Unseated] take them.
+// Voters returns the initial voters of each group, as [labs.Vacant] and [unseated] take them.
 func Voters(groups []replicated.Group) func(group string) []nodes.ID {
 	return func(name string) []nodes.ID {
 		if i := slices.IndexFunc(groups, func(g replicated.Group) bool { return g.Name == name }); i >= 0 {
@@ -155,5 +155,5 @@ func Voters(groups []replicated.Group) func(group string) []nodes.ID {
 // MissingVoters is an argument of [CleansUp]. It names the initial voters that have no vote at the end of a run, and those
 // that lost their disk and never rejoined.
 func MissingVoters(groups []replicated.Group) func(h *history.History) []string {
-	return func(h *history.History) []string { return labs.Unseated(h, Voters(groups)) }
+	return func(h *history.History) []string { return unseated(h, Voters(groups)) }
 }

@@ -1,4 +1,4 @@
-package labs
+package judging
 
 import (
 	"time"

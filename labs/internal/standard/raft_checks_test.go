@@ -1,14 +1,12 @@
-package labs_test
+package standard
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 )
@@ -33,24 +31,11 @@ func TestVoterThatNeverRejoinsIsReported(t *testing.T) {
 		{"a member did not come back", wiped, []history.Event{changed(5, "a1", "a3")}, "group A1 has only 2 voters and is missing a2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got := strings.Join(labs.Unseated(&history.History{Events: c.events, Windows: c.windows, End: time.Minute}, three), "; ")
+			got := strings.Join(unseated(&history.History{Events: c.events, Windows: c.windows, End: time.Minute}, three), "; ")
 			if !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
-	}
-}
-
-func TestLeaderIsNodeWithHighestTerm(t *testing.T) {
-	h := &history.History{}
-	for _, e := range []raftlog.Leads{{Group: "A1", Node: "a1", Term: 2}, {Group: "B1", Node: "b1", Term: 9}, {Group: "A1", Node: "a2", Term: 4}, {Group: "A1", Node: "a3", Term: 3}} {
-		h.Events = append(h.Events, history.Event{Node: string(e.Node), Event: e})
-	}
-	if got := labs.Leader(h, labs.LeaderOf("A1")); !slices.Equal(got, []nodes.ID{"a2"}) {
-		t.Errorf("A1 is led by %v: a3 was frozen, and says late that it won an election before that of a2", got)
-	}
-	if got := labs.Leader(h, labs.LeaderOf("C1")); got != nil {
-		t.Errorf("C1 is led by %v, and nobody ever led it", got)
 	}
 }
 
@@ -92,7 +77,7 @@ func TestCrashedLeaderMustBeReplaced(t *testing.T) {
 		{"a disk was lost before", []history.Window{{Kind: "wipe", Took: true, Start: time.Second, End: 2 * time.Second}, kill("a1")}, 15 * time.Second, history.NotJudged},
 	} {
 		h := &history.History{Events: []history.Event{led(0, "a1", 2), led(c.next, "a2", 3)}, Windows: c.windows, End: time.Minute}
-		if r := labs.Succeeded(h, 3*time.Second); r.Verdict != c.want {
+		if r := Succeeded(h, 3*time.Second); r.Verdict != c.want {
 			t.Errorf("%s: %v (%s), want %v", c.name, r.Verdict, r.Reason, c.want)
 		} else if r.Exempt["isolated-crash"] != len(c.windows)-1 {
 			t.Errorf("%s: exempt %v", c.name, r.Exempt)
@@ -111,7 +96,7 @@ func TestElectionsThatFailWhileMessagesAreDelayedAreNotCounted(t *testing.T) {
 				{At: 4 * time.Second, Event: raftlog.Leads{Group: "g", Term: 7}},
 			},
 		}
-		if r := labs.LedTerms(h, nil); r.Verdict != want {
+		if r := ledTerms(h, nil); r.Verdict != want {
 			t.Errorf("under %s: %v: %s", kind, r.Verdict, r.Reason)
 		}
 	}
@@ -151,7 +136,7 @@ func TestOnlyALongAndRecentFsyncDelayExcusesFailedElections(t *testing.T) {
 		if c.excused > 0 {
 			want = fmt.Sprintf("and 20 failed, of which faults excuse %d;", c.excused)
 		}
-		if r := labs.LedTerms(h, nil); r.Verdict != history.Fail || !strings.Contains(r.Reason, want) {
+		if r := ledTerms(h, nil); r.Verdict != history.Fail || !strings.Contains(r.Reason, want) {
 			t.Errorf("%s: %v: %s; want %d excused", c.name, r.Verdict, r.Reason, c.excused)
 		}
 	}
@@ -198,7 +183,7 @@ func TestEndOfPauseExcusesOneFailedElection(t *testing.T) {
 				{At: 20 * time.Second, Event: raftlog.Leads{Group: "g", Term: 3 + c.failed}},
 			},
 		}
-		if r := labs.LedTerms(h, nil); r.Verdict != c.want {
+		if r := ledTerms(h, nil); r.Verdict != c.want {
 			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
 		}
 	}
@@ -229,7 +214,7 @@ func TestCrashDuringElectionExcusesOneFailedElection(t *testing.T) {
 				{At: 5 * time.Second, Event: raftlog.Leads{Group: "g", Node: "n2", Term: 3 + c.failed}},
 			},
 		}
-		if r := labs.LedTerms(h, nil); r.Verdict != c.want {
+		if r := ledTerms(h, nil); r.Verdict != c.want {
 			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
 		}
 	}
@@ -247,7 +232,7 @@ func TestBriefPauseDoesNotDeposeALeader(t *testing.T) {
 				{At: 20 * time.Second, Event: raftlog.Leads{Group: "g", Node: "n2", Term: 7}},
 			},
 		}
-		if r := labs.LedTerms(h, nil); r.Verdict != want {
+		if r := ledTerms(h, nil); r.Verdict != want {
 			t.Errorf("a pause of %s: %v: %s", pause, r.Verdict, r.Reason)
 		}
 	}
@@ -258,7 +243,7 @@ func TestElectionThatIsReportedLateHasNotFailed(t *testing.T) {
 	for i, term := range []uint64{2, 7, 3} {
 		h.Events = append(h.Events, history.Event{At: time.Duration(i) * time.Second, Event: raftlog.Leads{Group: "g", Term: term}})
 	}
-	if r := labs.LedTerms(h, nil); r.Verdict != history.Pass {
+	if r := ledTerms(h, nil); r.Verdict != history.Pass {
 		t.Errorf("%v: %s", r.Verdict, r.Reason)
 	}
 }

@@ -1,18 +1,17 @@
-package labs_test
+package standard
 
 import (
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs"
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
 
-// steady judges one of the checks of Steady for a group of three nodes.
+// steady judges one of the checks of raftChecks for a group of three nodes.
 func steady(id string, h *history.History) history.Result {
-	for _, g := range labs.Steady([]replicated.Group{{Name: "A", Voters: []nodes.ID{"a1", "a2", "a3"}}}, [4]string{"leads", "votes", "done", "abreast"}) {
+	for _, g := range raftChecks([]replicated.Group{{Name: "A", Voters: []nodes.ID{"a1", "a2", "a3"}}}, [4]string{"leads", "votes", "done", "abreast"}) {
 		if g.ID == id {
 			return g.Checker.Check(h)
 		}

@@ -1,4 +1,4 @@
-package labs
+package standard
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
 	"faultlab/internal/soften"
+	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -20,68 +21,12 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// This file has code for labs that use the consensus groups of nodes/raftlog. It tracks and checks their leaders and voters.
+// This file checks the leaders and voters of the consensus groups of nodes/raftlog.
 
-// LeaderOf returns the role name by which faults target the leader of a Raft group.
-func LeaderOf(group string) string { return "leader of " + group }
-
-// Leader returns the node that was last elected to the role, or nil if none was. A paused node may report its election late, so
-// the highest term wins. Leader can be used as [Lab.Resolve].
-func Leader(h *history.History, role string) (leader []nodes.ID) {
-	term := uint64(0)
-	for i := len(h.Events) - 1; i >= 0; i-- {
-		if e, ok := h.Events[i].Event.(raftlog.Leads); ok && LeaderOf(e.Group) == role && (leader == nil || e.Term > term) {
-			leader, term = []nodes.ID{nodes.ID(h.Events[i].Node)}, e.Term
-		}
-	}
-	return leader
-}
-
-// recordLeaders sets History.Leaders, if the nodes are the lab's own and have Raft groups.
-func (e *engine) recordLeaders() {
-	if !e.o.thirdParty() && slices.Contains(e.lab.System.Bodies, any(raftlog.Leads{})) {
-		e.h.Leaders = e.commits.Leaders(e.h)
-	}
-}
-
-// survivesActions reports whether g holds even after a request in JSON or an action outside the fault phase. No request
-// may stop a Raft group, but one may leave it with a single voter, which then must not lose its data.
-func (run *Run) survivesActions(g Guarantee) bool {
-	_, commits := g.Checker.(judging.Commits)
-	losesData := func(f nemesis.Fault) bool { return judging.LosesData.Has(f.Kind) }
-	return commits && !slices.ContainsFunc(run.Schedule, losesData)
-}
-
-// Vacant returns a description of each group that lacks some of its original voters at the end of h. voters returns a group's
-// original voters. Vacant is meant for [checker.Recovery.Unfinished]: a node that lost its disk, or was removed temporarily,
-// must become a voter again.
-func Vacant(h *history.History, voters func(group string) []nodes.ID) (vacant []string) {
-	last := map[string]raftlog.Seats{}
-	for i := range h.Events {
-		if m, ok := h.Events[i].Event.(raftlog.Seats); ok && m.Index >= last[m.Group].Index {
-			last[m.Group] = m
-		}
-	}
-	for _, group := range slices.Sorted(maps.Keys(last)) {
-		now := last[group].Voters
-		var gone []string
-		for _, id := range voters(group) {
-			if !slices.Contains(now, id) {
-				gone = append(gone, string(id))
-			}
-		}
-		if len(gone) > 0 {
-			vacant = append(vacant, fmt.Sprintf("group %s has only %s and is missing %s",
-				group, judging.Count(len(now), "voter"), judging.List(gone)))
-		}
-	}
-	return vacant
-}
-
-// Unseated is like [Vacant], but also reports nodes that lost their disks and never rejoined. Use it only for labs whose nodes
+// unseated is like [labs.Vacant], but also reports nodes that lost their disks and never rejoined. Use it only for labs whose nodes
 // have always emitted membership changes: older saved runs of other labs lack those events.
-func Unseated(h *history.History, voters func(group string) []nodes.ID) []string {
-	unseated := Vacant(h, voters)
+func unseated(h *history.History, voters func(group string) []nodes.ID) []string {
+	missing := labs.Vacant(h, voters)
 	led := map[string]bool{}
 	for i := range h.Events {
 		if b, is := h.Events[i].Event.(raftlog.Leads); is {
@@ -91,11 +36,11 @@ func Unseated(h *history.History, voters func(group string) []nodes.ID) []string
 	for _, group := range slices.Sorted(maps.Keys(led)) {
 		for _, id := range voters(group) {
 			if _, lost := keptVoteAfterWipe(h, group, id); lost {
-				unseated = append(unseated, fmt.Sprintf("%s lost its disk and never rejoined group %s", id, group))
+				missing = append(missing, fmt.Sprintf("%s lost its disk and never rejoined group %s", id, group))
 			}
 		}
 	}
-	return unseated
+	return missing
 }
 
 // OneLeader checks that each term of a group has at most one leader, and that the terms in which one node leads a group strictly
@@ -234,11 +179,15 @@ func votersOf(h *history.History, group string, founders []nodes.ID) []string {
 	if len(founders) == 0 {
 		return nil
 	}
-	voters := names(founders)
+	ids := slices.Clone(founders)
 	for i := range h.Events {
 		if b, is := h.Events[i].Event.(raftlog.Seats); is && b.Group == group {
-			voters = append(voters, names(b.Voters)...)
+			ids = append(ids, b.Voters...)
 		}
+	}
+	var voters []string
+	for _, id := range ids {
+		voters = append(voters, string(id))
 	}
 	slices.Sort(voters)
 	return slices.Compact(voters)
@@ -455,9 +404,9 @@ func succeeded(h *history.History, within time.Duration) (result history.Result)
 		judging.Limit(within), judging.Count(judged, "leader crash"))
 }
 
-// Steady returns four implementation checks of a design's consensus groups: elections, votes, admin operations and
+// raftChecks returns four implementation checks of a design's consensus groups: elections, votes, admin operations and
 // replication lag. ids holds their ids in that order. Their bounds are those for the default knobs.
-func Steady(groups []replicated.Group, ids [4]string) []Guarantee {
+func raftChecks(groups []replicated.Group, ids [4]string) []labs.Guarantee {
 	voters := map[string][]nodes.ID{}
 	var names []string
 	for _, g := range groups {
@@ -465,31 +414,31 @@ func Steady(groups []replicated.Group, ids [4]string) []Guarantee {
 		names = append(names, g.Name)
 	}
 	admin, keepUp := judging.AdminDeadline(3*time.Second), judging.KeepUp{Voters: voters, Within: 300 * time.Millisecond}
-	return []Guarantee{
+	return []labs.Guarantee{
 		{
-			ID: ids[0], Name: "elections-succeed", Tier: TierImplementation,
+			ID: ids[0], Name: "elections-succeed", Tier: labs.TierImplementation,
 			Statement: "Each Raft term has at most one leader. A term without a leader, between two terms with one, is a failed election. " +
 				"A run has at most 3 failed elections, plus 1 per 20 successful ones. " +
 				"Those that the assumption undisturbed-election excuses are reported, but do not count.",
-			Under: SafetyFaults, Inside: true,
+			Under: labs.SafetyFaults, Inside: true,
 			Assumptions: exempt.Assuming(judging.UndisturbedElection),
 			Checker:     checker.Func(func(h *history.History) history.Result { return elections(h, voters) }),
 		}, {
-			ID: ids[1], Name: "votes-are-kept", Tier: TierImplementation,
+			ID: ids[1], Name: "votes-are-kept", Tier: labs.TierImplementation,
 			Statement: "A node that lost its disk does not vote until it has caught up. A node that only crashed or lost power keeps its vote.",
-			Under:     SafetyFaults, Inside: true,
+			Under:     labs.SafetyFaults, Inside: true,
 			Checker: checker.Func(func(h *history.History) history.Result {
 				return KeepsVotes(h, names, func(name string) []nodes.ID { return voters[name] }, func(*history.Op, nodes.ID) bool { return false })
 			}),
 		}, {
-			ID: ids[2], Name: "operations-are-done", Tier: TierImplementation,
+			ID: ids[2], Name: "operations-are-done", Tier: labs.TierImplementation,
 			Statement: admin.Statement(),
-			Under:     SafetyFaults, Checker: admin,
-			Exercised: Lacks("this run has no admin operation", func(f nemesis.Fault) bool { return f.Kind == "ops" || f.Kind == "membership" }),
+			Under:     labs.SafetyFaults, Checker: admin,
+			Exercised: labs.Lacks("this run has no admin operation", func(f nemesis.Fault) bool { return f.Kind == "ops" || f.Kind == "membership" }),
 		}, {
-			ID: ids[3], Name: "members-keep-up", Tier: TierImplementation,
+			ID: ids[3], Name: "members-keep-up", Tier: labs.TierImplementation,
 			Statement: keepUp.Statement(),
-			Under:     SafetyFaults, Inside: true, Timed: true,
+			Under:     labs.SafetyFaults, Inside: true, Timed: true,
 			Assumptions: exempt.Assuming(judging.StableGroup),
 			Checker:     keepUp,
 		},

@@ -1,11 +1,10 @@
-package labs
+package judging
 
 import (
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs/internal/judging"
 )
 
 func TestLogMustBeCompactedInTime(t *testing.T) {
@@ -24,7 +23,7 @@ func TestLogMustBeCompactedInTime(t *testing.T) {
 		{"a large state", 6000, [3]int{4500, 4500, 4500}, [3]time.Duration{0, second, 3 * second}, false},
 	} {
 		u := Uncut{}
-		limit := judging.LogLimit(1000, c.index)
+		limit := LogLimit(1000, c.index)
 		var long bool
 		for i := range c.kept {
 			_, long = u.Exceeds(&history.Event{At: c.at[i], Node: "a1"}, "A1", c.kept[i], limit)
