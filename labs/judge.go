@@ -137,11 +137,11 @@ func (j *judgment) measure() {
 	if len(j.unfit) > 0 || run.Options.focus != nil || run.Options.load.partial() {
 		return
 	}
-	if j.lab.Impact != nil {
-		run.Impact = new(j.lab.Impact(soften.With(j.history, run.stalls())))
+	if j.lab.Internal.Impact != nil {
+		run.Impact = new(j.lab.Internal.Impact(soften.With(j.history, run.stalls())))
 	}
-	if j.lab.Statistics != nil {
-		run.Statistics = new(j.lab.Statistics(j.history))
+	if j.lab.Internal.Statistics != nil {
+		run.Statistics = new(j.lab.Internal.Statistics(j.history))
 	}
 }
 

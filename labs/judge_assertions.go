@@ -29,7 +29,7 @@ type evaluator interface {
 
 // startAssertions starts the lab's [evaluator], if it has one.
 func (e *engine) startAssertions() {
-	a, evaluates := e.lab.Assertions.(evaluator)
+	a, evaluates := e.lab.Internal.Assertions.(evaluator)
 	if evaluates {
 		e.evaluated = a.Evaluate(e.cluster, e.h, e, func() (load, reads time.Duration) { return e.loadEnd, e.readsEnd })
 	}
@@ -47,8 +47,8 @@ func (e *engine) finishAssertions(ctx context.Context, end time.Duration) (err e
 
 // Assertion is like [Assertions.Named], and reports false for a lab without assertions.
 func (lab Lab) Assertion(id string) (Guarantee, bool) {
-	if lab.Assertions == nil {
+	if lab.Internal.Assertions == nil {
 		return Guarantee{}, false
 	}
-	return lab.Assertions.Named(id)
+	return lab.Internal.Assertions.Named(id)
 }

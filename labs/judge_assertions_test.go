@@ -46,7 +46,7 @@ func (s statements) In(h *history.History) (all []labs.Guarantee) {
 // asserting returns a lab whose runs report the assertions that the function gives for their seeds.
 func asserting(of func(seed uint64) []stated) (labs.Lab, labs.Options) {
 	lab, o, _ := withJob(0, "none")
-	lab.Job, lab.Assertions, o.Time = nil, statements{}, time.Second
+	lab.Internal.Job, lab.Internal.Assertions, o.Time = nil, statements{}, time.Second
 	start := o.Start
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
 		for _, a := range of(spec.Seed) {

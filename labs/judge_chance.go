@@ -107,8 +107,8 @@ func (run *Run) findUnservedTypes(lab Lab) unservedTypes {
 	const least = 5 // fewer requests may all be invalid on purpose, or meet a fault
 	describe := func(types [][]*history.Op) string {
 		for _, ops := range types {
-			if lab.MayFail != nil {
-				ops = slices.DeleteFunc(slices.Clone(ops), func(op *history.Op) bool { return lab.MayFail(run, op) })
+			if lab.Gaps.MayFail != nil {
+				ops = slices.DeleteFunc(slices.Clone(ops), func(op *history.Op) bool { return lab.Gaps.MayFail(run, op) })
 			}
 			// The workloads of designs send some types only as invalid requests, to test that the nodes refuse them.
 			intended := !run.Options.thirdParty() && slices.ContainsFunc(ops, Answered)
@@ -121,7 +121,9 @@ func (run *Run) findUnservedTypes(lab Lab) unservedTypes {
 	}
 	late := judging.UnservedTypes(run.History, run.History.Healed)
 	anyTime := describe(slices.Concat(judging.UnservedTypes(run.History, 0), late))
-	rejected := func(ops []*history.Op) bool { return lab.Served != nil && slices.ContainsFunc(ops, lab.Served) }
+	rejected := func(ops []*history.Op) bool {
+		return lab.Replies.Served != nil && slices.ContainsFunc(ops, lab.Replies.Served)
+	}
 	return unservedTypes{anyTime: anyTime, afterFaults: describe(slices.DeleteFunc(late, rejected))}
 }
 
@@ -166,7 +168,7 @@ func (run *Run) missedRequiredFaults(lab Lab) []string {
 	required := map[string]bool{}
 	for _, w := range run.History.Windows {
 		callsUser := policyOf(ground).OwnFaults && ground.Administrative(nemesis.Fault{Kind: w.Kind, Form: w.Form})
-		named := lab.FaultsListed || w.Kind == nemesis.Custom || callsUser
+		named := lab.Internal.FaultsListed || w.Kind == nemesis.Custom || callsUser
 		needsTraffic := w.Kind == "http" || w.Kind == "half-open"
 		noTarget := len(w.Nodes) == 0 && (w.Role != "" || stepTriggered(run.Schedule))
 		if named && !needsTraffic && !noTarget && !isClientFault(w) {
@@ -180,7 +182,7 @@ func (run *Run) missedRequiredFaults(lab Lab) []string {
 func (run *Run) mayMissFaults(lab Lab) bool {
 	took := slices.DeleteFunc(slices.Clone(run.History.Windows), func(w history.Window) bool { return !w.Took || isClientFault(w) })
 	unreadable := func(w history.Window) bool { return strings.HasSuffix(w.Why, gateway.NotPlain) }
-	if len(took) == 0 && (lab.FaultsListed || slices.ContainsFunc(run.History.Windows, unreadable)) {
+	if len(took) == 0 && (lab.Internal.FaultsListed || slices.ContainsFunc(run.History.Windows, unreadable)) {
 		return false
 	}
 	served := run.mostlyServed() || run.Traits().policy().OwnFaults && run.mostlyServedBetween(took)

@@ -130,7 +130,7 @@ func (run *Run) CitedFaults(n int) (lines []string) {
 // PlanNote returns a sentence that relates the field "at" of a plan to the times of a run. It returns "" for an empty
 // plan, and for a lab without a warm-up.
 func (lab Lab) PlanNote(plan nemesis.Schedule) string {
-	if len(plan) == 0 || lab.Job != nil || lab.warmUp() < time.Millisecond {
+	if len(plan) == 0 || lab.Internal.Job != nil || lab.warmUp() < time.Millisecond {
 		return ""
 	}
 	return fmt.Sprintf(`A fault's "at" counts from the end of the %s warm-up: "at: %s" is %.3f s in the run.`,

@@ -27,7 +27,7 @@ func TestInterruptIsTheOnlyReasonOfAnUndecidedRun(t *testing.T) {
 			check := func(*history.History) history.Result { return c.result }
 			return []labs.Guarantee{{ID: "X1", Class: labs.ClassSafety, Checker: checker.Func(check)}}
 		}
-		o.Tick = func(time.Duration, time.Duration, int) { interrupt() }
+		o.Hooks.Tick = func(time.Duration, time.Duration, int) { interrupt() }
 		set, err := labs.DoSet(ctx, lab, o, 1, nil, nil)
 		if err != nil {
 			t.Fatal(err)

@@ -84,8 +84,8 @@ func (o Options) Tier(g Guarantee) Tier {
 // guarantees returns the guarantees and checks of a run, each with the tier that it has in that run.
 func (run *Run) guarantees(lab Lab) []Guarantee {
 	all := slices.Clone(lab.Promises(run.weakestTopology(lab), run.Options.Demands))
-	if lab.Assertions != nil && run.History != nil {
-		all = append(all, lab.Assertions.In(run.History)...)
+	if lab.Internal.Assertions != nil && run.History != nil {
+		all = append(all, lab.Internal.Assertions.In(run.History)...)
 	}
 	run.Options.requireMain(all)
 	for i, g := range all {

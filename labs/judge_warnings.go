@@ -63,7 +63,7 @@ func (run *Run) collectWarnings(lab Lab) {
 			add(Warning{Kind: WarningInformation, Clause: clause})
 		}
 	}
-	for _, find := range lab.Warnings {
+	for _, find := range lab.Gaps.Warnings {
 		for _, w := range find(run) {
 			add(w)
 		}

@@ -19,9 +19,9 @@ func TestRunCollectsTheWarningsOfCheckersAndOfTheLab(t *testing.T) {
 	evidence = judging.WithInformation(evidence, "drops were\nexcused")
 	evidence = judging.WithInformation(evidence, "a write was late")
 	run := &Run{History: &history.History{}, Judged: []Judged{{Evidence: evidence}}}
-	run.collectWarnings(Lab{Warnings: []func(*Run) []Warning{func(*Run) []Warning {
+	run.collectWarnings(Lab{Gaps: Gaps{Warnings: []func(*Run) []Warning{func(*Run) []Warning {
 		return []Warning{{Clause: "no fault hit db", Detail: strings.Repeat("é", 1000), IfAllRuns: true}}
-	}}})
+	}}}})
 	want := "[a write was late drops were excused no fault hit db: " + strings.Repeat("é", 400) + "...]"
 	if got := fmt.Sprint(run.Warnings); got != want {
 		t.Errorf("the warnings are %s", got)

@@ -97,8 +97,8 @@ func (j *judgment) judgeCompletion() {
 		j.inconclusive(run.incomplete())
 		j.inconclusive(run.skippedPowerLoss(j.lab))
 		j.inconclusive(run.unreadAfterLoss())
-		if j.lab.Untested != nil {
-			j.inconclusive(j.lab.Untested(run))
+		if j.lab.Gaps.Untested != nil {
+			j.inconclusive(j.lab.Gaps.Untested(run))
 		}
 	}
 	if !run.Stopped && !run.unfinished && run.Verdict != history.Fail {

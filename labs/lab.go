@@ -1,16 +1,19 @@
 // Package labs runs a distributed system under faults, and judges the history that its clients record.
 //
-// A [Lab] describes a test: the system's nodes, their topology, the [Workload] of the clients, and each [Guarantee]
-// with its checker. [Options] has the arguments of one run, such as the seed and the faults. A [Run] has the resulting
-// history, and a verdict on each guarantee.
+// # Describe a test
 //
-// Start with these three calls:
-//   - [Do] performs one run. A violation is not an error: read Run.Verdict and Run.Judged.
-//   - [DoSet] runs consecutive seeds, and returns a [Set] with their overall verdict.
-//   - [Shrink] reduces a failed run to the faults and the load that its failure needs.
+// A [Lab] names the system's nodes and their topology, and has two parts that you write:
+//   - A [Workload] returns the next [Request] of each [Client].
+//   - A [Guarantee] states a property, and has the checker that judges it.
 //
-// The package imports no runtime. Options.Start returns any implementation of [Cluster], such as the simulator in
-// [faultlab/nodes/cluster/sim]:
+// The file testdata/register/register.go is a complete lab, and [faultlab/labs/designs] lists the built-in labs. For a
+// system on [faultlab/nodes/replicated], functions such as [Grouped], [Told] and [Recovers] supply parts of the Lab; see
+// docs/develop/adding-a-design.md.
+//
+// # Run it
+//
+// [Do] performs one run. [Options] has its arguments, such as the seed and the faults. The package imports no runtime:
+// Options.Start returns any [Cluster], such as the simulator in [faultlab/nodes/cluster/sim].
 //
 //	run, err := labs.Do(ctx, lab, labs.Options{
 //		Seed:    1,
@@ -18,16 +21,18 @@
 //		Start:   func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
 //	})
 //
-// [Run.Save] writes a run folder, and [Load] reads one and judges it again. [Run.Again] returns the options that
-// replay a run.
+// The [Run] has the history, and a [Judged] for each guarantee. A violation is not an error, so read Run.Verdict.
+// [Run.Save] writes a run folder, [Load] reads one and judges it again, and [Run.Again] returns the options of a replay.
 //
-// Package [faultlab/labs/designs] lists the built-in labs. To write a lab, start from testdata/register, which is a
-// complete lab in one file. For a system that is built on [faultlab/nodes/replicated], functions such as [Grouped],
-// [Told] and [Recovers] supply parts of the Lab; see docs/develop/adding-a-design.md.
+// # Search for a failure
+//
+// [DoSet] runs consecutive seeds, and returns a [Set] with their overall verdict. [Shrink] reduces a failed run to the
+// faults and the load that its failure needs.
+//
+// Most other names are parts of these types, or serve lab's own commands and designs.
 package labs
 
 import (
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -40,159 +45,72 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// A Lab describes one distributed-system design under test: its nodes, topology, workload and guarantees.
+// A Lab describes one distributed-system design under test: its nodes, topology, workload, faults and guarantees.
 type Lab struct {
 	Name  string // as on the command line: "multi-master"
 	About string // one sentence
 	Guide string // the lab's README: the design and its guarantees, in Markdown
 
 	System   nodes.System
-	Messages []Exchange                              // examples of requests and replies; see [Exchanges]
 	Topology func(nodes int) (nodes.Topology, error) // 0 selects the default size; an unsupported size is an error
-	Ground   func(nodes.Topology) nemesis.Ground     // groups and roles, for the nemesis
-
-	// Protocol declares every request that clients send to external nodes, with its replies and errors. A reply that
-	// violates the protocol counts as a failure of the node, and is not recorded in the history.
-	Protocol []Endpoint
-	// ProtocolIntro is the Markdown introduction of the protocol reference. It covers topics that belong to no single
-	// request, such as the names of the nodes. Its top headings have level 2.
-	ProtocolIntro string
-	// ZeroIsOptional lets a reply omit a required field whose value is zero, unless the field has the tag required:"true".
-	ZeroIsOptional bool
-	// JudgesReplies means that a guarantee of the lab judges the types and fields of replies. A violation of Protocol
-	// then counts as a node failure only if the reply cannot be decoded.
-	JudgesReplies bool
-	// Stages are the steps of the design's course project, from one node to the whole design. Each stage is a lab for
-	// external nodes. See [Lab.Stage].
-	Stages []Lab
+	Defaults Defaults
 
 	// Workload returns the generator of client requests for one run. If the field is nil, runs have no clients.
 	Workload func(nodes.Topology, *rand.Rand) Workload
-	// ManualRequests are examples of the requests that a person can type in the playground; see [ManualWorkload].
-	ManualRequests []string
-	// Job, if not nil, starts the external program that loads the cluster. The program reports its result to the observer.
-	Job func(Cluster, nodes.Observer) (Job, error)
-	// Edition is the version of the workload. It is incremented when runs start to record evidence that a guarantee needs.
-	// Each run records its edition, which only [Guarantee.Since] uses.
-	Edition int
 	// Outcome classifies a reply. It is not called after a timeout, whose outcome is always Unknown.
 	Outcome func(in, out any) history.Outcome
 	// Refusal classifies an error reply; Outcome is not called for errors. For example, "no such key" is a valid result of a
 	// read, so it is OK and is checked like any other value. If Refusal is nil, a definite error code means Failed and any other
 	// code means Unknown.
 	Refusal func(in any, e wire.Error) history.Outcome
-	// Served reports whether an operation succeeded, or got a refusal that the protocol requires, such as a failed
-	// comparison. If it is nil, only the outcome OK counts.
-	Served func(*history.Op) bool
-	// Writes reports whether an operation requests a write, for the cues of faults. If it is nil, each operation counts
-	// both as a read and as a write, and --nemesis all gives the lab's built-in nodes long faults only if Scale is set.
-	Writes func(*history.Op) bool
 	// FailureIsFinal means that each request has a unique id, and the system applies an id at most once. Failed then holds for
 	// all attempts of an operation, not only for the attempt that got the reply.
 	FailureIsFinal bool
-	// LacksID selects the requests to which FailureIsFinal does not apply. It may be nil.
-	LacksID func(request any) bool
-	// ChecksLateReplies makes the engine check the safety guarantees a second time, with each [history.LateReply] as the
-	// result of its operation.
-	ChecksLateReplies bool
-	// ExposesServices lets cues, steps and nemesis.Fault.Types see the messages of System.Services.
-	ExposesServices bool
+
+	Guarantees func(nodes.Topology) []Guarantee
+	Audits     []Audit // checks of the nodes' saved disks
+
+	Faults []string                            // of --nemesis all: kinds, or kinds with a form such as "power-loss:all"
+	Ground func(nodes.Topology) nemesis.Ground // groups and roles, for the nemesis
+	// Resolve returns the nodes that have a role now, according to the events so far, or nil if they are unknown.
+	Resolve func(h *history.History, role string) []nodes.ID
+	// Operations are the admin operations that the nemesis can request, as faults of the kinds ops and membership.
+	Operations []Operation
+	// Writes reports whether an operation requests a write, for the cues of faults. If it is nil, each operation counts
+	// both as a read and as a write, and --nemesis all gives the lab's built-in nodes long faults only if Scale is set.
+	Writes func(*history.Op) bool
 	// ClientForms lists the forms of the fault nemesis.Client under which the workload and the checkers are sound. Checks
 	// of latency and availability must then skip the operations that have a history.Op.ClientFault.
 	ClientForms []string
-	// Operations are the admin operations that the nemesis can request, as faults of the kinds ops and membership.
-	Operations []Operation
-	// Actions names the kinds of disruptive admin requests that the workload sends by itself; see [Run.Actions].
-	Actions []string
-	// ActionOf returns the kind of action that a request is, and its description. kind is empty for other requests.
-	ActionOf func(request any) (kind, text string)
-	// Traffic returns the event that reports how many messages the nodes sent each other in the whole run. The event is recorded
-	// at the end of a run on a cluster that counts messages. Traffic is nil if no guarantee needs the count.
-	Traffic func(messages uint64) any
-	// MeasuresDisks makes a run record the size of the files of each node program in History.Disks.
-	MeasuresDisks bool
-	// Resolve returns the nodes that have a role now, according to the events so far, or nil if they are unknown.
-	Resolve func(h *history.History, role string) []nodes.ID
-	// PollsLeader means that the engine finds the node with the role nemesis.Leader by sending [IsLeader] requests to
-	// the nodes. System.Bodies must include IsLeader, IsLeaderOK and LeaderChange.
-	PollsLeader bool
-
-	Guarantees func(nodes.Topology) []Guarantee
-	// Assertions, if not nil, adds the guarantees that the system states in its own code.
-	Assertions Assertions
-	// Demanded returns the guarantees that depend on the user's extra requirements ([Demands]), which may be empty.
-	// These guarantees are listed after the others. Demanded is nil if the lab accepts no such requirements.
-	Demanded func(nodes.Topology, Demands) []Guarantee
-	// Models lists the valid values of Demands.Consistency, the default first. It is empty if the lab offers no choice.
-	Models []string
-
-	// Impact summarizes lost writes and outages for display. It is nil if the lab has no such summary.
-	Impact func(*history.History) Impact
-
-	// AsCall returns an operation as a function call, for reports. args is a JSON object with the arguments in their
-	// order. result is nil if the function returned no value. If AsCall is nil, reports show the bodies themselves.
-	AsCall func(*history.Op) (function string, args, result json.RawMessage)
-
-	// Readable returns a reply in the form that reports show, such as with its encoded parts decoded. It returns most replies
-	// unchanged, and may be nil.
-	Readable func(reply any) any
-
-	// KindOf, if not nil, returns a function that names the kind of a successful operation, for tables of latency:
-	// "payment between regions". For "", reports use the type of the request.
-	KindOf func(nodes.Topology) func(*history.Op) string
-	// Scaling is the load of lab scale, and may be nil. It needs KindOf.
-	Scaling *Scaling
-
-	// Audits check the saved disks of the nodes.
-	Audits []Audit
-
-	Faults   []string // the faults of --nemesis all: kinds, or kinds with a form such as "power-loss:all"
-	Defaults Defaults
-
-	// FaultsListed means that the user wrote the list Faults, so that its faults count as named; see Run.Ineffective.
-	FaultsListed bool
-
 	// Scale limits the faults of [Options.Long] to those that the system tolerates. The defaults are 20 minutes and 10 days.
 	// If it is set, the other simulated runs of an external program may get clock jumps of up to an hour.
 	Scale nemesis.Scale
-
 	// RandomKnobs lets a third of the seeds pick random values for the tunable parameters in System.Knobs, if --nemesis
 	// is "all" or "swarm". Set it once the lab's checks derive their bounds from those parameters.
 	RandomKnobs bool
+
+	// Protocol declares every request that clients send to external nodes, with its replies and errors. A reply that
+	// violates the protocol counts as a failure of the node, and is not recorded in the history.
+	Protocol []Endpoint
+	// Edition is the version of the workload. It is incremented when runs start to record evidence that a guarantee needs.
+	// Each run records its edition, which only [Guarantee.Since] uses.
+	Edition int
+
+	// Most labs leave the remaining fields empty.
+
+	Replies ReplyRules // exceptions to Outcome, FailureIsFinal and Protocol
+	Actions Actions    // admin requests that the workload sends by itself
+	Gaps    Gaps       // behavior that a run left untested
+	Help    Help       // examples and text for people who write nodes or requests
+	Display Display    // the form of operations in reports
+	Scaling *Scaling   // the load of lab scale; needs Display.KindOf
+
 	// Retuning names the knobs that a fault may change during a run; see nemesis.Fault.Set. Workload, Guarantees and Audits
 	// then get a topology with the weakest of each knob's values. It also has the design's rules for the random values of
 	// knobs. Only the built-in designs can set it.
 	Retuning retune.Rules
-
-	// Untested, if not nil, returns the reason why a completed run missed the behavior that its faults were meant to
-	// test, or "". A non-empty reason makes the run's verdict unknown.
-	Untested func(*Run) string
-	// Warnings holds functions that name what no check of a run judges. They are called after the checks, also for a saved run.
-	Warnings []func(*Run) []Warning
-	// MayFail, if not nil, selects the operations that need not succeed in a correct system, such as invalid requests.
-	// They are no sign that the system caused a lack of samples.
-	MayFail func(*Run, *history.Op) bool
-
-	// Description is set in a lab that is built from a user's files. It is saved with each run and multi-seed run, so
-	// that they can be judged without those files.
-	Description json.RawMessage
-	// Restore rebuilds a lab from a saved Description. A lab with Restore only serves [Load] and [Find]; it cannot be run.
-	Restore func(description json.RawMessage) (Lab, error)
-
-	// WithVariant returns this lab with other settings, which are JSON in a format of the lab's own. It is nil if the lab
-	// has no variants.
-	WithVariant func(variant json.RawMessage) (Lab, error)
-	// Variant is set in a lab that WithVariant returned. It is saved with each run, so that [Load] returns the same lab.
-	Variant json.RawMessage
-
-	// Latency and NoJitter describe the network; see [nodes.Spec].
-	Latency  nodes.Quality
-	NoJitter bool
-	// Tap, if not nil, returns an observer for the message lines that the node programs exchange in one run. The value
-	// that the function summary returns is recorded as the run's last event.
-	Tap func(nodes.Topology) (tap nodes.Tap, summary func() any)
-	// Statistics, if not nil, computes figures that are printed and saved with the results.
-	Statistics func(*history.History) Statistics
+	// Internal is for lab's own subjects: compose files, Maelstrom's workloads, databases and course projects.
+	Internal internals
 }
 
 // Demands are requirements that a user adds to the lab's own guarantees.
@@ -209,8 +127,8 @@ func (lab Lab) Promises(t nodes.Topology, d Demands) []Guarantee {
 	if lab.Guarantees != nil {
 		all = lab.Guarantees(t)
 	}
-	if lab.Demanded != nil {
-		all = append(all[:len(all):len(all)], lab.Demanded(t, d)...)
+	if lab.Internal.Demanded != nil {
+		all = append(all[:len(all):len(all)], lab.Internal.Demanded(t, d)...)
 	}
 	return all
 }
@@ -320,7 +238,7 @@ type Guarantee struct {
 	// AfterLoss means that the checker judges the survivors of a permanent loss: their recovery, or their data. Any other
 	// safety guarantee sees the loss as a fault that is never healed, and the remaining checks see only the fault phase.
 	AfterLoss bool
-	// IgnoresLateReplies exempts the guarantee from Lab.ChecksLateReplies, because it compares a client's requests with
+	// IgnoresLateReplies exempts the guarantee from Lab.Replies.CheckLate, because it compares a client's requests with
 	// the replies that the client really received.
 	IgnoresLateReplies bool
 
@@ -400,10 +318,10 @@ type Cluster interface {
 // Stage returns stage n of the lab's course project. Stages are numbered from 1.
 func (lab Lab) Stage(n int) (Lab, error) {
 	switch {
-	case len(lab.Stages) == 0:
+	case len(lab.Internal.Stages) == 0:
 		return Lab{}, fmt.Errorf("lab %s has no stages", lab.Name)
-	case n < 1 || n > len(lab.Stages):
-		return Lab{}, fmt.Errorf("lab %s has stages 1 to %d", lab.Name, len(lab.Stages))
+	case n < 1 || n > len(lab.Internal.Stages):
+		return Lab{}, fmt.Errorf("lab %s has stages 1 to %d", lab.Name, len(lab.Internal.Stages))
 	}
-	return lab.Stages[n-1], nil
+	return lab.Internal.Stages[n-1], nil
 }

@@ -152,7 +152,7 @@ func (o Options) picksKnobs(lab Lab) bool {
 	if o.Knobs == KnobsRandom {
 		return true
 	}
-	scripted := o.Plan != nil || o.Requests != nil || o.Steer != nil
+	scripted := o.Plan != nil || o.Requests != nil || o.Hooks.Steer != nil
 	if !lab.RandomKnobs || scripted || o.thirdParty() {
 		return false
 	}

@@ -40,17 +40,17 @@ type ErrorReply struct {
 // ProtocolReference returns the reference of the lab's Protocol in Markdown. Its top headings have level 2. The reference
 // includes the request init, which all labs share.
 func (lab Lab) ProtocolReference() string {
-	if lab.ProtocolIntro == "" {
+	if lab.Help.ProtocolIntro == "" {
 		return lab.protocol().Reference()
 	}
-	return strings.TrimSpace(lab.ProtocolIntro) + "\n\n" + lab.protocol().Reference()
+	return strings.TrimSpace(lab.Help.ProtocolIntro) + "\n\n" + lab.protocol().Reference()
 }
 
 // ProtocolSchema returns the JSON Schema (draft 2020-12) of the message bodies in the lab's Protocol.
 func (lab Lab) ProtocolSchema() []byte { return lab.protocol().Schema() }
 
 func (lab Lab) protocol() *protocol.Protocol {
-	p := protocol.New(lab.Name, lab.ZeroIsOptional)
+	p := protocol.New(lab.Name, lab.Replies.ZeroIsOptional)
 	for _, e := range lab.Protocol {
 		p.Add(e.About, e.Request, e.Replies)
 		for _, reply := range e.Errors {
@@ -64,7 +64,7 @@ func (lab Lab) protocol() *protocol.Protocol {
 func (lab Lab) replyCheck() func(request, reply any, text []byte) error {
 	p := lab.protocol()
 	return func(request, reply any, text []byte) error {
-		if lab.JudgesReplies && reply != nil {
+		if lab.Replies.Judged && reply != nil {
 			return nil
 		}
 		err := p.Check(request, text)
@@ -87,7 +87,7 @@ func (lab Lab) replyCheck() func(request, reply any, text []byte) error {
 func (e *engine) notingViolations(s nodes.Spec) nodes.Spec {
 	if check := s.System.CheckReply; check != nil {
 		s.System.CheckReply = func(request, reply any, text []byte) error {
-			if e.sentJSON && !e.lab.JudgesReplies {
+			if e.sentJSON && !e.lab.Replies.Judged {
 				reply = nil // skips Endpoint.Check, because a reused request id gets the reply to another request
 			}
 			err := check(request, reply, text)
@@ -121,7 +121,7 @@ func Exchanged(s nodes.System, about string, ask, answer any) Exchange {
 	return Exchange{about, text(ask), text(answer)}
 }
 
-// Exchanges derives [Lab.Messages] from [Lab.Protocol]. Each exchange has the first paragraph of an endpoint's description,
+// Exchanges derives Lab.Help.Messages from [Lab.Protocol]. Each exchange has the first paragraph of an endpoint's description,
 // its request, and its usual reply.
 func Exchanges(endpoints []Endpoint) []Exchange {
 	var all []Exchange

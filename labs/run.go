@@ -47,7 +47,7 @@ func recordAndJudge(ctx context.Context, lab Lab, o Options) (*Run, error) {
 		return nil, err
 	}
 	e := newEngine(lab, o, topology)
-	e.run.actionOf = lab.ActionOf
+	e.run.actionOf = lab.Actions.Of
 	if o.Real { // processes and containers must be removed, however long that takes
 		err = e.record(ctx)
 	} else if err = abandonable(ctx, nil, func() error { return e.record(ctx) }); err == errAbandoned {
@@ -93,14 +93,14 @@ func (e *engine) record(ctx context.Context) (err error) {
 	lab, o, topology := e.lab, e.o, e.run.Topology
 	began := time.Now()
 	spec := e.notingViolations(o.spec(lab, topology, e.observer()))
-	if lab.Tap != nil {
-		spec.Tap, e.tapped = lab.Tap(topology)
+	if lab.Internal.Tap != nil {
+		spec.Tap, e.tapped = lab.Internal.Tap(topology)
 	}
 	if lab.Traits(o).Stdio {
 		e.diagnoser = diagnose.New()
 		spec.Tap = e.diagnoser.Tap(spec.Tap)
 	}
-	if o.LogPatterns {
+	if o.Record.LogPatterns {
 		e.run.LogPatterns = map[uint64]bool{}
 	}
 	spec.Tracer = e.startTrace()
@@ -143,7 +143,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 	if len(e.run.Schedule) == 0 && lab.requestsFaults(o) {
 		e.run.Skipped = append(e.run.Skipped, noFaults)
 	}
-	if lab.PollsLeader {
+	if lab.Internal.PollsLeader {
 		awaitLeader(e.run.Schedule)
 	}
 	if lab.Workload != nil {
@@ -214,7 +214,7 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 	// The checkers get copies of the run and the history, because a checker that is abandoned after an interrupt may
 	// keep running.
 	judged, h := *run, *run.History
-	judged.History, h.Brief = &h, e.o.Brief
+	judged.History, h.Brief = &h, e.o.Record.Brief
 	e.journal.finish(run, false)
 	var patient func()
 	if j := e.journal; j != nil && j.Waiting != nil {
@@ -222,7 +222,7 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 	}
 	err := abandonable(ctx, patient, func() error {
 		judged.Judge(e.lab)
-		if f := e.o.focus; (f == nil || !f.verdictOnly) && (!e.o.Brief || judged.Verdict != history.Pass) {
+		if f := e.o.focus; (f == nil || !f.verdictOnly) && (!e.o.Record.Brief || judged.Verdict != history.Pass) {
 			judged.complete()
 		}
 		return nil
@@ -235,7 +235,7 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 	default:
 		*run = judged
 	}
-	if e.o.Brief && run.Verdict == history.Pass || e.o.focus != nil && !run.Has(e.o.focus.id) {
+	if e.o.Record.Brief && run.Verdict == history.Pass || e.o.focus != nil && !run.Has(e.o.focus.id) {
 		run.recorded = nil
 		return run, nil
 	}

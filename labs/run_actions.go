@@ -17,7 +17,7 @@ import (
 // An Action is a disruptive admin request of the workload, with its retries. Unlike a fault, it has no window in the
 // history, so it exempts no period from a check.
 type Action struct {
-	Kind         string // one of Lab.Actions: "transfer"
+	Kind         string // one of Lab.Actions.Kinds: "transfer"
 	Text         string // "make a2 the leader of group A1"
 	Node         string // the node that got the last attempt
 	Start, End   time.Duration
@@ -92,11 +92,11 @@ func (lab Lab) checkActions(kinds []string) error {
 			if len(kinds) > 1 {
 				return fmt.Errorf("actions: %s cannot be combined with other values", kind)
 			}
-		case len(lab.Actions) == 0:
+		case len(lab.Actions.Kinds) == 0:
 			return fmt.Errorf("actions: lab %s has no admin actions to select", lab.Name)
-		case !slices.Contains(lab.Actions, kind):
+		case !slices.Contains(lab.Actions.Kinds, kind):
 			return fmt.Errorf("actions: lab %s has no admin action %q: use all, none, or some of %s",
-				lab.Name, kind, strings.Join(lab.Actions, ", "))
+				lab.Name, kind, strings.Join(lab.Actions.Kinds, ", "))
 		}
 	}
 	return nil

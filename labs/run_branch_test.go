@@ -106,7 +106,7 @@ func TestARuntimeThatCannotReseedRefusesABranch(t *testing.T) {
 
 func TestTracingChangesNoByteOfARun(t *testing.T) {
 	eachDesign(t, func(t *testing.T, lab labs.Lab, o labs.Options, run *labs.Run) {
-		o.Trace = &labs.TraceOptions{}
+		o.Record.Trace = &labs.TraceOptions{}
 		traced := mustDo(t, lab, o)
 		if n := len(traced.Trace.Events); n < 1000 {
 			t.Errorf("the trace has only %d events", n)
@@ -128,7 +128,7 @@ func BenchmarkTracing(b *testing.B) {
 			b.Run(fmt.Sprintf("%s/traced=%t", lab.Name, trace != nil), func(b *testing.B) {
 				b.ReportAllocs()
 				for b.Loop() {
-					mustDo(b, lab, labs.Options{Seed: 1, Start: simulated, Time: 20 * time.Second, Trace: trace})
+					mustDo(b, lab, labs.Options{Seed: 1, Start: simulated, Time: 20 * time.Second, Record: labs.RecordOptions{Trace: trace}})
 				}
 			})
 		}

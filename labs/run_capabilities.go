@@ -69,7 +69,7 @@ type diskSaver interface {
 	SaveDisks(dir string) error
 }
 
-// A diskMeasurer is a cluster that can measure the files of its node programs; see [Lab.MeasuresDisks].
+// A diskMeasurer is a cluster that can measure the files of its node programs; see Lab.Internal.MeasuresDisks.
 type diskMeasurer interface {
 	// DiskSize returns the total size of a node's files and of their names, in bytes, or 0 if no file has data.
 	// ok is false if the files cannot be measured.

@@ -306,7 +306,7 @@ func (c *client) retryDelay(now time.Duration) time.Duration {
 func (lab Lab) outcome(request, reply any, repeated bool) history.Outcome {
 	outcome := lab.classify(request, reply)
 	_, refused := reply.(wire.Error)
-	final := lab.FailureIsFinal && (lab.LacksID == nil || !lab.LacksID(request))
+	final := lab.FailureIsFinal && (lab.Replies.LacksID == nil || !lab.Replies.LacksID(request))
 	if outcome == history.Failed && repeated && (refused || !final) {
 		return history.Unknown // this attempt failed, but another one may take effect
 	}

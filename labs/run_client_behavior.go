@@ -133,12 +133,12 @@ func (c *client) adopt(b *behavior) {
 	c.behaving, op.ClientFault = b, b.form
 }
 
-// isAction reports whether a request is one of Lab.Actions.
+// isAction reports whether a request is one of Lab.Actions.Kinds.
 func (lab *Lab) isAction(request any) bool {
-	if lab.ActionOf == nil {
+	if lab.Actions.Of == nil {
 		return false
 	}
-	kind, _ := lab.ActionOf(request)
+	kind, _ := lab.Actions.Of(request)
 	return kind != ""
 }
 

@@ -22,7 +22,7 @@ import (
 
 // takesCues reports whether a run can play a schedule with cues.
 func (lab Lab) takesCues(o Options) bool {
-	return lab.Workload != nil && lab.Job == nil && o.Steer == nil
+	return lab.Workload != nil && lab.Internal.Job == nil && o.Hooks.Steer == nil
 }
 
 // cueRequest reports the start of an operation to the nemesis.

@@ -29,7 +29,7 @@ func (writingLoad) FollowUps(*history.Op) []any { return []any{register.Get{}} }
 func cutOffRun(t *testing.T, kind string, writes bool) (lab labs.Lab, run *labs.Run, extra []history.Op) {
 	t.Helper()
 	lab = labWithClientForms(nil)
-	lab.ChecksLateReplies = true
+	lab.Replies.CheckLate = true
 	workload := lab.Workload
 	lab.Workload = func(t nodes.Topology, r *rand.Rand) labs.Workload {
 		if writes {

@@ -41,7 +41,7 @@ type engine struct {
 	adminFollowUps  []*adminFollowUp
 	steps           *steps      // nil unless the schedule has step-triggered faults
 	helm            *Helm       // nil unless the run is steered
-	pauses          *pauses     // nil unless Options.Pause is set
+	pauses          *pauses     // nil unless Options.Hooks.Pause is set
 	idle            int         // the number of active faults that stop the load
 	leaders         *leaderPoll // nil unless the leader is polled
 	job             *jobState   // nil unless the lab has a Job
@@ -61,7 +61,7 @@ type engine struct {
 	raftLogs judging.LogMeter
 	commits  judging.LeaderMeter
 	watcher  watcher
-	journal  *journalWriter // nil unless Options.Journal is set
+	journal  *journalWriter // nil unless Options.Record.Journal is set
 	reporter *reporter      // nil unless the run's context has a watcher
 
 	sweep     *sites.Sweep  // nil before the fault phase
@@ -93,9 +93,8 @@ func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 	e.run = &Run{
 		Lab: lab.Name, Edition: lab.Edition, Options: o, Topology: topology, History: e.h,
 		Reached: map[string]int{}, Logs: map[nodes.ID][]string{},
+		Description: lab.Internal.Description, Variant: lab.Internal.variant, Display: lab.Display,
 	}
-	e.run.Description, e.run.Variant, e.run.AsCall, e.run.Readable = lab.Description, lab.Variant, lab.AsCall, lab.Readable
-	e.run.KindOf = lab.KindOf
 	for _, m := range topology.Members {
 		e.h.Members = append(e.h.Members, history.Member{ID: string(m.ID), Region: m.Region, Zone: m.Zone})
 	}
@@ -106,7 +105,7 @@ func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 func (e *engine) runPhases(ctx context.Context, p phases) error {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
-	e.watcher.interrupt, e.journal = interrupt, newJournalWriter(e.o.Journal, e.lab)
+	e.watcher.interrupt, e.journal = interrupt, newJournalWriter(e.o.Record.Journal, e.lab)
 	end := p.calm
 	e.h.Ops = make([]history.Op, 0, min(e.o.Rate*int(min(p.end, 3*time.Minute)/time.Second), 1<<17))
 	e.phase, e.loading = history.WarmUp, true
@@ -136,7 +135,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		e.cueEvent(e.h.Events[i].Event)
 	}
 	e.startCutOffLoad()
-	if e.o.Steer != nil {
+	if e.o.Hooks.Steer != nil {
 		e.steered(steady, p.safety)
 	}
 	p, err := e.runFaults(ctx, p)
@@ -233,8 +232,8 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	e.sampleDisks(e.h.End)
 	e.recordLeaders()
 	e.warnOfCalls()
-	if c, counts := e.cluster.(carrier); counts && e.lab.Traffic != nil {
-		e.h.Events = append(e.h.Events, history.Event{At: e.h.End, Event: e.lab.Traffic(c.Carried())})
+	if c, counts := e.cluster.(carrier); counts && e.lab.Internal.Traffic != nil {
+		e.h.Events = append(e.h.Events, history.Event{At: e.h.End, Event: e.lab.Internal.Traffic(c.Carried())})
 	}
 	if e.tapped != nil {
 		e.h.Events = append(e.h.Events, history.Event{At: e.h.End, Event: e.tapped()})
@@ -308,7 +307,9 @@ func (e *engine) runRecovery(ctx context.Context, p *phases, end time.Duration) 
 	operator, supervised := e.cluster.(supervisor)
 	start, stable := e.h.Healed, true
 	settled := func() bool { return settles && (len(e.run.Broken) > 0 || stable && s.Settled()) }
-	loaded := func() bool { return e.work != nil || e.lab.Assertions != nil || e.job != nil && !e.job.Ended() }
+	loaded := func() bool {
+		return e.work != nil || e.lab.Internal.Assertions != nil || e.job != nil && !e.job.Ended()
+	}
 	var disksDue time.Duration
 	for ctx.Err() == nil && loaded() && !e.tooManyCrashes() && !settled() {
 		now, to := e.cluster.Now(), p.recoveryEnd(start, e.stalledSince(start))
@@ -353,7 +354,7 @@ func (e *engine) sampleTraffic(now time.Duration) {
 func (e *engine) sampleDisks(now time.Duration) {
 	c, measures := e.cluster.(diskMeasurer)
 	untested := e.run.Traits().Stdio && e.run.skipsPowerLoss()
-	if !measures || !e.lab.MeasuresDisks && !untested {
+	if !measures || !e.lab.Internal.MeasuresDisks && !untested {
 		return
 	}
 	for _, id := range e.run.Topology.IDs() {
@@ -430,8 +431,8 @@ func (e *engine) advance(to, end time.Duration) error {
 		} else if err != nil {
 			return err
 		}
-		if e.o.Tick != nil {
-			e.o.Tick(e.cluster.Now(), max(end, e.cluster.Now()), len(e.h.Ops))
+		if e.o.Hooks.Tick != nil {
+			e.o.Hooks.Tick(e.cluster.Now(), max(end, e.cluster.Now()), len(e.h.Ops))
 		}
 		e.reporter.poll()
 		e.journal.poll(e)

@@ -121,7 +121,7 @@ func TestFailureOfRetryIsFinalUnlessRequestLacksID(t *testing.T) {
 	lab := Lab{
 		Outcome:        func(_, _ any) history.Outcome { return history.Failed },
 		FailureIsFinal: true,
-		LacksID:        func(request any) bool { return request == "commit" },
+		Replies:        ReplyRules{LacksID: func(request any) bool { return request == "commit" }},
 	}
 	for request, want := range map[string]history.Outcome{"send": history.Failed, "commit": history.Unknown} {
 		if got := lab.outcome(request, "refused", true); got != want {

@@ -11,15 +11,15 @@ import (
 	"faultlab/nodes"
 )
 
-// Beat is the interval, in cluster time, at which an interactive run calls Options.Steer.
+// Beat is the interval, in cluster time, at which an interactive run calls Options.Hooks.Steer.
 const Beat = 100 * time.Millisecond
 
-// A Helm gives interactive control of a run, so that faults can be injected by hand. It is passed to Options.Steer once
+// A Helm gives interactive control of a run, so that faults can be injected by hand. It is passed to Options.Hooks.Steer once
 // per [Beat] of the fault phase, and is valid only during that call. The fault phase lasts until [Helm.End] is called,
 // and at most for Options.Time. On the simulator Steer may block, because the clock stands still during the call. The
 // injected faults become the run's schedule, so the run can be replayed like any other.
 //
-// Options.Pause also gets a Helm, in every phase. Outside the fault phase, its faults get nemesis.Fault.Anytime.
+// Options.Hooks.Pause also gets a Helm, in every phase. Outside the fault phase, its faults get nemesis.Fault.Anytime.
 type Helm struct {
 	e       *engine
 	ctx     context.Context // for healing faults, even if the run is interrupted
@@ -31,7 +31,7 @@ type Helm struct {
 	thinned int  // how often the clients' rate has been halved
 }
 
-// steered schedules a call of Options.Steer once per [Beat] from now on. Like the faults of a plan, the calls are
+// steered schedules a call of Options.Hooks.Steer once per [Beat] from now on. Like the faults of a plan, the calls are
 // queued before any later event of the nodes, so that a replay injects each fault at the same point.
 func (e *engine) steered(ctx context.Context, until time.Duration) {
 	now := e.cluster.Now()
@@ -43,13 +43,13 @@ func (e *engine) steered(ctx context.Context, until time.Duration) {
 	for at := Beat; at < e.helm.limit; at += Beat {
 		e.cluster.After(at, func() {
 			if !e.helm.over && !e.healing {
-				e.o.Steer(e.helm)
+				e.o.Hooks.Steer(e.helm)
 			}
 		})
 	}
 }
 
-// beat calls Options.Steer in a real-time run, and schedules the next call.
+// beat calls Options.Hooks.Steer in a real-time run, and schedules the next call.
 func (h *Helm) beat() {
 	if h.over || h.e.healing {
 		return
@@ -60,7 +60,7 @@ func (h *Helm) beat() {
 			c.mean *= 2
 		}
 	}
-	h.e.o.Steer(h)
+	h.e.o.Hooks.Steer(h)
 	h.e.cluster.After(Beat, h.beat)
 }
 

@@ -42,7 +42,7 @@ func TestRaceInteractiveRunIsRepeatedByItsPlan(t *testing.T) {
 			6 * time.Second: (*labs.Helm).End,
 		}
 		o := labs.Options{Seed: 3, Time: time.Minute, Calm: 3 * time.Second, Start: simulated}
-		o.Steer = func(h *labs.Helm) {
+		o.Hooks.Steer = func(h *labs.Helm) {
 			if do := orders[h.Now()]; do != nil {
 				if err := do(h); err != nil {
 					refused = append(refused, err.Error())
@@ -86,7 +86,7 @@ func TestRaceInteractiveRunSlowsClientsAsHistoryGrows(t *testing.T) {
 	const rate = 10_000
 	o := labs.Options{Seed: 1, Time: 24 * time.Hour, Calm: time.Second, Rate: rate, Clients: 500, Real: true, Start: simulated}
 	var counts []int // of operations, once per second after the first 100,000
-	o.Steer = func(h *labs.Helm) {
+	o.Hooks.Steer = func(h *labs.Helm) {
 		if n := len(h.History().Ops); n > 100_000 && h.Now()%time.Second == 0 {
 			if counts = append(counts, n); len(counts) == 3 {
 				h.End()
@@ -94,7 +94,7 @@ func TestRaceInteractiveRunSlowsClientsAsHistoryGrows(t *testing.T) {
 		}
 	}
 	lab := register.Lab()
-	lab.Guarantees, lab.Demanded = nil, nil
+	lab.Guarantees, lab.Internal.Demanded = nil, nil
 	run, err := labs.Do(t.Context(), lab, o)
 	if err != nil {
 		t.Fatal(err)

@@ -38,7 +38,7 @@ func TestRaceInterruptEndsStuckRun(t *testing.T) {
 				stuck("start-up")
 				return start(spec)
 			}
-			o.Tick = func(time.Duration, time.Duration, int) { stuck("simulation") }
+			o.Hooks.Tick = func(time.Duration, time.Duration, int) { stuck("simulation") }
 			run, err := labs.Do(ctx, lab, o)
 			if err != nil || run.Verdict != history.Undetermined || run.Judged[0].Verdict != history.Undetermined {
 				t.Fatalf("%s: %+v, %v", stage, run, err)
@@ -57,7 +57,7 @@ func TestInterruptDuringRecoveryIsNoViolation(t *testing.T) {
 	defer interrupt()
 	o := options("none")
 	o.Time, o.Rate = time.Second, 60
-	o.Tick = func(now, end time.Duration, _ int) {
+	o.Hooks.Tick = func(now, end time.Duration, _ int) {
 		if now > end-time.Second {
 			interrupt()
 		}
@@ -77,7 +77,7 @@ func TestSetDoesNotCountInterruptedRunAsDone(t *testing.T) {
 			return history.Result{Verdict: history.Undetermined, Reason: "no final read"}
 		})}}
 	}
-	o.Tick = func(time.Duration, time.Duration, int) { interrupt() }
+	o.Hooks.Tick = func(time.Duration, time.Duration, int) { interrupt() }
 	set, err := labs.DoSet(ctx, lab, o, 1, nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func TestReplayOfInterruptedLongRunEndsSoonAfterTheInterrupt(t *testing.T) {
 	defer interrupt()
 	lab, o := counting(500), options("slow", "pause")
 	o.Time = time.Hour
-	o.Tick = func(now, _ time.Duration, _ int) {
+	o.Hooks.Tick = func(now, _ time.Duration, _ int) {
 		if now > 40*time.Second {
 			interrupt()
 		}

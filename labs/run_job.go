@@ -51,10 +51,10 @@ func (j *jobState) overtakes(i int, w nemesis.Window, healing bool) bool {
 
 // startJob starts the lab's job, if it has one.
 func (e *engine) startJob(ctx context.Context) error {
-	if e.lab.Job == nil || ctx.Err() != nil {
+	if e.lab.Internal.Job == nil || ctx.Err() != nil {
 		return nil
 	}
-	job, err := e.lab.Job(e.cluster, e)
+	job, err := e.lab.Internal.Job(e.cluster, e)
 	if err == nil {
 		e.job = &jobState{Job: job}
 	}
@@ -142,7 +142,7 @@ const (
 // rounds, that double in length. A job of a few seconds thus gets short faults at once, and a long job gets faults of
 // the usual length.
 func jobSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
-	lab.Job, lab.Workload = nil, nil                // rounds with cues cannot be concatenated
+	lab.Internal.Job, lab.Workload = nil, nil       // rounds with cues cannot be concatenated
 	if slices.Equal(o.Nemesis, []string{"swarm"}) { // every round has the same subset
 		lab.Faults, o.Nemesis = nemesis.Swarm(generator(o.Seed, "swarm"), lab.Faults), []string{"all"}
 	}

@@ -35,7 +35,7 @@ func (j *stagedJob) Finish() <-chan struct{} {
 func TestAStagedJobStopsTheFaultsAndHasItsLastStageAfterThem(t *testing.T) {
 	lab, o, timed := withJob(0)
 	job := &stagedJob{timedJob: timed}
-	lab.Job = func(c labs.Cluster, _ nodes.Observer) (labs.Job, error) { job.cluster = c; return job, nil }
+	lab.Internal.Job = func(c labs.Cluster, _ nodes.Observer) (labs.Job, error) { job.cluster = c; return job, nil }
 	topology, _ := lab.Topology(0)
 	kill := func(at time.Duration) nemesis.Fault {
 		return nemesis.Fault{Kind: "kill", Nodes: topology.IDs()[:1], At: at, For: 5 * time.Second}

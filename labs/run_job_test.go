@@ -36,8 +36,8 @@ func (j *timedJob) Stop() {
 // withJob returns a lab whose load is a job of that length, and options that run it with these faults.
 func withJob(lasts time.Duration, faults ...string) (labs.Lab, labs.Options, *timedJob) {
 	lab, job := register.Lab(), &timedJob{}
-	lab.Workload, lab.Demanded, lab.Defaults.WarmUp = nil, nil, time.Second
-	lab.Job = func(c labs.Cluster, _ nodes.Observer) (labs.Job, error) {
+	lab.Workload, lab.Internal.Demanded, lab.Defaults.WarmUp = nil, nil, time.Second
+	lab.Internal.Job = func(c labs.Cluster, _ nodes.Observer) (labs.Job, error) {
 		job.cluster = c
 		c.After(lasts, func() { job.ended = true })
 		return job, nil
@@ -99,7 +99,7 @@ func TestRaceInterruptedJobKeepsOnlyInjectedFaults(t *testing.T) {
 	lab, o, job := withJob(time.Hour, "kill:one")
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	o.Tick = func(now, _ time.Duration, _ int) {
+	o.Hooks.Tick = func(now, _ time.Duration, _ int) {
 		if now >= 2*time.Second {
 			interrupt()
 		}

@@ -79,7 +79,7 @@ func gatherBodies(ops []history.Op) {
 // for the late replies. A pipelining client may get no other replies, so its run is checked in any lab.
 func (run *Run) lateViolations(lab Lab, h *history.History) map[string]history.Result {
 	pipelined := func(op history.Op) bool { return op.ClientFault == nemesis.Pipeline }
-	if !hasLateReplies(h) || !lab.ChecksLateReplies && !slices.ContainsFunc(h.Ops, pipelined) {
+	if !hasLateReplies(h) || !lab.Replies.CheckLate && !slices.ContainsFunc(h.Ops, pipelined) {
 		return nil
 	}
 	late := lab.withLateReplies(h, false)

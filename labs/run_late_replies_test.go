@@ -59,7 +59,7 @@ func TestLateRepliesAreSavedAndChecked(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			lab := register.Lab()
 			newNode, keeps := lab.System.New, lab.Guarantees(nodes.Topology{})[:1]
-			keeps[0].Class, lab.ChecksLateReplies = labs.ClassSafety, true
+			keeps[0].Class, lab.Replies.CheckLate = labs.ClassSafety, true
 			lab.Guarantees = func(nodes.Topology) []labs.Guarantee { return keeps }
 			lab.Writes = isPut
 			lab.System.New = func(string) nodes.Node {
@@ -67,8 +67,8 @@ func TestLateRepliesAreSavedAndChecked(t *testing.T) {
 			}
 			run, err := labs.Do(t.Context(), lab, labs.Options{
 				Seed: 1, Time: 4 * time.Second, Nemesis: []string{"none"},
-				Journal: &labs.Journal{Path: filepath.Join(t.TempDir(), "unfinished")},
-				Start:   func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
+				Record: labs.RecordOptions{Journal: &labs.Journal{Path: filepath.Join(t.TempDir(), "unfinished")}},
+				Start:  func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -102,7 +102,7 @@ func TestLateReplyDoesNotHideTheReadThatItReplaces(t *testing.T) {
 		return history.Passed("a read returned 1")
 	})
 	lab := register.Lab()
-	lab.ChecksLateReplies, lab.Writes = true, isPut
+	lab.Replies.CheckLate, lab.Writes = true, isPut
 	lab.Guarantees = func(nodes.Topology) []labs.Guarantee { return []labs.Guarantee{{ID: "S1", Checker: wasRead}} }
 	run := labs.Run{History: &history.History{End: 9, Ops: []history.Op{{
 		Client: "c1", In: register.Get{}, Out: register.Number{N: 1}, Call: 1, Return: 2, Outcome: history.OK,

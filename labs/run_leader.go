@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// IsLeader is the request that polls a node for leadership if Lab.PollsLeader is set. The reply is IsLeaderOK or a
+// IsLeader is the request that polls a node for leadership if Lab.Internal.PollsLeader is set. The reply is IsLeaderOK or a
 // wire.Error.
 type IsLeader struct{}
 
@@ -58,7 +58,7 @@ type leaderPoll struct {
 // pollLeader starts to poll every node, if the lab finds its leader that way and the run may need the leader.
 func (e *engine) pollLeader() {
 	planned := slices.ContainsFunc(e.run.Schedule, func(f nemesis.Fault) bool { return f.Role != "" })
-	if !e.lab.PollsLeader || e.ground.Stdio || !planned && len(e.ground.Roles) == 0 {
+	if !e.lab.Internal.PollsLeader || e.ground.Stdio || !planned && len(e.ground.Roles) == 0 {
 		return
 	}
 	e.leaders = &leaderPoll{e: e, failure: map[nodes.ID]string{}}
@@ -157,7 +157,7 @@ func (o Options) withLeader(g nemesis.Ground) nemesis.Ground {
 	}
 	switch {
 	case g.Stdio:
-	case policyOf(g).NamesFirst || o.Steer != nil || slices.ContainsFunc(o.Nemesis, named):
+	case policyOf(g).NamesFirst || o.Hooks.Steer != nil || slices.ContainsFunc(o.Nemesis, named):
 		g.Roles = []string{nemesis.Leader}
 	default:
 		g.Moments = []string{nemesis.Leader}

@@ -40,7 +40,7 @@ const relayed = "relayed"
 
 // helpers returns the sorted names of the services whose messages faults and cues can see.
 func (lab Lab) helpers() (ids []nodes.ID) {
-	if lab.ExposesServices {
+	if lab.Internal.ExposesServices {
 		for _, name := range slices.Sorted(maps.Keys(lab.System.Services)) {
 			ids = append(ids, nodes.ID(name))
 		}

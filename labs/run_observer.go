@@ -61,7 +61,7 @@ func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 	}
 }
 
-// keptLogs returns the retained log lines of each node. For a lab that is built from a user's files (Lab.Description),
+// keptLogs returns the retained log lines of each node. For a lab that is built from a user's files (Lab.Internal.Description),
 // it includes other log sources, such as the client.
 func (e *engine) keptLogs() map[nodes.ID][]string {
 	all := map[nodes.ID][]string{}

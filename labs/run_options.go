@@ -14,92 +14,74 @@ import (
 
 // Options are one run's arguments. Zero values mean the lab's defaults.
 type Options struct {
-	Seed     uint64
-	Time     time.Duration // length of the safety phase, or of the whole run if Defaults.Over bounds it
-	Calm     time.Duration // length of the recovery phase, even if that exceeds Defaults.Over; 0 means the lab's default
-	Rate     int
-	Clients  int
-	Nodes    int
-	Bug      string
-	Image    string           // if not "", the nodes are containers of this third-party image; see Guarantee.Inside
-	Nemesis  []string         // kinds, "all", "swarm" or "none"
-	Vary     []uint64         // the faults are those of Vary[0], mutated with each further seed and then with Seed; or see picksOf
-	Beyond   bool             // faults may exceed what a consensus group tolerates; no guarantee is judged if they do
-	Plan     nemesis.Schedule // if not nil, the exact schedule; no faults are generated
-	Requests []history.Op     // if not nil, clients replay these requests at their times, in place of the workload
-	Demands
-	Program []string // see nodes.Spec
-	On      string   // the runtime's name, as it is reported: "sim"
+	Seed    uint64
+	Time    time.Duration    // length of the safety phase, or of the whole run if Defaults.Over bounds it
+	Nemesis []string         // kinds, "all", "swarm" or "none"
+	Plan    nemesis.Schedule // if not nil, the exact schedule; no faults are generated
+	Bug     string           // the name of a known bug to switch on
 	Start   func(nodes.Spec) (Cluster, error)
-	Real    bool                                  // uses real time: runs are not reproducible, and a set does one at a time
-	Recode  bool                                  // see nodes.Spec
-	Brief   bool                                  // a passing run keeps no Logs, and only Evidence that costs nothing
-	Steer   func(*Helm)                           // if not nil, faults are injected by hand and not generated; see Helm
-	Tick    func(now, end time.Duration, ops int) // called periodically, for a progress line; may be nil
+	Real    bool // uses real time: runs are not reproducible, and a set does one at a time
 
-	// Long lets the preset "all" generate outages of minutes and clock offsets of days in a simulation. Time is then no
-	// bound, and the options of the [Run] have the actual length.
-	Long bool
+	// The system under test:
 
-	// Pause, if not nil, is called between two events of a simulation: first at time 0, and then at the time that it
-	// returned. A negative time ends the run with an error. The pauses alone do not change the run.
-	Pause func(*Helm) (next time.Duration)
-
+	Nodes int
 	// Subject is the system under test. It determines Real and Fingerprint. Start is then optional, and replaces the
 	// subject's method of that name.
 	Subject Subject
 	// Fingerprint is that of the subject. It is saved with the run, and is "" if it is not known.
 	Fingerprint string
-
-	DiskModel string // crash-consistency model, "ext4" or "strict"; "" means "ext4"; see nodes.Spec
-
-	// Actions selects the kinds of admin actions that the workload performs: some of Lab.Actions, "all" or "none".
-	// Empty means all.
-	Actions []string
-	// ExactClients keeps Clients even if the workload has more roles, as a replay or a regression needs. Otherwise the
-	// run has a client for each role, and its options have that number.
-	ExactClients bool
-
+	On          string   // the runtime's name, as it is reported: "sim"
+	Image       string   // if not "", the nodes are containers of this third-party image; see Guarantee.Inside
+	Program     []string // see nodes.Spec
+	Recode      bool     // see nodes.Spec
+	DiskModel   string   // crash-consistency model, "ext4" or "strict"; "" means "ext4"; see nodes.Spec
 	// Knobs decides how the system's tunable parameters are set if Settings does not name them: KnobsAuto (also ""),
 	// KnobsDefault or KnobsRandom.
 	Knobs string
 
-	// Check selects the results that count towards the verdict: ids, and words such as CheckAll. All others are advisory.
-	// Empty means CheckDefault.
-	Check []string
-	// Graded means that the caller scores each guarantee by itself, so that a part of the system that is missing or
-	// untested does not make the whole run unknown. It is not saved with the run.
-	Graded bool
+	// The load:
 
-	// PorcupineAll makes Porcupine check every object that passed as linearizable, and not only those that fit its budget.
-	PorcupineAll bool
+	Rate    int
+	Clients int
+	// ExactClients keeps Clients even if the workload has more roles, as a replay or a regression needs. Otherwise the
+	// run has a client for each role, and its options have that number.
+	ExactClients bool
+	// Actions selects the kinds of admin actions that the workload performs: some of Lab.Actions.Kinds, "all" or "none".
+	// Empty means all.
+	Actions  []string
+	Requests []history.Op // if not nil, clients replay these requests at their times, in place of the workload
 
-	// Trace, if not nil, makes the run record its messages, timers and writes in Run.Trace. The history stays the same.
-	Trace *TraceOptions
+	// The faults:
 
-	// LogPatterns makes the run collect Run.LogPatterns, even if it keeps no Logs.
-	LogPatterns bool
-
+	Calm   time.Duration // length of the recovery phase, even if that exceeds Defaults.Over; 0 means the lab's default
+	Vary   []uint64      // the faults are those of Vary[0], mutated with each further seed and then with Seed; or see picksOf
+	Beyond bool          // faults may exceed what a consensus group tolerates; no guarantee is judged if they do
+	// Long lets the preset "all" generate outages of minutes and clock offsets of days in a simulation. Time is then no
+	// bound, and the options of the [Run] have the actual length.
+	Long bool
 	// Branch, if not nil, makes the run diverge at a given time. It is not saved with the run.
 	Branch *Branch
 
+	// The verdict:
+
+	Demands
+	// Check selects the results that count towards the verdict: ids, and words such as CheckAll. All others are advisory.
+	// Empty means CheckDefault.
+	Check []string
+	// Known lists expected failures. A run that has only those neither fails its set nor ends it.
+	Known Known
 	// FailFast judges the safety guarantees on growing prefixes of the history. After a violation, the fault phase ends
 	// early; see Run.EndedEarly.
 	FailFast bool
+	// Graded means that the caller scores each guarantee by itself, so that a part of the system that is missing or
+	// untested does not make the whole run unknown. It is not saved with the run.
+	Graded bool
+	// PorcupineAll makes Porcupine check every object that passed as linearizable, and not only those that fit its budget.
+	PorcupineAll bool
 
-	// Fits, if not nil, is called often during the run. It returns an error if memory cannot hold factor times the live
-	// heap. The run then ends early, and a multi-seed run first lowers its parallelism.
-	Fits func(factor float64) error
-	// Throttled, if not nil, is called with the new number of parallel runs each time that Fits lowers it.
-	Throttled func(jobs int)
-
-	// Journal, if not nil, has the history written to a folder while the run proceeds. It is for [Do] only.
-	Journal *Journal
-
-	Set SetOptions // used by DoSet and DoFor; Do ignores it
-
-	// Known lists expected failures. A run that has only those neither fails its set nor ends it.
-	Known Known
+	Record RecordOptions
+	Hooks  Hooks
+	Set    SetOptions // used by DoSet and DoFor; Do ignores it
 
 	load  partialLoad // of a run that [Minimize] returned
 	tried sites.Table // of the earlier runs of the set, if they guide the run's sweep
@@ -117,6 +99,48 @@ type Options struct {
 	withoutCrossChecks bool
 }
 
+// RecordOptions select the data that a run keeps besides its history. They change no verdict.
+type RecordOptions struct {
+	// Brief makes a passing run keep no Logs, and only Evidence that costs nothing.
+	Brief bool
+	// Trace, if not nil, makes the run record its messages, timers and writes in Run.Trace.
+	Trace *TraceOptions
+	// LogPatterns makes the run collect Run.LogPatterns, even if it keeps no Logs.
+	LogPatterns bool
+	// Journal, if not nil, has the history written to a folder while the run proceeds. It is for [Do] only.
+	Journal *Journal
+}
+
+// Hooks are the callbacks with which a caller watches or steers a run in progress. Each may be nil.
+type Hooks struct {
+	// Tick is called periodically, for a progress line.
+	Tick func(now, end time.Duration, ops int)
+	// Steer injects faults by hand, and the run then generates none; see [Helm].
+	Steer func(*Helm)
+	// Pause is called between two events of a simulation: first at time 0, and then at the time that it returned. A
+	// negative time ends the run with an error. The pauses alone do not change the run.
+	Pause func(*Helm) (next time.Duration)
+	// Fits is called often during the run. It returns an error if memory cannot hold factor times the live heap. The
+	// run then ends early, and a multi-seed run first lowers its parallelism.
+	Fits func(factor float64) error
+	// Throttled is called with the new number of parallel runs each time that Fits lowers it.
+	Throttled func(jobs int)
+}
+
+// SetOptions are the options of a multi-seed run.
+type SetOptions struct {
+	// Cover lets the first runs replace their random faults with faults that exercise the guarantees not yet judged. It
+	// applies if --nemesis is "all" or "swarm". Line.Vary reproduces such a run.
+	Cover bool
+	// Offset is the number of preceding seeds, if this multi-seed run is one part of a larger range of seeds.
+	Offset int
+	// FailFast ends the multi-seed run at the first failing run in seed order. Later runs are cancelled and not
+	// reported. The keep callback of [DoSet] does not receive them, unless they passed with Options.Record.Brief set.
+	FailFast bool
+	// Jobs is the number of simulated runs in progress at a time; 0 means GOMAXPROCS. The results do not depend on it.
+	Jobs int
+}
+
 // spec returns the specification from which a runtime starts the cluster of a run. The observer may be nil.
 func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.Spec {
 	if o.thirdParty() && len(lab.Protocol) > 0 {
@@ -128,7 +152,7 @@ func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.
 	return nodes.Spec{
 		System: lab.System, Bug: o.Bug, Topology: t, Seed: o.Seed, Observer: observer, Recode: o.Recode,
 		Program: o.Program, Settings: o.Settings.Map(), DiskModel: o.DiskModel, Clocks: lab.skewsClocks(t, o),
-		Latency: lab.Latency, NoJitter: lab.NoJitter,
+		Latency: lab.Internal.Latency, NoJitter: lab.Internal.NoJitter,
 	}
 }
 
@@ -155,13 +179,13 @@ type Run struct {
 	Chance   bool            // Reason has only gaps that another seed may not have; see history.Result.Chance
 	Unfit    []string        // ids of the guarantees whose checkers panicked on the nodes' replies or events
 
-	Warnings []Warning // from the checkers and from Lab.Warnings; events of History may add others
+	Warnings []Warning // from the checkers and from Lab.Gaps.Warnings; events of History may add others
 
 	// Ineffective says which faults of a preset had no effect, if the run would be unknown had the user named them. It
 	// does not affect Verdict, but grades and regressions do not count such a run.
 	Ineffective string
 
-	// EndedEarly says why Options.FailFast, Options.Fits or an error after a failure ended the run early, or is "". Such
+	// EndedEarly says why Options.FailFast, Options.Hooks.Fits or an error after a failure ended the run early, or is "". Such
 	// a run never passes. Unless it is Stopped or had an error, it had its recovery phase and final reads, and
 	// Options.Time and Schedule are cut to what took place.
 	EndedEarly string
@@ -172,34 +196,31 @@ type Run struct {
 	// of earlier versions, it makes every failure doubted.
 	unsupportedUse string
 
-	Impact  *Impact // from Lab.Impact; nil if the lab has none or the run was not judged
+	Impact  *Impact // from Lab.Internal.Impact; nil if the lab has none or the run was not judged
 	Cluster Cluster // closed; a runtime may still be able to save its disks; nil in a run that was loaded
 
-	Trace    *trace.Trace // nil unless Options.Trace was set; see also [Run.TraceOrDerived]
+	Trace    *trace.Trace // nil unless Options.Record.Trace was set; see also [Run.TraceOrDerived]
 	recorded *recording   // nil unless the nodes were processes; nil in a run that was loaded
 
 	// LogPatterns has a hash of every log line, without its numbers, ids and times.
-	// It is nil unless Options.LogPatterns was set.
+	// It is nil unless Options.Record.LogPatterns was set.
 	LogPatterns map[uint64]bool
 
 	Coverage *coverage.Profile // nil unless the nodes have coverage counters; nil in a run that was loaded
 
-	Description json.RawMessage // see Lab.Description
-	Variant     json.RawMessage // see Lab.Variant
-	Statistics  *Statistics     // from Lab.Statistics; nil if the lab has none or the run was not judged
+	Description json.RawMessage // see Lab.Internal.Description
+	Variant     json.RawMessage // see Lab.Internal.WithVariant
+	Statistics  *Statistics     // from Lab.Internal.Statistics; nil if the lab has none or the run was not judged
 	Diagnostics *Diagnostics    // nil unless the nodes are a user's program
+	Display     Display         // see Lab.Display
 
-	AsCall   func(*history.Op) (function string, args, result json.RawMessage) // see Lab.AsCall
-	Readable func(reply any) any                                               // see Lab.Readable
-	KindOf   func(nodes.Topology) func(*history.Op) string                     // see Lab.KindOf
-
-	actionOf       func(request any) (kind, text string) // see Lab.ActionOf
+	actionOf       func(request any) (kind, text string) // see Lab.Actions.Of
 	withoutActions bool                                  // see Client.Omits; false in a run that was loaded
 	lossViews      lossViews                             // of the history that was checked last
 
 	turns      []turn         // nil unless the run is an attempt of [Minimize]
 	sites      sites.Table    // nil unless the nodes are Linux programs in the simulator
-	journal    *journalWriter // nil unless Options.Journal was set
+	journal    *journalWriter // nil unless Options.Record.Journal was set
 	unfinished bool           // History is a prefix of a run that continued; see Journal
 
 	abort   string            // the error that ended the run; see Aborted
@@ -261,7 +282,7 @@ func (o Options) withDefaults(lab Lab) Options {
 	if o.Time <= 0 {
 		o.Time = time.Minute
 	}
-	if o.Steer != nil && o.Plan == nil {
+	if o.Hooks.Steer != nil && o.Plan == nil {
 		o.Plan = nemesis.Schedule{}
 	}
 	if len(o.Nemesis) == 0 {
@@ -271,18 +292,4 @@ func (o Options) withDefaults(lab Lab) Options {
 		}
 	}
 	return o
-}
-
-// SetOptions are the options of a multi-seed run.
-type SetOptions struct {
-	// Cover lets the first runs replace their random faults with faults that exercise the guarantees not yet judged. It
-	// applies if --nemesis is "all" or "swarm". Line.Vary reproduces such a run.
-	Cover bool
-	// Offset is the number of preceding seeds, if this multi-seed run is one part of a larger range of seeds.
-	Offset int
-	// FailFast ends the multi-seed run at the first failing run in seed order. Later runs are cancelled and not
-	// reported. The keep callback of [DoSet] does not receive them, unless they passed with Options.Brief set.
-	FailFast bool
-	// Jobs is the number of simulated runs in progress at a time; 0 means GOMAXPROCS. The results do not depend on it.
-	Jobs int
 }

@@ -12,12 +12,12 @@ import (
 	"faultlab/nodes"
 )
 
-// This file pauses a simulation for Options.Pause, and has the methods of [Helm] that look into a paused run.
+// This file pauses a simulation for Options.Hooks.Pause, and has the methods of [Helm] that look into a paused run.
 
-// errDiscarded is the cause of the error of a run that Options.Pause has ended.
+// errDiscarded is the cause of the error of a run that Options.Hooks.Pause has ended.
 var errDiscarded = errors.New("the run was discarded")
 
-// pauses holds the state of Options.Pause.
+// pauses holds the state of Options.Hooks.Pause.
 type pauses struct {
 	helm   *Helm
 	next   time.Duration
@@ -25,12 +25,12 @@ type pauses struct {
 }
 
 func (e *engine) startPauses(ctx context.Context, p phases) {
-	if e.o.Pause != nil && !e.o.Real {
+	if e.o.Hooks.Pause != nil && !e.o.Real {
 		e.pauses = &pauses{helm: &Helm{e: e, ctx: ctx, ground: e.ground, began: p.warm, limit: p.safety - p.warm}}
 	}
 }
 
-// stepWithPauses is [engine.advance] with the calls of Options.Pause. A pause comes after all events of its instant.
+// stepWithPauses is [engine.advance] with the calls of Options.Hooks.Pause. A pause comes after all events of its instant.
 func (e *engine) stepWithPauses(to, end time.Duration) error {
 	if c, ok := e.cluster.(nodeReader); ok {
 		e.commits.Measure(e.h, e.cluster.Now(), c.Node)
@@ -42,7 +42,7 @@ func (e *engine) stepWithPauses(to, end time.Duration) error {
 		if e.tooManyCrashes() { // the pause must come before the faults are healed
 			return e.pauseAtEnd()
 		}
-		next := e.o.Pause(p.helm)
+		next := e.o.Hooks.Pause(p.helm)
 		if next < 0 {
 			return errDiscarded
 		}
@@ -57,7 +57,7 @@ func (e *engine) stepWithPauses(to, end time.Duration) error {
 // pauseAtEnd makes the pauses that are still due when the run ends, as after a crash that ends it early.
 func (e *engine) pauseAtEnd() error {
 	for p := e.pauses; p != nil && p.next <= e.cluster.Now(); {
-		p.next = e.o.Pause(p.helm)
+		p.next = e.o.Hooks.Pause(p.helm)
 		if p.next < 0 {
 			return errDiscarded
 		}
@@ -109,8 +109,8 @@ func (h *Helm) Log(id nodes.ID) []string {
 	return nil
 }
 
-// Freeze stops the load, and keeps the faults as they are. The caller of Options.Pause may then run the cluster itself,
-// and must discard the run. Freeze does nothing in a run without Options.Pause.
+// Freeze stops the load, and keeps the faults as they are. The caller of Options.Hooks.Pause may then run the cluster itself,
+// and must discard the run. Freeze does nothing in a run without Options.Hooks.Pause.
 func (h *Helm) Freeze() {
 	if h.e.pauses == nil {
 		return
@@ -121,7 +121,7 @@ func (h *Helm) Freeze() {
 	}
 }
 
-// Trace returns the trace so far of a run with Options.Trace. The caller of Options.Pause must then discard the run.
+// Trace returns the trace so far of a run with Options.Record.Trace. The caller of Options.Hooks.Pause must then discard the run.
 func (h *Helm) Trace() *trace.Trace {
 	t := h.e.recorder.Finish(h.e.traceSource, h.e.lab.System, h.e.snapshot().prefix().tracedHistory())
 	return hideInTrace(t, h.e.secrets())

@@ -14,9 +14,9 @@ import (
 // Subject or Start, unless the run has a subject.
 func (run *Run) Again() Options {
 	o := run.Options
-	o.Start, o.Tick, o.Steer, o.Plan, o.Requests = nil, nil, nil, run.Schedule, nil
-	o.Trace, o.Branch, o.focus, o.inSet = nil, nil, nil, false
-	o.FailFast, o.Fits, o.Journal, o.Pause = false, nil, nil, nil
+	o.Start, o.Hooks.Tick, o.Hooks.Steer, o.Plan, o.Requests = nil, nil, nil, run.Schedule, nil
+	o.Record.Trace, o.Branch, o.focus, o.inSet = nil, nil, nil, false
+	o.FailFast, o.Hooks.Fits, o.Record.Journal, o.Hooks.Pause = false, nil, nil, nil
 	o.drewNoFaults, o.missedCues = run.drewNoFaults(), run.missedCues()
 	o.ExactClients = true
 	o.Fingerprint = ""                    // the programs may have changed

@@ -14,7 +14,7 @@ import (
 // the lab's list that cannot be injected here.
 func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
 	_, chosen := picksOf(o.Vary)
-	if chosen && (o.named() || lab.Job != nil) { // they have no row
+	if chosen && (o.named() || lab.Internal.Job != nil) { // they have no row
 		o.Vary = nil
 	}
 	if o.Plan != nil {
@@ -35,7 +35,7 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 		}
 		return plan, plan.Ignored(g, nil), nil
 	}
-	if lab.Job != nil {
+	if lab.Internal.Job != nil {
 		return jobSchedule(lab, o, g, cluster)
 	}
 	if err := checkFaults(g, o.Nemesis); err != nil {
@@ -204,7 +204,7 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 	if traits.Foreign {
 		g.Roles = nil
 	}
-	if lab.PollsLeader {
+	if lab.Internal.PollsLeader {
 		g = o.withLeader(g)
 	}
 	g.Steps = lab.stepNames()
@@ -233,7 +233,7 @@ func (lab Lab) skewsClocks(t nodes.Topology, o Options) bool {
 	}
 	if o.Plan == nil && (o.named() || len(o.Nemesis) > 1) {
 		specs = o.Nemesis
-	} else if o.Steer != nil || o.Plan == nil && !slices.Equal(o.Nemesis, []string{"none"}) {
+	} else if o.Hooks.Steer != nil || o.Plan == nil && !slices.Equal(o.Nemesis, []string{"none"}) {
 		specs = append(specs, lab.Faults...)
 	}
 	isClock := func(spec string) bool { k, _, _ := g.Parse(spec); return k.Name == "clock" }

@@ -91,7 +91,7 @@ func TestRaceInterruptedRunReportsActualFaultPhase(t *testing.T) {
 	defer cancel()
 	o := options("pause:one:for=1s")
 	o.Time = time.Minute
-	o.Tick = func(now, _ time.Duration, _ int) {
+	o.Hooks.Tick = func(now, _ time.Duration, _ int) {
 		if now >= 5*time.Second {
 			cancel()
 		}

@@ -94,7 +94,7 @@ func (e *engine) watch(t *nemesis.Target) {
 	c.Watch(func(from, to nodes.ID, what any) {
 		link := nodes.Link{From: from, To: to}
 		if service, node := e.serviceOn(link); service != "" { // a step of the node alone, because no fault targets a service
-			if e.lab.ExposesServices {
+			if e.lab.Internal.ExposesServices {
 				m := s.named("message=" + e.programType(link, what))
 				m.neverRare = true
 				s.take(e.cluster.Now(), m, node, node)

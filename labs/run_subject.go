@@ -3,6 +3,7 @@ package labs
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -41,18 +42,21 @@ func (t Traits) Costly() bool { return !t.Deterministic || t.Kernel }
 
 // Traits returns the traits of o.Subject. Without a subject, it derives them from the lab and the options, which do
 // not show whether Options.Program runs on the simulated kernel.
-func (lab Lab) Traits(o Options) Traits {
+func (lab Lab) Traits(o Options) Traits { return o.traits(lab.Internal.Description) }
+
+// traits implements [Lab.Traits] for a lab with that description.
+func (o Options) traits(description json.RawMessage) Traits {
 	if o.Subject != nil {
 		return o.Subject.Traits()
 	}
-	t := Traits{Services: lab.Description != nil, Foreign: o.thirdParty(), Stdio: len(o.Program) > 0}
+	t := Traits{Services: description != nil, Foreign: o.thirdParty(), Stdio: len(o.Program) > 0}
 	t.Deterministic = !o.realTime()
 	t.Kernel = t.Services && t.Deterministic
 	return t
 }
 
 // Traits returns the traits of the run's subject; see [Lab.Traits].
-func (run *Run) Traits() Traits { return Lab{Description: run.Description}.Traits(run.Options) }
+func (run *Run) Traits() Traits { return run.Options.traits(run.Description) }
 
 func (t Traits) policy() policy.Rules { return policy.Of(t) }
 

@@ -22,10 +22,10 @@ func (e *engine) startTrace() nodes.Tracer {
 	switch o := e.o; {
 	case o.Real:
 		e.tracer = trace.NewBuffer()
-	case o.Trace != nil:
+	case o.Record.Trace != nil:
 		e.recorder = trace.NewRecorder()
-		e.recorder.From, e.recorder.Sites = o.Trace.From, !e.run.Traits().UserCode()
-		e.recorder.Limit = o.Trace.Limit
+		e.recorder.From, e.recorder.Sites = o.Record.Trace.From, !e.run.Traits().UserCode()
+		e.recorder.Limit = o.Record.Trace.Limit
 		e.tracer = e.recorder
 	}
 	return e.tracer
@@ -56,7 +56,7 @@ func (e *engine) finishTrace() {
 		e.run.Trace = hideInTrace(tracer.Finish(e.traceSource, system, h), e.secrets())
 	case *trace.Buffer:
 		e.run.recorded = &recording{sync.OnceValue(func() *trace.Trace { return tracer.Finish(system, own, h) })}
-		if e.o.Trace != nil {
+		if e.o.Record.Trace != nil {
 			e.run.Trace = e.run.recorded.trace()
 		}
 	}

@@ -27,7 +27,7 @@ const (
 	roomToRecover  = 2.0       // otherwise the run is interrupted
 )
 
-// A watcher holds the state of [Options.FailFast] and [Options.Fits].
+// A watcher holds the state of [Options.FailFast] and Options.Hooks.Fits.
 type watcher struct {
 	interrupt context.CancelFunc // of the phases; nil once lack of memory has interrupted them
 	next      time.Duration      // length of the next prefix to judge
@@ -41,7 +41,7 @@ type watcher struct {
 
 // runFaults runs the fault phase. It returns the phases of the run, which are shorter if the fault phase ended early.
 func (e *engine) runFaults(ctx context.Context, p phases) (phases, error) {
-	watched := e.helm == nil && (e.o.FailFast || e.o.Fits != nil || e.budget != nil)
+	watched := e.helm == nil && (e.o.FailFast || e.o.Hooks.Fits != nil || e.budget != nil)
 	for due := time.Second; watched; {
 		// The steps are those of a run that is not watched, because a job is polled between them.
 		to := min(e.cluster.Now()+checkInterval, p.safety)
@@ -161,14 +161,14 @@ func (e *engine) dropUnreached(lasted time.Duration) {
 // rest of the run does not fit.
 func (e *engine) watchMemory() {
 	w := &e.watcher
-	if e.o.Fits == nil || w.interrupt == nil {
+	if e.o.Hooks.Fits == nil || w.interrupt == nil {
 		return
 	}
 	room := roomToRecover
 	if w.reason == "" && !e.healing {
 		room = roomToContinue
 	}
-	switch err := e.o.Fits(room); {
+	switch err := e.o.Hooks.Fits(room); {
 	case err == nil:
 	case room == roomToContinue:
 		w.reason = "memory was running out: " + err.Error()

@@ -129,7 +129,7 @@ func TestRaceFailFastDoesNotStallRealTime(t *testing.T) {
 		}
 		began := time.Now()
 		o.Time, o.FailFast, o.Real = time.Hour, true, true
-		o.Tick = func(now, _ time.Duration, _ int) {
+		o.Hooks.Tick = func(now, _ time.Duration, _ int) {
 			if late := time.Since(began) - now; late > 0 {
 				t.Errorf("the clients are %s late at %s", late, now)
 			}
@@ -155,12 +155,12 @@ func TestRunEndsBeforeMemoryRunsOut(t *testing.T) {
 	} {
 		lab, o, room := counting(c.repeatAt), options("slow"), 100.0
 		o.Time = time.Hour
-		o.Tick = func(now, _ time.Duration, _ int) {
+		o.Hooks.Tick = func(now, _ time.Duration, _ int) {
 			if now > 20*time.Second {
 				room = c.room
 			}
 		}
-		o.Fits = func(factor float64) error {
+		o.Hooks.Fits = func(factor float64) error {
 			if factor > room {
 				return errFull
 			}
@@ -204,14 +204,14 @@ func TestRaceSetLowersItsParallelismWithTheSameResults(t *testing.T) {
 		c, err := sim.Start(spec)
 		return tracked{c, &open}, err
 	}
-	o.Fits = func(float64) error { // there is room for one run
+	o.Hooks.Fits = func(float64) error { // there is room for one run
 		if open.Load() > 1 {
 			return errFull
 		}
 		return nil
 	}
 	jobs := o.Set.Jobs
-	o.Throttled = func(n int) { jobs = n }
+	o.Hooks.Throttled = func(n int) { jobs = n }
 	got, err := labs.DoSet(t.Context(), register.Lab(), o, 8, nil, nil)
 	if err != nil || !reflect.DeepEqual(got.Runs, want.Runs) || got.Verdict != want.Verdict {
 		t.Fatalf("got %+v, %v; want %+v", got, err, want)

@@ -136,12 +136,12 @@ func TestAGoldenMismatchListsOnlyTheRunsThatDiffer(t *testing.T) {
 	}
 }
 
-// Options.Brief does not change the verdicts, and a brief run that does not pass has all the files of a full run.
+// Options.Record.Brief does not change the verdicts, and a brief run that does not pass has all the files of a full run.
 func TestBriefAndFullRunsHaveSameVerdicts(t *testing.T) {
 	for _, bug := range []string{"", "read-local-no-quorum"} {
 		lab := multimaster.Lab()
 		do := func(brief bool) *labs.Run {
-			run, err := labs.Do(context.Background(), lab, labs.Options{Seed: 1, Time: 10 * time.Second, Bug: bug, Nemesis: []string{"partition"}, Brief: brief, Start: simulated})
+			run, err := labs.Do(context.Background(), lab, labs.Options{Seed: 1, Time: 10 * time.Second, Bug: bug, Nemesis: []string{"partition"}, Record: labs.RecordOptions{Brief: brief}, Start: simulated})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -255,7 +255,7 @@ func (s *Set) untriedFaults(lab Lab, o Options) (untried []string) {
 		judges := func(g Guarantee) bool {
 			return (o.names(g) || o.Tier(g) == TierGuarantee) && slices.ContainsFunc(faults, g.appliesUnder)
 		}
-		if err == nil && len(faults) > 0 && (lab.Assertions != nil || slices.ContainsFunc(guarantees, judges)) {
+		if err == nil && len(faults) > 0 && (lab.Internal.Assertions != nil || slices.ContainsFunc(guarantees, judges)) {
 			untried = append(untried, name)
 		}
 	}

@@ -14,7 +14,7 @@ func Attempt(ctx context.Context, lab Lab, o Options, id string) (has bool, err 
 // AttemptRun is like [Attempt], but returns the run. Only the guarantee with the given id is judged in it.
 func AttemptRun(ctx context.Context, lab Lab, o Options, id string) (run *Run, err error) {
 	defer Recover(&err)
-	o.Brief, o.focus = true, &focus{id: id, verdictOnly: true}
+	o.Record.Brief, o.focus = true, &focus{id: id, verdictOnly: true}
 	run, err = Do(ctx, lab, o)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()

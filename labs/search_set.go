@@ -53,7 +53,7 @@ type Set struct {
 	Flags       map[string]string `json:"flags,omitempty"`       // of lab run, by name
 	Fingerprint string            `json:"fingerprint,omitempty"` // see Subject
 
-	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
+	Description json.RawMessage `json:"description,omitempty"` // see Lab.Internal.Description
 
 	profile  *coverage.Profile // that Coverage counts
 	optional map[string]bool   // ids of the checks that the set may leave unjudged
@@ -275,4 +275,4 @@ func (s *Set) seeds(of func(l *Line) bool) (seeds []uint64) {
 func (l Line) Failed() bool { return l.Verdict == history.Fail || l.Doubted }
 
 // Traits returns the traits that the results of a set show: those of its lab and runtime.
-func (s *Set) Traits() Traits { return Lab{Description: s.Description}.Traits(Options{On: s.On}) }
+func (s *Set) Traits() Traits { return Options{On: s.On}.traits(s.Description) }

@@ -52,8 +52,8 @@ func (p shrinkPolicy) shrink(ctx context.Context, lab Lab, run *Run, id string, 
 		ground: lab.ground(run.Topology, run.Options), least: run, missed: map[string]bool{},
 	}
 	needsLoad := slices.ContainsFunc(run.Judged, func(j Judged) bool { return j.ID == id && j.needsFullLoad() })
-	s.Partial = p.Partial && !needsLoad && run.Traits().Deterministic && lab.Workload != nil && lab.Job == nil
-	s.Replayed = p.Replayed && run.made && run.Options.Trace != nil && run.Has(id)
+	s.Partial = p.Partial && !needsLoad && run.Traits().Deterministic && lab.Workload != nil && lab.Internal.Job == nil
+	s.Replayed = p.Replayed && run.made && run.Options.Record.Trace != nil && run.Has(id)
 	s.signature = run.mainSignature(id)
 	s.rushed = run.Schedule.RushesRebuild(s.ground)
 	if !s.reproduce() {
@@ -64,7 +64,7 @@ func (p shrinkPolicy) shrink(ctx context.Context, lab Lab, run *Run, id string, 
 	if s.least == s.replay {
 		return run, s.err
 	}
-	s.least.Options.focus, s.least.Options.Brief = nil, run.Options.Brief
+	s.least.Options.focus, s.least.Options.Record.Brief = nil, run.Options.Record.Brief
 	s.least.Judge(lab)
 	return s.least, cmp.Or(s.err, s.least.saveIfDisputed(lab))
 }
@@ -156,10 +156,10 @@ type shrinkAttempt struct {
 // current returns the options that replay the smallest run so far.
 func (s *shrinker) current() Options {
 	o := s.least.Again()
-	o.Start, o.Brief = s.start, true
+	o.Start, o.Record.Brief = s.start, true
 	o.focus = &focus{id: s.id, turns: s.Partial, confirms: s.least.hasCounterexample(s.id)}
 	if s.real {
-		o.Tick = s.least.Options.Tick
+		o.Hooks.Tick = s.least.Options.Hooks.Tick
 	}
 	return o
 }
@@ -219,7 +219,7 @@ func (s *shrinker) valid(o Options) bool {
 func (s *shrinker) untried(seeds int, candidates []Options) (all []shrinkAttempt) {
 	for further := range uint64(seeds) {
 		for _, o := range candidates {
-			if s.lab.Job == nil { // the seed of a job selects its commands, and real time varies the run anyway
+			if s.lab.Internal.Job == nil { // the seed of a job selects its commands, and real time varies the run anyway
 				o.Seed += further
 			}
 			variant := o.Seed

@@ -315,7 +315,7 @@ func (s *shrinker) compacted(whole Options) Options {
 	for i, f := range o.Plan { // a late fault may have moved into the fault phase
 		o.Plan[i].Anytime = f.Anytime && (f.At <= 0 || f.At+f.For > o.Time)
 	}
-	if len(o.Plan) == 0 || s.lab.Job != nil || !s.valid(o) {
+	if len(o.Plan) == 0 || s.lab.Internal.Job != nil || !s.valid(o) {
 		return whole
 	}
 	return o
@@ -375,7 +375,7 @@ func (s *shrinker) halveTime() bool {
 		o.Time = max(o.Time/2, time.Second).Round(time.Second)
 	}
 	o = s.compacted(o)
-	if s.lab.Job != nil || s.real && o.Time < realShortest {
+	if s.lab.Internal.Job != nil || s.real && o.Time < realShortest {
 		return false
 	}
 	return o.Time < s.least.Options.Time && s.try(s.Seeds, o)

@@ -258,7 +258,7 @@ func TestShrinkWithinDoesNotRepeatATracedRun(t *testing.T) {
 	shrink := func(trace *labs.TraceOptions, budget time.Duration) (run, least *labs.Run, attempts int) {
 		run, err := labs.Do(t.Context(), lab, labs.Options{
 			Seed: 1, Start: simulated, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all"}, Clients: 1, Rate: 20,
-			Trace: trace,
+			Record: labs.RecordOptions{Trace: trace},
 		})
 		if err == nil {
 			least, err = labs.ShrinkWithin(t.Context(), lab, run, "R1", simulated, budget, func(*labs.Run, bool) { attempts++ })

@@ -28,7 +28,7 @@ type search struct {
 // own Options.Knobs.
 func newSearch(lab Lab, shared *Run, knobs string) (s *search) {
 	s, o := &search{}, shared.Options
-	if o.Real || o.Plan != nil || o.named() || lab.Job != nil {
+	if o.Real || o.Plan != nil || o.named() || lab.Internal.Job != nil {
 		return s
 	}
 	if preset := o.Nemesis[0]; preset != "all" && presetNeeds[preset] == "" {
@@ -66,7 +66,7 @@ func (lab Lab) leftOut(o Options, g nemesis.Ground, knobs string) (parts []strin
 		{loaded && lab.withholdsLongFaults(o, g), "long outages and large clock jumps", "Scale"},
 		{loaded && len(lab.ClientForms) == 0, "client faults and conflicting requests", "ClientForms"},
 		{len(g.Roles) == 0, "faults aimed at roles", "Ground"},
-		{len(g.Roles) > 0 && lab.Resolve == nil && !lab.PollsLeader, "faults aimed at roles", "Resolve"},
+		{len(g.Roles) > 0 && lab.Resolve == nil && !lab.Internal.PollsLeader, "faults aimed at roles", "Resolve"},
 		{len(lab.Operations) == 0, "admin operations", "Operations"},
 		{picksKnobs && len(lab.System.Knobs) > 0 && !lab.RandomKnobs, "random knobs", "RandomKnobs"},
 	} {

@@ -17,7 +17,8 @@ func TestMergedPartsEqualSummaryOfWholeSet(t *testing.T) {
 	for _, bug := range []string{"", "ack-before-sync"} {
 		set := func(seed uint64, count int) *labs.Set {
 			s, err := labs.DoSet(t.Context(), register.Lab(), labs.Options{
-				Seed: seed, Start: simulated, Bug: bug, Nemesis: []string{"power-loss:all", "kill"}, Time: 20 * time.Second, Brief: true,
+				Seed: seed, Start: simulated, Bug: bug, Nemesis: []string{"power-loss:all", "kill"}, Time: 20 * time.Second,
+				Record: labs.RecordOptions{Brief: true},
 			}, count, nil, nil)
 			if err != nil {
 				t.Fatal(err)

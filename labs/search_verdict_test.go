@@ -70,7 +70,7 @@ func TestRunsAndSetsTreatMissingSamplesAlike(t *testing.T) {
 		other := fixed("X2", TierGuarantee, c.other)
 		other.Required, other.Once = c.required, c.once
 		lab := Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{fixed("X1", TierGuarantee, c.main), other} }}
-		lab.MayFail = func(*Run, *history.Op) bool { return c.mayFail }
+		lab.Gaps.MayFail = func(*Run, *history.Op) bool { return c.mayFail }
 		ops := slices.Concat(slices.Repeat([]history.Op{{In: 1, Outcome: history.OK}}, 10),
 			slices.Repeat([]history.Op{{In: "x", Outcome: history.Failed}}, c.unserved))
 		run := &Run{Options: Options{Check: strings.Fields(c.check)}, History: &history.History{Ops: ops}}
@@ -116,7 +116,7 @@ func TestOnlyAFaultThatAPresetChoseMayHitNothing(t *testing.T) {
 		{"scenarios,pause,kill:leader", false, []history.Window{pause, leaderless}, history.Undetermined},
 		{"plan", false, []history.Window{pause, leaderless}, history.Undetermined},
 	} {
-		lab.FaultsListed = c.listed
+		lab.Internal.FaultsListed = c.listed
 		h := &history.History{Windows: c.windows, Ops: []history.Op{{Outcome: history.OK}}}
 		run := &Run{Options: Options{Nemesis: strings.Split(c.nemesis, ",")}, History: h}
 		for _, w := range c.windows {

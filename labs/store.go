@@ -113,8 +113,8 @@ type runJSON struct {
 	NoPass         string `json:"no_pass,omitempty"`    // see Run.RuleOutPass
 
 	Fingerprint string          `json:"fingerprint,omitempty"` // see Subject
-	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
-	Variant     json.RawMessage `json:"variant,omitempty"`     // see Lab.Variant
+	Description json.RawMessage `json:"description,omitempty"` // see Lab.Internal.Description
+	Variant     json.RawMessage `json:"variant,omitempty"`     // see Lab.Internal.WithVariant
 	Diagnostics *Diagnostics    `json:"diagnostics,omitempty"`
 }
 

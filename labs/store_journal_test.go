@@ -96,7 +96,7 @@ func streamed(t *testing.T, lab labs.Lab, o labs.Options, cuts int) (whole *labs
 	t.Helper()
 	random, dir := rand.New(rand.NewPCG(o.Seed, 0)), filepath.Join(t.TempDir(), "unfinished")
 	next, updated := time.Duration(0), false
-	o.Journal = labs.Journal{Path: dir}.UpdatedWhen(func(now time.Duration) bool {
+	o.Record.Journal = labs.Journal{Path: dir}.UpdatedWhen(func(now time.Duration) bool {
 		if updated {
 			prefix, _, _, err := labs.Load(killed(t, dir, random), []labs.Lab{lab})
 			if err != nil {
@@ -255,7 +255,7 @@ func TestJournalPausesLongerAfterReplacingLargeFiles(t *testing.T) {
 
 func TestRunIsSavedAlthoughItsJournalCannotBeWritten(t *testing.T) {
 	o := options("none")
-	o.Journal = labs.Journal{Path: filepath.Join(os.DevNull, "run")}.UpdatedWhen(func(time.Duration) bool { return true })
+	o.Record.Journal = labs.Journal{Path: filepath.Join(os.DevNull, "run")}.UpdatedWhen(func(time.Duration) bool { return true })
 	if got := reloaded(t, do(t, o), register.Lab()); got.Verdict != history.Pass {
 		t.Errorf("the saved run is %s: %s", got.Verdict, got.Reason)
 	}
@@ -272,14 +272,14 @@ func TestRaceInterruptWaitsForSlowCheckers(t *testing.T) {
 				return history.Refuted(nil, "it took a while to find")
 			})}}
 		}
-		o.Tick = func(now, _ time.Duration, _ int) {
+		o.Hooks.Tick = func(now, _ time.Duration, _ int) {
 			if now > 5*time.Second {
 				interrupt()
 			}
 		}
 		var kept []byte
-		o.Journal = &labs.Journal{Path: filepath.Join(t.TempDir(), "run"), After: time.Hour}
-		o.Journal.Waiting = func(dir string) { kept = read(t, dir, "history.jsonl") }
+		o.Record.Journal = &labs.Journal{Path: filepath.Join(t.TempDir(), "run"), After: time.Hour}
+		o.Record.Journal.Waiting = func(dir string) { kept = read(t, dir, "history.jsonl") }
 		run, err := labs.Do(ctx, lab, o)
 		if err != nil || !run.Stopped || !run.Broke("S1") {
 			t.Fatalf("got %+v, %v", run, err)

@@ -125,8 +125,8 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		a.Check = nil
 	}
 	run = &Run{
-		Lab: j.Lab, Edition: j.Edition, Description: j.Description, Variant: lab.Variant, AsCall: lab.AsCall, Diagnostics: j.Diagnostics,
-		Readable: lab.Readable, KindOf: lab.KindOf, actionOf: lab.ActionOf,
+		Lab: j.Lab, Edition: j.Edition, Description: j.Description, Variant: lab.Internal.variant, Diagnostics: j.Diagnostics,
+		Display: lab.Display, actionOf: lab.Actions.Of,
 		Options: Options{
 			Seed: j.Seed, Time: a.Time, Calm: a.Calm, Rate: a.Rate, Clients: a.Clients, Nodes: a.Nodes,
 			Bug: a.Bug, Image: a.Image, Beyond: a.Beyond, Nemesis: a.Nemesis, Vary: a.Vary, On: a.On,

@@ -16,25 +16,25 @@ func Find(labs []Lab, name string, description json.RawMessage) (Lab, error) {
 	if description == nil {
 		var names []string
 		for _, l := range labs {
-			if l.Restore != nil {
+			if l.Internal.Restore != nil {
 				continue
 			}
 			if l.Name == name {
 				return l, nil
 			}
-			if i := slices.IndexFunc(l.Stages, func(s Lab) bool { return s.Name == name }); i >= 0 {
-				return l.Stages[i], nil
+			if i := slices.IndexFunc(l.Internal.Stages, func(s Lab) bool { return s.Name == name }); i >= 0 {
+				return l.Internal.Stages[i], nil
 			}
 			names = append(names, l.Name)
 		}
 		return Lab{}, fmt.Errorf("the run is of lab %q, which this program does not include; its labs are %s",
 			name, strings.Join(names, ", "))
 	}
-	i := slices.IndexFunc(labs, func(l Lab) bool { return l.Restore != nil })
+	i := slices.IndexFunc(labs, func(l Lab) bool { return l.Internal.Restore != nil })
 	if i < 0 {
 		return Lab{}, errors.New("the run tested a compose file, and this program does not support compose files")
 	}
-	lab, err := labs[i].Restore(description)
+	lab, err := labs[i].Internal.Restore(description)
 	if err != nil {
 		return Lab{}, fmt.Errorf("the saved description of the system is invalid: %w", err)
 	}
@@ -44,16 +44,16 @@ func Find(labs []Lab, name string, description json.RawMessage) (Lab, error) {
 	return lab, nil
 }
 
-// Varied returns the variant of the lab with these settings, or the lab itself if variant is nil. See [Lab.WithVariant].
+// Varied returns the variant of the lab with these settings, or the lab itself if variant is nil. See Lab.Internal.WithVariant.
 func (lab Lab) Varied(variant json.RawMessage) (Lab, error) {
 	switch {
 	case variant == nil:
 		return lab, nil
-	case lab.WithVariant == nil:
+	case lab.Internal.WithVariant == nil:
 		return Lab{}, fmt.Errorf("lab %s has no variants", lab.Name)
 	}
-	varied, err := lab.WithVariant(variant)
-	varied.Variant = variant
+	varied, err := lab.Internal.WithVariant(variant)
+	varied.Internal.variant = variant
 	return varied, err
 }
 

@@ -16,7 +16,7 @@ import (
 
 func described() labs.Lab {
 	lab := register.Lab()
-	lab.Description = json.RawMessage(`{"made":"here"}`)
+	lab.Internal.Description = json.RawMessage(`{"made":"here"}`)
 	return lab
 }
 
@@ -30,7 +30,8 @@ func TestADescribedRunIsReadOnlyByALabThatRestoresIt(t *testing.T) {
 		t.Error("a built-in lab of the same name judged the run")
 	}
 	var saved struct{ Made string }
-	reader := labs.Lab{Restore: func(text json.RawMessage) (labs.Lab, error) { return described(), json.Unmarshal(text, &saved) }}
+	var reader labs.Lab
+	reader.Internal.Restore = func(text json.RawMessage) (labs.Lab, error) { return described(), json.Unmarshal(text, &saved) }
 	loaded, _, _, err := labs.Load(dir, []labs.Lab{reader})
 	if err != nil || saved.Made != "here" || loaded.Verdict != run.Verdict || loaded.Description == nil {
 		t.Errorf("description %+v, error %v", saved, err)
@@ -101,7 +102,7 @@ func TestASeedThatDoesNotStartNamesItsKnobs(t *testing.T) {
 		}
 		return start(s)
 	}
-	lab.Description = described().Description
+	lab.Internal.Description = described().Internal.Description
 	o.Seed, o.Settings = 1, labs.NewSettings(map[string]string{"size": "3"})
 	set, err := labs.DoSet(t.Context(), lab, o, 2, nil, nil)
 	if err != nil {

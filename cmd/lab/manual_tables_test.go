@@ -272,7 +272,7 @@ func adminActionsAreListed(t *testing.T, rows [][]string) {
 		}
 	}
 	for _, design := range designs.Labs() {
-		for _, kind := range design.Actions {
+		for _, kind := range design.Actions.Kinds {
 			want = append(want, design.Name+":"+kind)
 		}
 	}

@@ -33,7 +33,7 @@ func do(all []labs.Lab, t mutant.Trial, say func(mutant.Result)) error {
 	}
 	o := labs.Options{
 		Seed: t.Seed, Time: t.Time, Nemesis: t.Nemesis, On: "sim",
-		Brief: true,
+		Record: labs.RecordOptions{Brief: true},
 		Start: func(s nodes.Spec) (labs.Cluster, error) {
 			c, err := sim.Start(s)
 			if t.Mutant == 0 {
@@ -41,7 +41,7 @@ func do(all []labs.Lab, t mutant.Trial, say func(mutant.Result)) error {
 			}
 			return failFast{c, func(b *nodes.Broken) { say(mutant.Result{Seed: s.Seed, Node: true, Reason: b.Error()}) }}, err
 		},
-		Tick: func(time.Duration, time.Duration, int) { mutant.Tick() },
+		Hooks: labs.Hooks{Tick: func(time.Duration, time.Duration, int) { mutant.Tick() }},
 	}
 	_, err = labs.DoSet(context.Background(), lab, o, t.Seeds, func(run *labs.Run) (string, error) {
 		r, err := sum(run, codec)

@@ -31,7 +31,7 @@ func (d description) addAssertions(lab *labs.Lab) {
 	if !d.expectsAssertions() && !d.LinksSDK {
 		return
 	}
-	lab.Assertions = harness.Assertions{}
+	lab.Internal.Assertions = harness.Assertions{}
 	lab.System.Bodies = slices.Concat(lab.System.Bodies, sdk.Events(), harness.Events())
 	var more []labs.Guarantee
 	if d.expectsAssertions() {

@@ -35,7 +35,7 @@ type checkCall struct {
 // addChecks gives each check of the client a guarantee, and makes the runs evaluate the checks.
 func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 	checks := sdk.Checks{
-		Assertions: cmp.Or[labs.Assertions](lab.Assertions, sdk.Assertions{}),
+		Assertions: cmp.Or[labs.Assertions](lab.Internal.Assertions, sdk.Assertions{}),
 		Nodes:      d.Config.Nodes, Timeout: checkTimeouts * d.Config.Timeout, Retry: d.Config.RecoverWithin,
 	}
 	var guarantees []labs.Guarantee
@@ -68,11 +68,11 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 		}
 		return call
 	}
-	lab.Assertions = checks
-	lab.Warnings = append(lab.Warnings, checks.ExplainedErrors)
+	lab.Internal.Assertions = checks
+	lab.Gaps.Warnings = append(lab.Gaps.Warnings, checks.ExplainedErrors)
 	lab.System.Bodies = append(lab.System.Bodies, sdk.Evaluation{})
-	demanded := lab.Demanded
-	lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
+	demanded := lab.Internal.Demanded
+	lab.Internal.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
 		return slices.Concat(demanded(t, demands), guarantees)
 	}
 }
@@ -100,7 +100,7 @@ func opsArgument(lab *labs.Lab, h *history.History, final bool) json.RawMessage 
 			continue
 		}
 		o := operation{ID: op.Index, Client: op.Client, Node: op.Node, Call: op.Call, Return: op.Return}
-		o.F, o.Args, o.Result = lab.AsCall(op)
+		o.F, o.Args, o.Result = lab.Display.AsCall(op)
 		var named struct{ Value int64 }
 		_ = json.Unmarshal(o.Args, &named) // a value that is not an integer is only in args
 		o.Value = named.Value

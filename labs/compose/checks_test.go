@@ -248,7 +248,7 @@ func TestPorcupineJudgesTheHistoryInAFinalCheck(t *testing.T) {
 			services, source), nil)
 		run := mustSimulate(t, s, 6*time.Second, "pause:for=3s")
 		unknownWrite := func(op history.Op) bool {
-			f, _, _ := run.AsCall(&op)
+			f, _, _ := run.Display.AsCall(&op)
 			return f == "write" && op.Outcome == history.Unknown
 		}
 		if run.Verdict != want || !slices.ContainsFunc(run.History.Ops, unknownWrite) {
@@ -267,7 +267,7 @@ func TestPorcupineJudgesTheHistoryInAFinalCheck(t *testing.T) {
 			e := trace.Describer(system)(nodes.Action{Body: body})
 			text += fmt.Sprintf("\n%s %s %s", e.Type, e.Text, e.Body)
 		}
-		f, _, _ := run.AsCall(&first)
+		f, _, _ := run.Display.AsCall(&first)
 		expectText(t, text, ": "+f+` {"value":1}`, "\n"+f+` {"value":1}`, `client check "linearizable" `)
 		if strings.Contains(text, "model_") {
 			t.Errorf("an internal name is shown:\n%s", text)

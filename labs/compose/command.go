@@ -72,7 +72,7 @@ func (d description) addCommand(lab *labs.Lab) {
 	if len(d.Command) == 0 {
 		return
 	}
-	lab.Job, lab.Defaults.WarmUp, lab.Defaults.Calm = startCommand, time.Millisecond, commandCalm
+	lab.Internal.Job, lab.Defaults.WarmUp, lab.Defaults.Calm = startCommand, time.Millisecond, commandCalm
 	lab.System.Bodies = append(lab.System.Bodies, commandExit{})
 	g := labs.Guarantee{
 		ID: "C1", Name: "command-succeeds", Required: true,

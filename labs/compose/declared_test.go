@@ -66,7 +66,7 @@ func checksAndWarnings(t *testing.T, d description) (ids, warnings string) {
 	for _, g := range lab.Promises(topology, labs.Demands{}) {
 		ids += g.ID + " "
 	}
-	for _, find := range lab.Warnings {
+	for _, find := range lab.Gaps.Warnings {
 		warnings += fmt.Sprint(find(&labs.Run{History: &history.History{}}))
 	}
 	return ids, warnings

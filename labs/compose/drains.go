@@ -77,7 +77,7 @@ func (s *System) checkDrainsVisible() error {
 // addDrains adds the warning of stops that ended in SIGKILL, and the guarantee G1 if the file has x-lab.drains.
 func (d description) addDrains(lab *labs.Lab) {
 	lab.System.Bodies = append(lab.System.Bodies, stops.StopCutShort{}, stops.GraceExpired{})
-	lab.Warnings = append(lab.Warnings, killedStopWarnings)
+	lab.Gaps.Warnings = append(lab.Gaps.Warnings, killedStopWarnings)
 	if len(d.Settings.Drains) == 0 {
 		return
 	}
@@ -103,7 +103,7 @@ func (d description) addDrains(lab *labs.Lab) {
 		g.Tier = labs.TierAdvisory
 	}
 	lab.System.Bodies = append(lab.System.Bodies, stopSignaled{}, requestDropped{})
-	lab.Warnings = append(lab.Warnings, d.excusedWarnings)
+	lab.Gaps.Warnings = append(lab.Gaps.Warnings, d.excusedWarnings)
 	own := lab.Guarantees
 	lab.Guarantees = func(t nodes.Topology) (all []labs.Guarantee) {
 		if own != nil {

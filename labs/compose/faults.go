@@ -87,16 +87,16 @@ func (s *System) checkListed(g nemesis.Ground, specs []string) error {
 func (d description) addFaults(lab *labs.Lab) {
 	lab.Ground = func(nodes.Topology) nemesis.Ground { return d.ground() }
 	lab.Faults = d.defaultFaults()
-	lab.FaultsListed = len(d.Settings.Nemesis) > 0
-	ofWorkload := lab.Untested
-	lab.Untested = func(run *labs.Run) (why string) {
+	lab.Internal.FaultsListed = len(d.Settings.Nemesis) > 0
+	ofWorkload := lab.Gaps.Untested
+	lab.Gaps.Untested = func(run *labs.Run) (why string) {
 		if ofWorkload != nil {
 			why = ofWorkload(run)
 		}
 		return cmp.Or(why, d.untestedDurability(run), d.unreachedDataOfRun(run), d.unreadableDependency(run))
 	}
-	lab.Warnings = append(lab.Warnings, d.dependenciesWithoutHTTP)
-	lab.PollsLeader = d.definesLeader()
+	lab.Gaps.Warnings = append(lab.Gaps.Warnings, d.dependenciesWithoutHTTP)
+	lab.Internal.PollsLeader = d.definesLeader()
 	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{
 		labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}, docker.Exited{}, docker.Unwritten{}, docker.Unreached{},
 		labs.Administer{}, labs.AdministerOK{}, labs.AdminCall{}, labs.AdminNeverWorked{},

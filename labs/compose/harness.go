@@ -247,9 +247,9 @@ func (d description) addHarness(lab *labs.Lab) {
 	if !d.runsTestCommands() {
 		return
 	}
-	lab.Job, lab.Defaults.WarmUp = startHarness, time.Millisecond
+	lab.Internal.Job, lab.Defaults.WarmUp = startHarness, time.Millisecond
 	if d.Simulated {
-		lab.Job = startSimulatedHarness
+		lab.Internal.Job = startSimulatedHarness
 	}
 }
 

@@ -54,7 +54,7 @@ func TestMostSeedsDrawKnobsUnderThePresets(t *testing.T) {
 		"no faults":    {labs.Options{Nemesis: []string{"none"}}, 0, 0},
 		"named faults": {labs.Options{Nemesis: []string{"kill"}}, 0, 0},
 		"a plan":       {labs.Options{Plan: nemesis.Schedule{}}, 0, 0},
-		"lab up":       {labs.Options{Steer: func(*labs.Helm) {}}, 0, 0},
+		"lab up":       {labs.Options{Hooks: labs.Hooks{Steer: func(*labs.Helm) {}}}, 0, 0},
 		"default":      {labs.Options{Knobs: labs.KnobsDefault}, 0, 0},
 		"random":       {labs.Options{Knobs: labs.KnobsRandom, Nemesis: []string{"kill"}}, 380, 400},
 	} {

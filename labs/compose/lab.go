@@ -36,7 +36,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 	d.Config.Converges = d.Settings.EveryNode == nil
 	d.Config.Backends = len(d.Services) - len(d.Config.Nodes)
 	lab := labs.Lab{
-		Name: d.Name, About: "A system that a compose file describes.", Description: d.saved(),
+		Name: d.Name, About: "A system that a compose file describes.",
 		System:   nodes.System{Name: d.Name, Bodies: slices.Clone(w.Bodies), Knobs: d.knobs()},
 		Topology: d.topology, RandomKnobs: true,
 		Scale: nemesis.Scale{Outage: d.Settings.MaxOutage, Offset: d.Settings.MaxClockOffset},
@@ -45,6 +45,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 			WarmUp: warmUp, Calm: d.Config.RecoverWithin, // a workload raises it
 		},
 	}
+	lab.Internal.Description = d.saved()
 	if !d.FaultsOnly {
 		lab.System.Knobs = append(lab.System.Knobs, d.drawnKnobs(w)...)
 		lab.Workload = func(t nodes.Topology, r *rand.Rand) labs.Workload {
@@ -74,8 +75,8 @@ func (d description) lab(w workload.Workload) labs.Lab {
 				return is && !exit.Job
 			},
 		})
-		demanded := lab.Demanded
-		lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
+		demanded := lab.Internal.Demanded
+		lab.Internal.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
 			return demanded(d.withProfile(t), demands)
 		}
 	}

@@ -41,7 +41,11 @@ func (d description) saved() json.RawMessage {
 }
 
 // Saved returns the lab with which [labs.Load] reads the runs of compose files. It needs neither those files nor Docker.
-func Saved() labs.Lab { return labs.Lab{Name: "compose", Restore: restore} }
+func Saved() labs.Lab {
+	lab := labs.Lab{Name: "compose"}
+	lab.Internal.Restore = restore
+	return lab
+}
 
 func restore(text json.RawMessage) (labs.Lab, error) {
 	var d description
@@ -77,7 +81,7 @@ func restore(text json.RawMessage) (labs.Lab, error) {
 // A saved run may come from anyone. The caller must ask the user before it passes on AllowHostAccess or Command.
 func Source(lab labs.Lab) (paths []string, o Options) {
 	var d description
-	if err := json.Unmarshal(lab.Description, &d); err != nil {
+	if err := json.Unmarshal(lab.Internal.Description, &d); err != nil {
 		return nil, Options{}
 	}
 	for _, path := range d.Files {
@@ -126,7 +130,7 @@ func (s *System) ChangedImages(saved labs.Lab) []string {
 
 // descriptionOf returns the description of a saved lab, or the zero value if it is invalid.
 func descriptionOf(saved labs.Lab) (d description) {
-	if err := json.Unmarshal(saved.Description, &d); err != nil {
+	if err := json.Unmarshal(saved.Internal.Description, &d); err != nil {
 		return description{}
 	}
 	return d

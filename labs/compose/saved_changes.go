@@ -11,7 +11,7 @@ import (
 // compare the values that a saved run omits, such as the commands of user-defined faults.
 func (s *System) ChangedSettings(saved labs.Lab) bool {
 	var d description
-	return json.Unmarshal(saved.Description, &d) != nil || !bytes.Equal(d.portable(), s.about.portable())
+	return json.Unmarshal(saved.Internal.Description, &d) != nil || !bytes.Equal(d.portable(), s.about.portable())
 }
 
 // portable returns the services and the saved settings, without the paths of this machine.

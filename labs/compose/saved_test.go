@@ -54,7 +54,7 @@ func TestAwaitedJobIsNotInTopology(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	lab, err := labs.Find([]labs.Lab{Saved()}, s.Lab().Name, s.Lab().Description)
+	lab, err := labs.Find([]labs.Lab{Saved()}, s.Lab().Name, s.Lab().Internal.Description)
 	if err != nil {
 		t.Fatal(err)
 	}

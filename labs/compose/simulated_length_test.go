@@ -46,8 +46,8 @@ func TestEverySeedHasAFirstStartWithItsKnobs(t *testing.T) {
 			t.Errorf("seed %d has the log %.600s", seed, log)
 		}
 	}
-	stored := strings.Replace(string(s.Lab().Description), "{", `{"initialized_disks":true,`, 1)
-	if _, err := Saved().Restore([]byte(stored)); err != nil {
+	stored := strings.Replace(string(s.Lab().Internal.Description), "{", `{"initialized_disks":true,`, 1)
+	if _, err := Saved().Internal.Restore([]byte(stored)); err != nil {
 		t.Errorf("a run of an earlier version does not open: %v", err)
 	}
 }

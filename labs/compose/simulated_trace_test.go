@@ -40,7 +40,7 @@ x-lab: {workload: set, rate: 20, concurrency: 4, client: client.py}`,
 func expectTrace(t *testing.T, s *System) {
 	plain := mustSimulate(t, s, 5*time.Second, "kill:leader")
 	o := plain.Again()
-	o.Trace, o.Start = &labs.TraceOptions{}, func(spec nodes.Spec) (labs.Cluster, error) { return s.Start(t.Context(), spec) }
+	o.Record.Trace, o.Start = &labs.TraceOptions{}, func(spec nodes.Spec) (labs.Cluster, error) { return s.Start(t.Context(), spec) }
 	run, err := labs.Do(t.Context(), s.Lab(), o)
 	if err != nil {
 		t.Fatal(err)

@@ -21,11 +21,11 @@ const durability = "W1"
 
 // addDurability makes the guarantee of durability depend on the reach of power losses.
 func (d description) addDurability(lab *labs.Lab) {
-	demanded := lab.Demanded
+	demanded := lab.Internal.Demanded
 	if demanded == nil || d.Simulated {
 		return
 	}
-	lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
+	lab.Internal.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
 		all := demanded(t, demands)
 		for i := range all {
 			if all[i].ID == durability {

@@ -17,7 +17,7 @@ import (
 // This file has the warnings about the services and their settings.
 
 func (d description) addWarnings(lab *labs.Lab) {
-	lab.Warnings = append(lab.Warnings, d.suspectJobs, d.missedDependencies, d.uncheckedClaims)
+	lab.Gaps.Warnings = append(lab.Gaps.Warnings, d.suspectJobs, d.missedDependencies, d.uncheckedClaims)
 }
 
 // uncheckedClaims warns of the fields of x-lab whose checks need a workload, if the run has none.

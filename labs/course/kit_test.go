@@ -203,7 +203,8 @@ func (k kitRun) failures(t *testing.T, p grade.Program) string {
 	t.Helper()
 	lab := kitLab(k.sizes...)
 	o := labs.Options{
-		Seed: k.seed, Time: time.Duration(k.seconds) * time.Second, Nemesis: strings.Split(k.nemesis, ","), Brief: true,
+		Seed: k.seed, Time: time.Duration(k.seconds) * time.Second, Nemesis: strings.Split(k.nemesis, ","),
+		Record:  labs.RecordOptions{Brief: true},
 		Program: append(slices.Clone(p.Command), k.bug), On: p.On, Real: p.Real,
 	}
 	if !p.Real {

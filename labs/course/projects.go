@@ -57,7 +57,7 @@ func stages() []stage {
 	for _, p := range []project.Project{storestages.Project(), queuestages.Project(), ledgerstages.Project()} {
 		add(p, p.Labs())
 	}
-	add(raftstages.Project(), raftstages.Lab().Stages)
+	add(raftstages.Project(), raftstages.Lab().Internal.Stages)
 	return all
 }
 

@@ -52,8 +52,8 @@ func TestEveryStageHasStartersSolutionsAndMutants(t *testing.T) {
 		}
 	}
 	for _, design := range append(designs.Labs(), designs.Projects()...) {
-		if count[design.Name] != len(design.Stages) {
-			t.Errorf("%s has %d stages, and the course has %d", design.Name, len(design.Stages), count[design.Name])
+		if count[design.Name] != len(design.Internal.Stages) {
+			t.Errorf("%s has %d stages, and the course has %d", design.Name, len(design.Internal.Stages), count[design.Name])
 		}
 	}
 }

@@ -42,7 +42,7 @@ type database struct {
 
 func (d database) lab() labs.Lab {
 	l := d.workload
-	l.WithVariant, l.Protocol = nil, nil // lab test and lab protocol are for nodes that users write
+	l.Internal.WithVariant, l.Protocol = nil, nil // lab test and lab protocol are for nodes that users write
 	l.Name, l.About, l.Guide = d.name, d.about, guide
 	l.System.Name, l.System.Server, l.System.Services, l.System.Greet = d.name, &d.server, nil, nil
 	topology, ground, promised, workload := l.Topology, l.Ground, l.Promises, l.Workload
@@ -62,7 +62,7 @@ func (d database) lab() labs.Lab {
 		return g
 	}
 	l.Guarantees = nil
-	l.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
+	l.Internal.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
 		set := demands.Settings.Map()
 		if set == nil { // no settings were given
 			set, _ = d.server.Set(nil)
@@ -87,7 +87,7 @@ func (d database) lab() labs.Lab {
 		return slices.Concat(d.promises(of, set), further)
 	}
 	l.Faults = d.faults
-	if l.PollsLeader = d.leader; d.leader {
+	if l.Internal.PollsLeader = d.leader; d.leader {
 		l.System.Bodies = slices.Concat(l.System.Bodies, []any{labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}})
 	}
 	l.Defaults.Over, l.Defaults.Calm = 0, recoverWithin+5*time.Second // recovery ends as soon as all clients are served

@@ -117,7 +117,7 @@ func TestListTransactionReadsItsOwnAppends(t *testing.T) {
 
 func TestADatabaseOffersNothingForExternalNodes(t *testing.T) {
 	for _, l := range Labs() {
-		if l.Protocol != nil || l.WithVariant != nil {
+		if l.Protocol != nil || l.Internal.WithVariant != nil {
 			t.Errorf("%s inherits the protocol or the variants of its workload", l.Name)
 		}
 	}

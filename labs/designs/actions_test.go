@@ -35,7 +35,7 @@ func runWithActions(t *testing.T, lab labs.Lab, kinds ...string) *labs.Run {
 func TestActionsAreShownButAreNoFaults(t *testing.T) {
 	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} {
 		run := runWithActions(t, lab)
-		if kinds := run.ActionKinds(); len(kinds) < len(lab.Actions)-2 { // some depend on the seed
+		if kinds := run.ActionKinds(); len(kinds) < len(lab.Actions.Kinds)-2 { // some depend on the seed
 			t.Errorf("%s performed only %v", lab.Name, kinds)
 		}
 		var page strings.Builder
@@ -45,7 +45,7 @@ func TestActionsAreShownButAreNoFaults(t *testing.T) {
 		bands := run.TraceOrDerived(lab).Bands()
 		for _, a := range run.Actions() {
 			traced := slices.ContainsFunc(bands, func(b trace.Band) bool { return b.IsAdmin() && b.From == a.Start })
-			if !traced || !strings.Contains(page.String(), a.Text) || !slices.Contains(lab.Actions, a.Kind) {
+			if !traced || !strings.Contains(page.String(), a.Text) || !slices.Contains(lab.Actions.Kinds, a.Kind) {
 				t.Errorf("%s: the trace, the report or Lab.Actions lacks %+v", lab.Name, a)
 			}
 		}
@@ -59,7 +59,7 @@ func TestCorrectDesignDoesNotFailWithFewerActions(t *testing.T) {
 	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} {
 		kinds := []string{"snapshot"} // each script comes to it after other kinds
 		if !testing.Short() {
-			kinds = append([]string{"none"}, lab.Actions...)
+			kinds = append([]string{"none"}, lab.Actions.Kinds...)
 		}
 		for _, kind := range kinds {
 			run := runWithActions(t, lab, kind)
@@ -90,7 +90,7 @@ func TestShrunkRunKeepsAndSavesOnlyNecessaryActions(t *testing.T) {
 		return []labs.Guarantee{{ID: "X1", Checker: checker.Func(func(h *history.History) history.Result {
 			sent := map[string]bool{}
 			for _, op := range h.Ops {
-				kind, _ := lab.ActionOf(op.In)
+				kind, _ := lab.Actions.Of(op.In)
 				sent[kind] = true
 			}
 			if sent["move"] && sent["split"] {

@@ -17,7 +17,7 @@ func BenchmarkSet(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // collect less often, as cmd does
 	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} {
 		b.Run(lab.Name, func(b *testing.B) {
-			o := labs.Options{Seed: 1, Nemesis: []string{"partition"}, Start: startSimulator, Brief: true}
+			o := labs.Options{Seed: 1, Nemesis: []string{"partition"}, Start: startSimulator, Record: labs.RecordOptions{Brief: true}}
 			o.Set.Jobs = 1
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)

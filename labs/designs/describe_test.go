@@ -21,7 +21,7 @@ import (
 func traced(t *testing.T, lab labs.Lab, o labs.Options) (events []trace.Event) {
 	t.Helper()
 	o.Seed, o.Nemesis, o.Knobs, o.Calm = 1, []string{"none"}, labs.KnobsDefault, time.Millisecond
-	o.On, o.Trace = "sim", &labs.TraceOptions{}
+	o.On, o.Record.Trace = "sim", &labs.TraceOptions{}
 	o.Start = func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }
 	run, err := labs.Do(context.Background(), lab, o)
 	if err != nil {

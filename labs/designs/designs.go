@@ -38,9 +38,9 @@ func Projects() []labs.Lab { return []labs.Lab{raftstages.Lab()} }
 
 // withStages adds the stages of a course project to its design.
 func withStages(lab labs.Lab, p project.Project) labs.Lab {
-	lab.Stages = p.Labs()
-	for i := range lab.Stages {
-		lab.Stages[i].System.Describe = lab.System.Describe // the stages use the design's requests
+	lab.Internal.Stages = p.Labs()
+	for i := range lab.Internal.Stages {
+		lab.Internal.Stages[i].System.Describe = lab.System.Describe // the stages use the design's requests
 	}
 	return lab
 }

@@ -45,8 +45,8 @@ func parse(t *testing.T, text []byte) any {
 }
 
 func TestEveryProtocolIsDocumentedAndItsExamplesMatchItsSchema(t *testing.T) {
-	for _, design := range append(designs.Labs(), designs.Projects()[0].Stages...) {
-		for _, lab := range append(design.Stages, design) {
+	for _, design := range append(designs.Labs(), designs.Projects()[0].Internal.Stages...) {
+		for _, lab := range append(design.Internal.Stages, design) {
 			compiler := jsonschema.NewCompiler()
 			if err := compiler.AddResource("protocol.json", parse(t, lab.ProtocolSchema())); err != nil {
 				t.Fatal(lab.Name, err)

@@ -18,12 +18,12 @@ func TestSmallerDesignsPassFreshSeeds(t *testing.T) {
 	}
 	count := rotation.Size(500, 45)
 	for _, lab := range designs.Labs() {
-		if len(lab.Stages) > 0 {
+		if len(lab.Internal.Stages) > 0 {
 			continue
 		}
 		t.Run(lab.Name, func(t *testing.T) {
 			o := labs.Options{Seed: rotation.FirstSeed(count), On: "sim", Nemesis: []string{"all"}, Start: simulated}
-			o.Set.Cover, o.Brief, o.Long = true, true, lab.Job == nil // as in lab run
+			o.Set.Cover, o.Record.Brief, o.Long = true, true, lab.Internal.Job == nil // as in lab run
 			discard := func(*labs.Run) (string, error) { return "", nil }
 			set, err := labs.DoSet(t.Context(), lab, o, count, discard, func(labs.Line) {})
 			if err != nil {

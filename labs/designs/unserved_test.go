@@ -57,7 +57,7 @@ func testUnservedTypes(t *testing.T, period int) {
 			t.Parallel()
 			types, runs := map[string]reflect.Type{}, map[string][]labs.Options{}
 			for i, faults := range []string{"partition", "kill", "all"} {
-				o := labs.Options{Seed: uint64(i + 1), Nemesis: []string{faults}, Time: 10 * time.Second, Brief: true}
+				o := labs.Options{Seed: uint64(i + 1), Nemesis: []string{faults}, Time: 10 * time.Second, Record: labs.RecordOptions{Brief: true}}
 				run := withUnserved(lab, nil, nil).Do(t, o)
 				if run.Verdict != history.Pass {
 					t.Fatalf("correct nodes under %s: %s (%s)", faults, run.Verdict, run.Reason)

@@ -280,11 +280,11 @@ func (t *Task) fits(lab labs.Lab, clean *Clean) error {
 	if err != nil {
 		return fmt.Errorf("nodes: %d: %w", t.Nodes, err)
 	}
-	if t.Consistency != "" && !slices.Contains(lab.Models, t.Consistency) {
+	if t.Consistency != "" && !slices.Contains(lab.Internal.Models, t.Consistency) {
 		return fmt.Errorf("consistency: lab %s does not support the model %s (supported: [%s])",
-			lab.Name, t.Consistency, strings.Join(lab.Models, ", "))
+			lab.Name, t.Consistency, strings.Join(lab.Internal.Models, ", "))
 	}
-	if t.Availability > 0 && lab.Demanded == nil {
+	if t.Availability > 0 && lab.Internal.Demanded == nil {
 		return fmt.Errorf("availability: lab %s has fixed availability guarantees; remove the field", lab.Name)
 	}
 	var known []string

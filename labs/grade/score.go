@@ -92,7 +92,7 @@ func (g *Grader) starved(t *Task, run *labs.Run) string {
 
 // served reports whether an operation succeeded, or was refused as the protocol requires.
 func (g *Grader) served(op *history.Op) bool {
-	return op.Outcome == history.OK || g.Lab.Served != nil && g.Lab.Served(op)
+	return op.Outcome == history.OK || g.Lab.Replies.Served != nil && g.Lab.Replies.Served(op)
 }
 
 // unserved returns the ordinary requests of a run that were not served.

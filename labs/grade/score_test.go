@@ -52,7 +52,7 @@ func TestCreditModesAccountForPrerequisiteGuarantee(t *testing.T) {
 func TestRequiredRejectionsCountAsServed(t *testing.T) {
 	run := &labs.Run{History: &history.History{Ops: []history.Op{{Outcome: history.Failed}}}}
 	for _, required := range []bool{false, true} {
-		g := &Grader{Lab: labs.Lab{Served: func(*history.Op) bool { return required }}}
+		g := &Grader{Lab: labs.Lab{Replies: labs.ReplyRules{Served: func(*history.Op) bool { return required }}}}
 		if why := g.starved(&Task{}, run); (why == "") != required {
 			t.Errorf("required = %v: the reason is %q", required, why)
 		}

@@ -57,7 +57,7 @@ func Open(ctx context.Context, lab labs.Lab, o labs.Options) (*Cursor, error) {
 		}
 		return plain.StartCluster(ctx, spec)
 	}
-	o.Pause = func(h *labs.Helm) time.Duration {
+	o.Hooks.Pause = func(h *labs.Helm) time.Duration {
 		select {
 		case c.paused <- h:
 		case <-c.ended: // the run was interrupted and abandoned

@@ -29,7 +29,7 @@ type Replay struct {
 
 func (r *Replay) open(ctx context.Context, traced *labs.TraceOptions) (*Cursor, error) {
 	o := r.Options
-	o.Trace = traced
+	o.Record.Trace = traced
 	return Open(ctx, r.Lab, o)
 }
 

@@ -44,7 +44,7 @@ func storedRate(t *testing.T, bug nodes.Bug) (s sample) {
 // the remainder of a seed selects the generator of its faults.
 func (x Trial) sampleUntil(t *testing.T, bug nodes.Bug, stream int, sufficient func(sample) bool) (s sample) {
 	seeds := rand.New(rand.NewPCG(uint64(stream), uint64(crc32.ChecksumIEEE([]byte(bug.Name)))))
-	x.Lab.ChecksLateReplies = false // a failing run would be judged three times
+	x.Lab.Replies.CheckLate = false // a failing run would be judged three times
 	for !sufficient(s) {
 		o := bugOptions(bug, 1+seeds.IntN(1e9))
 		o.FailFast = true

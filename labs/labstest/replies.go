@@ -109,7 +109,7 @@ func withGuarantees(lab labs.Lab, list []labs.Guarantee) labs.Lab {
 		list[i].IgnoresLateReplies = true
 	}
 	lab.Guarantees = func(nodes.Topology) []labs.Guarantee { return list }
-	lab.Demanded, lab.Assertions = nil, nil
+	lab.Internal.Demanded, lab.Internal.Assertions = nil, nil
 	return lab
 }
 

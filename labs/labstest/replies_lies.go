@@ -268,7 +268,7 @@ func (p *passingRun) tell(op *history.Op, reply any) (rejected bool) {
 		op.Outcome = outcome
 	}
 	op.Out = reply
-	return p.foreign && !p.lab.JudgesReplies && slices.ContainsFunc(p.lab.Protocol, func(e labs.Endpoint) bool {
+	return p.foreign && !p.lab.Replies.Judged && slices.ContainsFunc(p.lab.Protocol, func(e labs.Endpoint) bool {
 		return e.Check != nil && reflect.TypeOf(e.Request) == reflect.TypeOf(op.In) && e.Check(op.In, reply) != nil
 	})
 }

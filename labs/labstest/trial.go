@@ -115,7 +115,7 @@ func (x Trial) Guide(t *testing.T) {
 	if len(x.Lab.Protocol) > 0 {
 		return // the messages are in a generated reference
 	}
-	for _, m := range x.Lab.Messages {
+	for _, m := range x.Lab.Help.Messages {
 		if text := m.Markdown(); !strings.Contains(x.Lab.Guide, text) {
 			t.Errorf("Lab.Guide lacks this example:\n%s", text)
 		}

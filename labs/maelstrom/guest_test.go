@@ -29,8 +29,9 @@ func hosted(t *testing.T, l labs.Lab, seed uint64, nemesis []string, program ...
 func hostedTracing(t *testing.T, l labs.Lab, seed uint64, nemesis []string, tracing *labs.TraceOptions, program ...string) *labs.Run {
 	t.Helper()
 	r, err := labs.Do(context.Background(), l, labs.Options{
-		Seed: seed, Time: 10 * time.Second, Nemesis: nemesis, On: "sim", Program: program, DiskModel: "strict", Trace: tracing,
-		Start: func(s nodes.Spec) (labs.Cluster, error) { return guest.Start(s) },
+		Seed: seed, Time: 10 * time.Second, Nemesis: nemesis, On: "sim", Program: program, DiskModel: "strict",
+		Record: labs.RecordOptions{Trace: tracing},
+		Start:  func(s nodes.Spec) (labs.Cluster, error) { return guest.Start(s) },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -68,10 +68,10 @@ type plan struct {
 
 // lab builds the lab for the workload that p defines.
 func (p plan) lab() labs.Lab {
-	return labs.Lab{
+	lab := labs.Lab{
 		Name: p.name, About: p.about, Guide: guide,
 		System:   nodes.System{Name: p.name, Bodies: bodies(), Services: services(), Greet: p.greet},
-		Protocol: p.protocol, Messages: labs.Exchanges(p.protocol), JudgesReplies: true, ExposesServices: true,
+		Protocol: p.protocol, Help: labs.Help{Messages: labs.Exchanges(p.protocol)},
 		Topology: topology,
 		Ground: func(t nodes.Topology) nemesis.Ground {
 			return nemesis.Ground{Topology: t, Groups: [][]nodes.ID{t.IDs()}, First: first}
@@ -79,9 +79,8 @@ func (p plan) lab() labs.Lab {
 		Workload: func(t nodes.Topology, r *rand.Rand) labs.Workload { return p.work(t, r) },
 		Outcome:  p.outcome,
 		Refusal:  refusal,
-		Served:   served,
+		Replies:  labs.ReplyRules{Judged: true, Served: served},
 		Writes:   func(op *history.Op) bool { return p.noWrites || writeType(op.In) != "" },
-		Traffic:  func(messages uint64) any { return Traffic{messages} },
 		Guarantees: func(t nodes.Topology) []labs.Guarantee {
 			all := append(p.namingOmissions(p.ownGuarantees(t)), p.answers(), p.recovers())
 			all = append(all, p.courseChecks...)
@@ -91,21 +90,24 @@ func (p plan) lab() labs.Lab {
 			}
 			return all
 		},
-		Demanded: func(_ nodes.Topology, d labs.Demands) []labs.Guarantee {
-			var all []labs.Guarantee
-			if p.demanded != nil {
-				all = p.demanded(d)
-			}
-			return append(all, available(d.Availability)...)
-		},
-		Models:   p.models,
 		Faults:   defaultFaults,
 		Defaults: labs.Defaults{Clients: 10, Rate: 100, WarmUp: time.Second, Calm: 11 * time.Second, Over: 15 * time.Second},
 
-		WithVariant: p.withVariant,
 		// Each client always stays with its node, and requests have no id that would make a retry safe.
 		ClientForms: []string{nemesis.Patient, nemesis.Pipeline, nemesis.Conflict},
 	}
+	lab.Internal.ExposesServices = true
+	lab.Internal.WithVariant = p.withVariant
+	lab.Internal.Traffic = func(messages uint64) any { return Traffic{messages} }
+	lab.Internal.Models = p.models
+	lab.Internal.Demanded = func(_ nodes.Topology, d labs.Demands) []labs.Guarantee {
+		var all []labs.Guarantee
+		if p.demanded != nil {
+			all = p.demanded(d)
+		}
+		return append(all, available(d.Availability)...)
+	}
+	return lab
 }
 
 // topology returns n nodes, 5 by default, in one region and each in its own zone. They are named from n0 on, as with Maelstrom's

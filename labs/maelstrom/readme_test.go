@@ -38,7 +38,7 @@ func sayLabs() string {
 	var b strings.Builder
 	for _, l := range Labs() {
 		fmt.Fprintf(&b, "\n### %s\n\n%s.\n", l.Name, strings.ToUpper(l.About[:1])+l.About[1:])
-		for _, x := range l.Messages {
+		for _, x := range l.Help.Messages {
 			b.WriteString("\n" + x.Markdown())
 		}
 		b.WriteString(guaranteeTable(l, func(id string) bool { return id != "M1" && id != "R1" }))
@@ -75,10 +75,10 @@ func sayMistakes() string {
 // The examples are what is sent: as messages they are the same, to the byte.
 func TestExampleMessagesAreValid(t *testing.T) {
 	for _, l := range Labs() {
-		if len(l.Messages) == 0 {
+		if len(l.Help.Messages) == 0 {
 			t.Errorf("%s names no messages", l.Name)
 		}
-		for _, x := range l.Messages {
+		for _, x := range l.Help.Messages {
 			ask, err := codec.Decode([]byte(x.Ask))
 			answer, err2 := codec.Decode([]byte(x.Answer))
 			if err != nil || err2 != nil {

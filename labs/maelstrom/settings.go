@@ -14,7 +14,7 @@ import (
 )
 
 // TestSettings holds the options of the "lab test" command that [labs.Options] lacks. Passing their JSON to
-// [labs.Lab.WithVariant] makes any lab of this package run and judge as `maelstrom test` does. Fields are named after
+// labs.Lab.Internal.WithVariant makes any lab of this package run and judge as `maelstrom test` does. Fields are named after
 // the flags.
 type TestSettings struct {
 	Nodes       []string `json:"nodes"`

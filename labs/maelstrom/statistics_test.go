@@ -75,7 +75,7 @@ func TestQuantilesMatchJepsen(t *testing.T) {
 // tapped returns a history with two operations, in which n0 wrote (>) and read (<) these lines.
 func tapped(lines ...string) *history.History {
 	top, _ := topology(2)
-	m := newMeter(top, BroadcastLab().Messages)
+	m := newMeter(top, BroadcastLab().Help.Messages)
 	for _, line := range lines {
 		peer, body, _ := strings.Cut(line[1:], " ")
 		format := `{"src":%q,"dest":"n0","body":%s}`

@@ -59,11 +59,11 @@ func (p plan) withVariant(variant json.RawMessage) (labs.Lab, error) {
 	}
 	p.asTest(t)
 	lab := t.lab()
-	lab.WithVariant = p.withVariant
+	lab.Internal.WithVariant = p.withVariant
 	lab.ClientForms = nil // the clients are those of Maelstrom
 	lab.System.Bodies, lab.System.Services = append(bodies(), messageCounts{}), maelstromServices()
-	lab.Topology, lab.Models, lab.Traffic = t.topology, nil, nil
-	lab.Latency, lab.NoJitter = nodes.Quality{Delay: t.latency(), Spread: spreads()[t.LatencyDist]}, true
+	lab.Topology, lab.Internal.Models, lab.Internal.Traffic = t.topology, nil, nil
+	lab.Internal.Latency, lab.Internal.NoJitter = nodes.Quality{Delay: t.latency(), Spread: spreads()[t.LatencyDist]}, true
 	lab.Defaults = labs.Defaults{Clients: len(t.Nodes), Rate: 5, WarmUp: time.Nanosecond, Calm: convergeWithin, Staggered: true}
 	lab.Workload = func(top nodes.Topology, r *rand.Rand) labs.Workload {
 		d := t.work(top, r)
@@ -71,12 +71,12 @@ func (p plan) withVariant(variant json.RawMessage) (labs.Lab, error) {
 		return &testWork{driver: d, test: t, rand: r}
 	}
 	lab.Guarantees = t.guarantees
-	lab.Demanded = func(_ nodes.Topology, d labs.Demands) []labs.Guarantee { return succeedsShare(d.Availability) }
-	lab.Tap = func(top nodes.Topology) (nodes.Tap, func() any) {
-		m := newMeter(top, lab.Messages)
+	lab.Internal.Demanded = func(_ nodes.Topology, d labs.Demands) []labs.Guarantee { return succeedsShare(d.Availability) }
+	lab.Internal.Tap = func(top nodes.Topology) (nodes.Tap, func() any) {
+		m := newMeter(top, lab.Help.Messages)
 		return m.tap, func() any { return m.counts }
 	}
-	lab.Statistics = func(h *history.History) labs.Statistics { return statistics(h, t.set) }
+	lab.Internal.Statistics = func(h *history.History) labs.Statistics { return statistics(h, t.set) }
 	return lab, nil
 }
 

@@ -289,7 +289,7 @@ func (a *app) lab(name string) (labs.Lab, error) {
 	}
 	if project, ok := a.project(name); ok {
 		return labs.Lab{}, usage.Errorf("%s is a course project: name one of its stages 1 to %d (lab list stages), as in\n"+
-			"%s run %[1]s --stage 1 --bin node.wasm", name, len(project.Stages), a.program())
+			"%s run %[1]s --stage 1 --bin node.wasm", name, len(project.Internal.Stages), a.program())
 	}
 	return labs.Lab{}, usage.Errorf("%s", usage.Unknown("lab", name, a.labChoices(name)))
 }

@@ -304,7 +304,7 @@ func (in *inspection) prepareReplay(ctx context.Context) error {
 	if build, _ := buildID(); build != in.build && !in.saved.Traits().Services {
 		o = from.Anew()
 	}
-	o.Tick = func(now, _ time.Duration, _ int) { in.print.Progress(now) }
+	o.Hooks.Tick = func(now, _ time.Duration, _ int) { in.print.Progress(now) }
 	in.replay = &inspect.Replay{Lab: lab, Options: o, Saved: in.saved}
 	return nil
 }

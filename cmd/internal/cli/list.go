@@ -229,7 +229,7 @@ func (a *app) listLabs(p *terminal.Printer) {
 		}
 		p.Entries(rows)
 		a.listChecks(p, l, checks)
-		for _, x := range l.Messages {
+		for _, x := range l.Help.Messages {
 			for _, text := range terminal.Wrap(x.About+":", p.Screen.Width-2) {
 				p.Line("  " + text)
 			}

@@ -100,7 +100,7 @@ func (a *app) addBugs(d listing) {
 func (a *app) addStages(d listing) {
 	d.add("stages")
 	for _, l := range slices.Concat(a.labs, a.projects) {
-		for i, s := range l.Stages {
+		for i, s := range l.Internal.Stages {
 			d.add("stages", listItem{Lab: l.Name, Name: strconv.Itoa(i + 1), About: s.About})
 		}
 	}

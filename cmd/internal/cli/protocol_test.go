@@ -13,7 +13,7 @@ func TestProtocolPrintsTheReferenceOrTheSchemaOfALabOrStage(t *testing.T) {
 	type Ping struct{}
 	type Pong struct{}
 	l := register.Lab()
-	l.Stages = []labs.Lab{{Name: "first", Protocol: []labs.Endpoint{{About: "Tests the node.", Request: Ping{}, Replies: []any{Pong{}}}}}}
+	l.Internal.Stages = []labs.Lab{{Name: "first", Protocol: []labs.Endpoint{{About: "Tests the node.", Request: Ping{}, Replies: []any{Pong{}}}}}}
 	for _, c := range []struct {
 		args   string
 		status int

@@ -364,7 +364,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		}
 		return a.unsaved.folder(st.Save(run, lab)), nil
 	}
-	o.Brief = true
+	o.Record.Brief = true
 	o.Check = requiringGuarantees(o.Check)
 	set, err := labs.DoSet(ctx, lab, o, f.Seeds, keep, first.Prune)
 	if err != nil {

@@ -62,7 +62,7 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
 	s, t := runspec.Of(lab, o), lab.Traits(o)
 	s.Nemesis, s.Vary = nil, nil // Faults has their result
 	s.PorcupineAll, s.Long = false, false
-	if lab.Job != nil {
+	if lab.Internal.Job != nil {
 		s.Rate = 0
 	}
 	if runsCommand(lab) {

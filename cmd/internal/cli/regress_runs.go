@@ -47,7 +47,7 @@ func countRuns(r *regression.File, lab labs.Lab, set *labs.Set, unjudged map[uin
 		runs.Suspect = fmt.Sprintf("%s is advisory with the selected checks, so its failure would not count; "+
 			"select it, or change promise in the file", id)
 	case id == "" || at >= 0:
-	case lab.Assertions == nil:
+	case lab.Internal.Assertions == nil:
 		runs.Why = fmt.Sprintf("lab %s has no guarantee or check %s", lab.Name, id)
 	case runs.Decided == 0:
 		runs.Why = fmt.Sprintf("no run reached %s; an assertion gets another id when its message changes", id)

@@ -86,7 +86,7 @@ func TestErrorDoesNotHideEarlierFailureOfRegression(t *testing.T) {
 		fails := func(*history.History) history.Result { return history.Refuted(nil, "a write was lost") }
 		return []labs.Guarantee{{ID: "S1", Name: "keeps", Checker: checker.Func(fails)}}
 	}
-	l.Untested = func(run *labs.Run) string {
+	l.Gaps.Untested = func(run *labs.Run) string {
 		if run.Options.Seed == 2 {
 			panic("out of cheese")
 		}

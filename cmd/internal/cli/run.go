@@ -311,13 +311,13 @@ func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, out *output.
 	case showsFaults(lab, o):
 		ctx = progress.follow(ctx, a.eventPrinter(out))
 	case !lab.Traits(o).Services:
-		o.Tick = percentTick(progress.show)
+		o.Hooks.Tick = percentTick(progress.show)
 	case !runsCommand(lab):
 		ctx = progress.follow(ctx, nil)
 	}
 	journal := a.journal(lab, o, out.Quiet, st, progress)
-	if o.Fits = new(memory.Meter).Fits; saves {
-		o.Journal = &journal.Journal
+	if o.Hooks.Fits = new(memory.Meter).Fits; saves {
+		o.Record.Journal = &journal.Journal
 	}
 	run, err := labs.Do(ctx, lab, o)
 	progress.clear()

@@ -12,8 +12,8 @@ import (
 func TestActionsArePrintedSelectedAndSaved(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l := tiered(labs.TierGuarantee, tooSlow)
-	l.Actions = []string{"write"}
-	l.ActionOf = func(request any) (kind, text string) {
+	l.Actions.Kinds = []string{"write"}
+	l.Actions.Of = func(request any) (kind, text string) {
 		if _, is := request.(register.Put); is {
 			return "write", "write the register"
 		}

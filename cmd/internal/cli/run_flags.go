@@ -223,7 +223,7 @@ func (f runFlags) mayBeLong() bool {
 
 // longByDefault reports whether --long applies without --time.
 func (f runFlags) longByDefault(lab labs.Lab) bool {
-	return f.mayBeLong() && lab.Job == nil
+	return f.mayBeLong() && lab.Internal.Job == nil
 }
 
 // allowLong lifts the bound on the fault phase if --time is not given.
@@ -375,17 +375,17 @@ func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 		d.Settings = labs.NewSettings(set)
 	}
 	if d.Consistency = f.Consistency; f.Consistency != "" {
-		if len(lab.Models) == 0 {
+		if len(lab.Internal.Models) == 0 {
 			return d, usage.Errorf("--consistency %s: lab %s has no choice of consistency models", f.Consistency, lab.Name)
 		}
-		if !slices.Contains(lab.Models, f.Consistency) {
-			return d, usage.Errorf("--consistency: %s", usage.Unknown("model", f.Consistency, lab.Models))
+		if !slices.Contains(lab.Internal.Models, f.Consistency) {
+			return d, usage.Errorf("--consistency: %s", usage.Unknown("model", f.Consistency, lab.Internal.Models))
 		}
 	}
 	if f.Availability == "" {
 		return d, nil
 	}
-	if lab.Demanded == nil {
+	if lab.Internal.Demanded == nil {
 		return d, usage.Errorf("--availability %s: lab %s has fixed availability guarantees (see lab list %[2]s)",
 			f.Availability, lab.Name)
 	}

@@ -22,7 +22,7 @@ func TestLostWritesAndOutagesArePrintedForARunAndASet(t *testing.T) {
 		impact.Outages = append(impact.Outages, labs.Outage{Fault: "kill of n1", At: at, Unavailable: at})
 	}
 	lab := register.Lab()
-	lab.Impact = func(*history.History) labs.Impact { return impact }
+	lab.Internal.Impact = func(*history.History) labs.Impact { return impact }
 	for flags, want := range map[string][]string{
 		"--nemesis none": {
 			"lost writes: 7 of 900 acknowledged\n    1.000 s  add 0 via n1, during kill of n1\n",
@@ -55,7 +55,7 @@ func TestOutageOfOverlappingFaultsIsPrintedOnce(t *testing.T) {
 		impact.Outages = append(impact.Outages, labs.Outage{Fault: "kill of n1", At: at, Unavailable: end - at, End: end})
 	}
 	lab := register.Lab()
-	lab.Impact = func(*history.History) labs.Impact { return impact }
+	lab.Internal.Impact = func(*history.History) labs.Impact { return impact }
 	var out strings.Builder
 	a := &app{labs: []labs.Lab{lab}, name: "lab", out: &out, err: &out, screen: terminal.Screen{Width: 80}}
 	a.run(t.Context(), []string{"run", "register", "--time", "1s", "--nemesis", "none", "--store", t.TempDir()})

@@ -176,7 +176,7 @@ func (a *app) journal(lab labs.Lab, o labs.Options, quiet bool, st store.Store, 
 	return j
 }
 
-// percentTick returns a labs.Options.Tick that shows the completed percentage of one run.
+// percentTick returns a labs.Options.Hooks.Tick that shows the completed percentage of one run.
 func percentTick(show func(line func() string)) func(now, end time.Duration, ops int) {
 	return func(now, end time.Duration, ops int) {
 		show(func() string {

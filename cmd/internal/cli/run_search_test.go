@@ -138,7 +138,8 @@ func TestSearchFlagsRejectBadValues(t *testing.T) {
 
 func TestKnownSkipsFilesOfOtherSystems(t *testing.T) {
 	t.Chdir(t.TempDir())
-	l := labs.Lab{Name: "kv", Description: []byte(`{"files":["a/compose.yaml"]}`)}
+	l := labs.Lab{Name: "kv"}
+	l.Internal.Description = []byte(`{"files":["a/compose.yaml"]}`)
 	o := labs.Options{Program: []string{"a/node"}, Image: "db:2"}
 	for fields, applies := range map[string]bool{
 		"compose: [../a/compose.yaml, more.yaml]":            true,

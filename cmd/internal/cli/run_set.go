@@ -38,9 +38,9 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		}
 		return a.unsaved.folder(st.Save(run, lab)), nil
 	}
-	o.Brief = f.keep != "all"
+	o.Record.Brief = f.keep != "all"
 	o.Set.Cover, o.Set.FailFast = true, f.failFast
-	o.Fits, o.Throttled = new(memory.Meter).Fits, a.throttled
+	o.Hooks.Fits, o.Hooks.Throttled = new(memory.Meter).Fits, a.throttled
 	if f.parsedPart != nil {
 		o.Set.Offset = int(o.Seed - f.parsedPart.Seed)
 	}
@@ -64,7 +64,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 			ctx = a.followSet(ctx, line, &f.output)
 		}
 	} else if isLong(o) {
-		o.Tick = percentTick(func(run func() string) {
+		o.Hooks.Tick = percentTick(func(run func() string) {
 			bar.show(func() string { return progress() + "; a run is at " + strings.TrimSpace(run()) })
 		})
 	}

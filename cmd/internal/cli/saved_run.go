@@ -87,7 +87,7 @@ func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store,
 func (a *app) readers() []labs.Lab {
 	all := slices.Clone(a.labs)
 	for _, project := range a.projects {
-		all = append(all, project.Stages...)
+		all = append(all, project.Internal.Stages...)
 	}
 	return append(all, compose.Saved())
 }

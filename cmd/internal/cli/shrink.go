@@ -313,7 +313,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	}
 	compare("faults", len(saved.Schedule), len(run.Schedule))
 	compare("clients", was.Clients, is.Clients)
-	if lab.Job == nil {
+	if lab.Internal.Job == nil {
 		compare("fault phase", phrase.Duration(was.Time), phrase.Duration(is.Time))
 		compare("operations", len(saved.History.Ops), len(run.History.Ops))
 	}

@@ -128,7 +128,7 @@ func (a *app) measureDraft(ctx context.Context, f shrinkFlags, d *draft, m *hitr
 		return power, nil
 	}
 	// The file's own seeds may show further symptoms of the bug, with which an open file would fail at once.
-	o.Brief = true
+	o.Record.Brief = true
 	ctx, progress := a.progressOf(ctx, lab, o, out.Quiet)
 	defer progress.clear()
 	keep := func(run *labs.Run) (string, error) { collect(run); return "", nil }

@@ -19,7 +19,7 @@ func stageFlag(c *cobra.Command, stage *int) {
 // offer adds labs to the program. A lab that consists only of stages stays out of the lists of labs that can run.
 func (a *app) offer(all ...labs.Lab) {
 	for _, l := range all {
-		if l.Topology == nil && len(l.Stages) > 0 {
+		if l.Topology == nil && len(l.Internal.Stages) > 0 {
 			a.projects = append(a.projects, l)
 		} else {
 			a.labs = append(a.labs, l)
@@ -72,7 +72,7 @@ func (a *app) checkStageProgram(lab labs.Lab, f runFlags) error {
 // stageNamed returns the design and the number of the stage with this name. The number is 0 if no stage has the name.
 func (a *app) stageNamed(name string) (design labs.Lab, n int) {
 	for _, l := range slices.Concat(a.labs, a.projects) {
-		if i := slices.IndexFunc(l.Stages, func(s labs.Lab) bool { return s.Name == name }); i >= 0 {
+		if i := slices.IndexFunc(l.Internal.Stages, func(s labs.Lab) bool { return s.Name == name }); i >= 0 {
 			return l, i + 1
 		}
 	}
@@ -82,7 +82,7 @@ func (a *app) stageNamed(name string) (design labs.Lab, n int) {
 // listStages prints the stages of each course project.
 func (a *app) listStages(p *terminal.Printer) {
 	for _, l := range slices.Concat(a.labs, a.projects) {
-		if len(l.Stages) == 0 {
+		if len(l.Internal.Stages) == 0 {
 			continue
 		}
 		if p.Lines > 0 {
@@ -90,7 +90,7 @@ func (a *app) listStages(p *terminal.Printer) {
 		}
 		p.Line(fmt.Sprintf("%s run %s --stage N --bin PROGRAM", a.program(), l.Name))
 		var rows []terminal.Entry
-		for i, s := range l.Stages {
+		for i, s := range l.Internal.Stages {
 			rows = append(rows, terminal.Entry{Name: fmt.Sprint("  ", i+1), About: s.About})
 		}
 		p.Entries(rows)

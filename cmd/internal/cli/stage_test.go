@@ -13,7 +13,7 @@ func TestAStageIsListedAndRunsOnlyAProgram(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l, stage := register.Lab(), nodeless()
 	stage.Name, stage.About = "first", "One node."
-	l.Stages = []labs.Lab{stage}
+	l.Internal.Stages = []labs.Lab{stage}
 	for _, c := range []struct {
 		args   string
 		status int
@@ -35,7 +35,8 @@ func TestAStageIsListedAndRunsOnlyAProgram(t *testing.T) {
 
 func TestAProjectWithoutADesignNeedsAStage(t *testing.T) {
 	t.Chdir(t.TempDir())
-	l := labs.Lab{Name: "paxos", Stages: []labs.Lab{nodeless()}}
+	l := labs.Lab{Name: "paxos"}
+	l.Internal.Stages = []labs.Lab{nodeless()}
 	for args, want := range map[string]string{
 		"list stages":         "run paxos --stage N",
 		"run paxos":           "run paxos --stage 1 --bin",

@@ -61,7 +61,7 @@ The exit status is 0 for a valid test, 1 for an invalid one, and 2 if the result
 // workloads returns the names of the labs that lab test can run.
 func (a *app) workloads() (names []string) {
 	for _, l := range a.labs {
-		if l.WithVariant != nil {
+		if l.Internal.WithVariant != nil {
 			names = append(names, l.Name)
 		}
 	}

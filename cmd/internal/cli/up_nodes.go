@@ -103,8 +103,8 @@ func curlExamples(lab labs.Lab, t nodes.Topology, addresses map[nodes.ID]netip.A
 	client := &labs.Client{Member: first, Identity: "c1", Number: 1, Rand: rand.New(rand.NewPCG(1, 1))}
 	client.ID = "c1"
 	workload := lab.Workload(t, client.Rand)
-	if manual, ok := workload.(labs.ManualWorkload); ok && len(lab.ManualRequests) > 1 {
-		for _, words := range lab.ManualRequests[:2] {
+	if manual, ok := workload.(labs.ManualWorkload); ok && len(lab.Help.ManualRequests) > 1 {
+		for _, words := range lab.Help.ManualRequests[:2] {
 			if r, _ := manual.Manual(client, strings.Fields(words)); r.Body != nil {
 				text += curlCommand(addresses[first.ID], r.Body)
 			}

@@ -92,7 +92,7 @@ func (a *app) openLab(c *cobra.Command, name string, f *upFlags) (o serve.Consol
 
 // exampleKey returns the key of a lab's first example of a request, or "".
 func exampleKey(lab labs.Lab) string {
-	for _, request := range lab.ManualRequests {
+	for _, request := range lab.Help.ManualRequests {
 		if words := strings.Fields(request); len(words) == 2 {
 			return words[1]
 		}

@@ -123,7 +123,7 @@ func (m *Meter) extend(ctx context.Context, lab labs.Lab, c *candidate, n int) e
 func planned(run *labs.Run) labs.Options {
 	o, _ := run.Again().WithFullLoad()
 	o.Nemesis, o.Vary, o.Plan = []string{"plan"}, nil, run.Named()
-	o.Start, o.Tick = run.Options.Start, run.Options.Tick
+	o.Start, o.Hooks.Tick = run.Options.Start, run.Options.Hooks.Tick
 	return o
 }
 

@@ -95,7 +95,7 @@ func (s *Sample) Affordable(budget time.Duration) int {
 // run runs a plan with n fresh seeds, and returns one sample for each seed.
 func (m *Meter) run(ctx context.Context, stage string, lab labs.Lab, o labs.Options, n int) ([]Sample, error) {
 	o.Seed = (m.Seed/seedBlock%9+1)*seedBlock + uint64(m.runs)
-	o.Brief, o.Set = true, labs.SetOptions{}
+	o.Record.Brief, o.Set = true, labs.SetOptions{}
 	all := slices.Repeat([]Sample{{Runs: 1}}, n) // a system that does not start counts as a miss
 	var mu sync.Mutex
 	_, err := labs.DoSet(ctx, lab, o, n, func(run *labs.Run) (string, error) {

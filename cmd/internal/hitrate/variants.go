@@ -24,7 +24,7 @@ const (
 // a run of o with the bug, and original is the plan before shrinking.
 func variants(lab labs.Lab, o labs.Options, example *labs.Run, original labs.Options) []labs.Options {
 	all := []labs.Options{atRoles(lab, o, example)}
-	if lab.Job == nil { // a job decides how long the run lasts
+	if lab.Internal.Job == nil { // a job decides how long the run lasts
 		all = append(all, repeated(o))
 		for _, step := range events(lab.Traits(o)) {
 			all = append(all, atEvent(o, step))

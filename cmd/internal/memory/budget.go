@@ -109,7 +109,7 @@ func (m *Meter) budget() budget {
 // overhead is the memory that the process needs besides its heap objects, in bytes.
 const overhead = 24 << 20
 
-// Fits returns an error if the process cannot hold factor times its live heap; see labs.Options.Fits.
+// Fits returns an error if the process cannot hold factor times its live heap; see labs.Options.Hooks.Fits.
 func (m *Meter) Fits(factor float64) error {
 	b := m.budget()
 	fits := func() bool {

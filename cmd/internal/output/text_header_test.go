@@ -29,11 +29,11 @@ func TestTheHeaderStatesTheFaultPhaseThatReallyRan(t *testing.T) {
 	run, err := labs.Do(ctx, lab, labs.Options{
 		Seed: 1, Time: time.Minute, Plan: nemesis.Schedule{pause(time.Second), pause(50 * time.Second)},
 		Start: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
-		Tick: func(now, _ time.Duration, _ int) {
+		Hooks: labs.Hooks{Tick: func(now, _ time.Duration, _ int) {
 			if now >= 5*time.Second {
 				cancel()
 			}
-		},
+		}},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -164,7 +164,7 @@ func Shared(lab labs.Lab, o labs.Options) Spec {
 	s.Rate = cmp.Or(s.Rate, lab.Defaults.Rate)
 	s.Clients = cmp.Or(s.Clients, lab.Defaults.Clients)
 	s.DiskModel = cmp.Or(s.DiskModel, "ext4")
-	s.Consistency = cmp.Or(s.Consistency, cmp.Or(lab.Models...))
+	s.Consistency = cmp.Or(s.Consistency, cmp.Or(lab.Internal.Models...))
 	s.Nodes = 0 // labs.Set has the resolved number
 	_, s.Workload = filepath.Split(s.Workload)
 	if o.Plan != nil {

@@ -51,7 +51,7 @@ type Point struct {
 // withCluster starts a cluster, and calls f once the first elections are over.
 func (s *Study) withCluster(ctx context.Context, t nodes.Topology, f func(*load) error) (err error) {
 	defer labs.Recover(&err)
-	l := &load{lab: s.Lab, real: s.Real, topology: t, kindOf: s.Lab.KindOf(t), received: map[nodes.ID]int{}}
+	l := &load{lab: s.Lab, real: s.Real, topology: t, kindOf: s.Lab.Display.KindOf(t), received: map[nodes.ID]int{}}
 	spec := nodes.Spec{System: s.Lab.System, Topology: t, Seed: 1, Handling: handling}
 	spec.NoJitter = true // jitter would reorder Raft's appends, which TCP never does
 	spec.System.New = func(bug string) nodes.Node { return countingNode{s.Lab.System.New(bug), l.received} }

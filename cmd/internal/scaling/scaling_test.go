@@ -157,7 +157,7 @@ func TestSpanningRequestsAreASlowerKind(t *testing.T) {
 func TestQueueLoadUsesTheRequestedNumberOfShards(t *testing.T) {
 	for _, shards := range []int{3, 5, 8} {
 		lab, used := queue.Lab(), map[q.Shard]bool{}
-		lab.KindOf = func(nodes.Topology) func(*history.Op) string {
+		lab.Display.KindOf = func(nodes.Topology) func(*history.Op) string {
 			return func(op *history.Op) string { used[op.Out.(q.SendOK).Shard] = true; return "" }
 		}
 		run(t, simulated(lab, shards))

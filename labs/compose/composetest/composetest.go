@@ -119,7 +119,8 @@ func start(t testing.TB, system *compose.System, o Options) *Cluster {
 	c := &Cluster{t: t, options: o, system: system, orders: make(chan func(*labs.Helm)), done: make(chan struct{})}
 	c.lab = c.judged(system.Lab())
 	run := labs.Options{
-		Seed: o.Seed, Time: 24 * time.Hour, On: "docker", Real: true, Beyond: true, Steer: c.steer, Subject: system,
+		Seed: o.Seed, Time: 24 * time.Hour, On: "docker", Real: true, Beyond: true, Subject: system,
+		Hooks: labs.Hooks{Steer: c.steer},
 		Start: func(spec nodes.Spec) (labs.Cluster, error) {
 			cluster, err := system.Start(context.Background(), spec)
 			c.containers, _ = cluster.(containers)

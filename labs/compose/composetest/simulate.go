@@ -51,7 +51,7 @@ func Simulate(t testing.TB, path string, o *SimulateOptions) {
 		seeds = 1
 	}
 	options.Seed = first
-	options.Brief, options.Set.FailFast = true, true
+	options.Record.Brief, options.Set.FailFast = true, true
 	runSet(t, system.Lab(), options, seeds, o.Store)
 }
 

@@ -31,7 +31,7 @@ func Lab() labs.Lab {
 		About:    "an edge computing platform: sandboxed WebAssembly, a global key-value store and stateful objects",
 		Guide:    readme + "\n" + reference,
 		System:   p.System(),
-		Messages: messages(),
+		Help:     labs.Help{Messages: messages()},
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,

@@ -10,7 +10,7 @@ import (
 // actions lists the kinds of disruptive admin requests that the workload sends.
 var actions = []string{"bit-flip", "fence", "membership", "move", "snapshot", "split", "transfer"}
 
-// actionOf implements labs.Lab.ActionOf.
+// actionOf implements labs.Lab.Actions.Of.
 func actionOf(request any) (kind, text string) {
 	if impossible(request) {
 		return "", ""

@@ -15,7 +15,7 @@ import (
 func TestFigures(t *testing.T) {
 	figures.Measure(t)
 	run := trial.Do(t, labs.Options{Seed: 1, Nemesis: []string{"none"}})
-	kindOf := run.KindOf(run.Topology)
+	kindOf := run.Display.KindOf(run.Topology)
 	rows := map[string][]time.Duration{}
 	for i := range run.History.Ops {
 		op := &run.History.Ops[i]

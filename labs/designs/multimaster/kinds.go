@@ -8,7 +8,7 @@ import (
 	mm "faultlab/nodes/designs/multimaster"
 )
 
-// requestKinds implements labs.Lab.KindOf. It classifies transactions by the initial ranges, so it ignores splits and moves.
+// requestKinds implements labs.Lab.Display.KindOf. It classifies transactions by the initial ranges, so it ignores splits and moves.
 func requestKinds(t nodes.Topology) func(*history.Op) string {
 	layout := mm.NewLayout(t)
 	return func(op *history.Op) string {

@@ -37,17 +37,15 @@ func Lab() labs.Lab {
 		Outcome:  outcome,
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
-		ChecksLateReplies: true,
-		ClientForms:       nemesis.ClientForms,
-		FailureIsFinal:    true, // by (session, number)
+		Replies:        labs.ReplyRules{CheckLate: true},
+		ClientForms:    nemesis.ClientForms,
+		FailureIsFinal: true, // by (session, number)
 
 		Operations: operations,
-		Actions:    actions,
-		ActionOf:   actionOf,
+		Actions:    labs.Actions{Kinds: actions, Of: actionOf},
 		Resolve:    labs.Leader,
 		Guarantees: guarantees,
-		Untested:   standard.EachTypeServed(needNotSucceed),
-		MayFail:    needNotSucceed,
+		Gaps:       labs.Gaps{Untested: standard.EachTypeServed(needNotSucceed), MayFail: needNotSucceed},
 		Audits:     []labs.Audit{replays()},
 		// The cut of a region is listed separately because A2 to A6 need it. A5 starts after failover and needs a long cut,
 		// the longer one under the longest election timeout.
@@ -59,11 +57,11 @@ func Lab() labs.Lab {
 		},
 		Defaults: labs.Defaults{Clients: 18, Rate: 200, MostNodes: 30, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
-		RandomKnobs:    true,
-		Retuning:       retuning(),
-		ManualRequests: manualRequests,
+		RandomKnobs: true,
+		Retuning:    retuning(),
+		Help:        labs.Help{ManualRequests: manualRequests},
 
-		KindOf:  requestKinds,
+		Display: labs.Display{KindOf: requestKinds},
 		Scaling: scaling(),
 	})
 }

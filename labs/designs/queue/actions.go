@@ -9,7 +9,7 @@ import (
 // actions lists the kinds of disruptive admin requests that the workload sends.
 var actions = []string{"bit-flip", "merge", "promote", "reload", "snapshot", "split", "transfer"}
 
-// actionOf implements labs.Lab.ActionOf.
+// actionOf implements labs.Lab.Actions.Of.
 func actionOf(request any) (kind, text string) {
 	if isInvalid(request) {
 		return "", ""

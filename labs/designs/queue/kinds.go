@@ -5,7 +5,7 @@ import (
 	q "faultlab/nodes/designs/queue"
 )
 
-// requestKind names the kind of a successful request, or returns ""; see labs.Lab.KindOf.
+// requestKind names the kind of a successful request, or returns ""; see labs.Lab.Display.KindOf.
 func requestKind(op *history.Op) string {
 	out, _ := op.Out.(q.Records)
 	switch in := op.In.(type) {

@@ -36,25 +36,26 @@ func Lab() labs.Lab {
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // a send is reported as failed only if its name was refused
-		LacksID:        func(request any) bool { _, commit := request.(q.Commit); return commit },
+		Replies: labs.ReplyRules{
+			LacksID:   func(request any) bool { _, commit := request.(q.Commit); return commit },
+			CheckLate: true,
+		},
 
-		ChecksLateReplies: true,
-		ClientForms:       nemesis.ClientForms,
+		ClientForms: nemesis.ClientForms,
 
-		Actions: actions, ActionOf: actionOf,
+		Actions:    labs.Actions{Kinds: actions, Of: actionOf},
 		Operations: operations,
 		Resolve:    labs.Leader,
 		Guarantees: guarantees,
-		Untested:   standard.EachTypeServed(needNotSucceed),
-		MayFail:    needNotSucceed,
+		Gaps:       labs.Gaps{Untested: standard.EachTypeServed(needNotSucceed), MayFail: needNotSucceed},
 		Faults:     drawn,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 120, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
-		RandomKnobs:    true,
-		Retuning:       retuning(),
-		ManualRequests: manualRequests,
+		RandomKnobs: true,
+		Retuning:    retuning(),
+		Help:        labs.Help{ManualRequests: manualRequests},
 
-		KindOf:  func(nodes.Topology) func(*history.Op) string { return requestKind },
+		Display: labs.Display{KindOf: func(nodes.Topology) func(*history.Op) string { return requestKind }},
 		Scaling: scaling(),
 	})
 }

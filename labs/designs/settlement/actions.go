@@ -10,7 +10,7 @@ import (
 // actions lists the kinds of disruptive admin requests that the workload sends.
 var actions = []string{"close-window", "compact", "fx-down", "plant", "snapshot", "tamper", "transfer"}
 
-// newActionOf returns the function for labs.Lab.ActionOf. An invalid request is no action.
+// newActionOf returns the function for labs.Lab.Actions.Of. An invalid request is no action.
 func newActionOf() func(request any) (kind, text string) {
 	t, _ := topology(0) // the default size is valid, and the only one
 	j := &judge{layout: newLayout(t)}

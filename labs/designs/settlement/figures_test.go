@@ -29,7 +29,7 @@ func TestFigures(t *testing.T) {
 		if op.Phase != history.Safety || op.Outcome != history.OK {
 			continue
 		}
-		if row := run.KindOf(run.Topology)(op); row != "" {
+		if row := run.Display.KindOf(run.Topology)(op); row != "" {
 			rows[row] = append(rows[row], (op.Return - op.Call).Round(100*time.Microsecond))
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	s "faultlab/nodes/designs/settlement"
 )
 
-// requestKind names the kind of a successful request, or returns ""; see labs.Lab.KindOf.
+// requestKind names the kind of a successful request, or returns ""; see labs.Lab.Display.KindOf.
 func requestKind(op *history.Op) string {
 	switch in := op.In.(type) {
 	case s.Pay:

@@ -35,30 +35,30 @@ func Lab() labs.Lab {
 		Ground:   ground,
 		Workload: newWorkload,
 		Edition:  8,
-		Readable: readable,
 		Outcome:  outcome,
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // a key is applied at most once, and a refusal is permanent
 
 		Operations: operations,
-		Actions:    actions,
-		ActionOf:   newActionOf(),
+		Actions:    labs.Actions{Kinds: actions, Of: newActionOf()},
 		Resolve:    resolve,
 		Guarantees: guarantees,
-		Untested:   standard.EachTypeServed(needNotSucceed),
-		MayFail:    needNotSucceed,
+		Gaps:       labs.Gaps{Untested: standard.EachTypeServed(needNotSucceed), MayFail: needNotSucceed},
 		Audits:     []labs.Audit{saved()},
 		Faults:     faults,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 90, WarmUp: 6 * time.Second, Calm: 15 * time.Second},
 
-		ChecksLateReplies: true,
-		ClientForms:       nemesis.ClientForms,
-		RandomKnobs:       true,
-		Retuning:          retuning(),
-		ManualRequests:    manualRequests,
+		Replies:     labs.ReplyRules{CheckLate: true},
+		ClientForms: nemesis.ClientForms,
+		RandomKnobs: true,
+		Retuning:    retuning(),
+		Help:        labs.Help{ManualRequests: manualRequests},
 
-		KindOf:  func(nodes.Topology) func(*history.Op) string { return requestKind },
+		Display: labs.Display{
+			Readable: readable,
+			KindOf:   func(nodes.Topology) func(*history.Op) string { return requestKind },
+		},
 		Scaling: scaling(),
 	})
 }

@@ -39,7 +39,7 @@ func TestKeysExpireAfterRestartWithShorterWindow(t *testing.T) {
 
 func TestGuaranteesGetWeakestKnobsAndShrinkKeepsTheNeededOne(t *testing.T) {
 	lab := Lab()
-	lab.Workload, lab.Untested = nil, nil
+	lab.Workload, lab.Gaps.Untested = nil, nil
 	lab.Guarantees = func(top nodes.Topology) []labs.Guarantee {
 		check := func(*history.History) history.Result {
 			if s.TuningOf(top).KeyWindow < time.Minute {

@@ -20,7 +20,7 @@ func NoValidReply(h *history.History) history.Result {
 }
 
 // Unreceived reports whether the result of op is a late reply, which its client never saw. Such a result is not part of
-// the client's session. See labs.Lab.ChecksLateReplies.
+// the client's session. See labs.Lab.Replies.CheckLate.
 func Unreceived(op *history.Op) bool { return op.Late != nil && op.Late.Out == nil }
 
 // Refused reports whether the reply to op is a definite error, or rejects the request as invalid.

@@ -146,18 +146,17 @@ func (s Stage) lab(name string) labs.Lab {
 			}
 			return g
 		},
-		Workload:          func(t nodes.Topology, r *rand.Rand) labs.Workload { return on(t).Workload(r) },
-		Outcome:           s.outcome,
-		Refusal:           func(in any, e wire.Error) history.Outcome { return s.outcome(in, e) },
-		Writes:            func(op *history.Op) bool { return s.Writes == nil || len(s.Writes(op)) > 0 },
-		Served:            s.served,
-		ChecksLateReplies: true,
-		ClientForms:       []string{nemesis.Conflict},
-		FailureIsFinal:    s.Deduplicated,
-		Guarantees:        func(t nodes.Topology) []labs.Guarantee { return on(t).guarantees() },
-		Faults:            s.faults(),
-		Scale:             nemesis.Scale{Outage: longestOutage},
-		Defaults:          labs.Defaults{Clients: s.Clients, Rate: s.Rate, WarmUp: warmUp, Calm: recovery},
+		Workload:       func(t nodes.Topology, r *rand.Rand) labs.Workload { return on(t).Workload(r) },
+		Outcome:        s.outcome,
+		Refusal:        func(in any, e wire.Error) history.Outcome { return s.outcome(in, e) },
+		Writes:         func(op *history.Op) bool { return s.Writes == nil || len(s.Writes(op)) > 0 },
+		Replies:        labs.ReplyRules{Served: s.served, CheckLate: true},
+		ClientForms:    []string{nemesis.Conflict},
+		FailureIsFinal: s.Deduplicated,
+		Guarantees:     func(t nodes.Topology) []labs.Guarantee { return on(t).guarantees() },
+		Faults:         s.faults(),
+		Scale:          nemesis.Scale{Outage: longestOutage},
+		Defaults:       labs.Defaults{Clients: s.Clients, Rate: s.Rate, WarmUp: warmUp, Calm: recovery},
 	}
 }
 

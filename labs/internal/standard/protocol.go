@@ -11,7 +11,7 @@ import (
 // WithProtocol returns a design's lab with its protocol. The external nodes of a design may omit zero values, as they
 // could before replies were checked.
 func WithProtocol(intro string, endpoints []labs.Endpoint, lab labs.Lab) labs.Lab {
-	lab.ProtocolIntro, lab.Protocol, lab.Messages, lab.ZeroIsOptional = intro, endpoints, labs.Exchanges(endpoints), true
+	lab.Help.ProtocolIntro, lab.Protocol, lab.Help.Messages, lab.Replies.ZeroIsOptional = intro, endpoints, labs.Exchanges(endpoints), true
 	return lab
 }
 

@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-// EachTypeServed returns a function for labs.Lab.Untested. It keeps a run from passing if the system refused or ignored
+// EachTypeServed returns a function for labs.Lab.Gaps.Untested. It keeps a run from passing if the system refused or ignored
 // all valid requests of one type, because the guarantees about that type then hold vacuously. exempt selects the
 // operations that need not succeed, such as invalid requests.
 //

@@ -90,7 +90,7 @@ func (s *search) ready(n int) bool { return !s.guided || guidedBy(n) < len(s.tab
 // follows a failed run, the result has the runs before the error.
 func (t Task) Do(ctx context.Context, lab labs.Lab, o labs.Options, keep func(*labs.Run) (string, error)) (Result, error) {
 	batch := &guidance.Batch{Sites: t.Sites}
-	o.Seed, o.Brief = t.Seed, true
+	o.Seed, o.Record.Brief = t.Seed, true
 	o.Set.Cover = true
 	o.Set.Offset = t.Offset
 	set, err := labs.DoSet(guidance.WithBatch(ctx, batch), lab, o, t.Seeds, keep, nil)

@@ -38,7 +38,7 @@ func (r *replayer) contrast() error {
 				continue
 			}
 			o := r.again(x.Run)
-			o.Bug, o.Brief, o.Trace = bug, true, &labs.TraceOptions{Limit: limit}
+			o.Bug, o.Record.Brief, o.Record.Trace = bug, true, &labs.TraceOptions{Limit: limit}
 			run, err := labs.Do(r.ctx, r.lab, o)
 			if err != nil || r.ctx.Err() != nil {
 				return cmp.Or(r.ctx.Err(), err)

@@ -33,7 +33,7 @@ type patternCounts struct {
 	with map[uint64]int
 }
 
-// add notes the log lines of a replay that was made with Options.LogPatterns. id is that of the explained violation.
+// add notes the log lines of a replay that was made with Options.Record.LogPatterns. id is that of the explained violation.
 func (p *passingLogs) add(run *labs.Run, id string) {
 	counts := &p.passing
 	switch {

@@ -138,7 +138,7 @@ func resultOf(run *labs.Run, id string) labs.Judged {
 // traced replays a run with a trace.
 func (r *replayer) traced(run *labs.Run, part labs.TraceOptions) (*labs.Run, error) {
 	o := r.again(run)
-	o.Brief, o.Trace = false, &part
+	o.Record.Brief, o.Record.Trace = false, &part
 	run, err := labs.Do(r.ctx, r.lab, o)
 	if err != nil || r.ctx.Err() != nil {
 		return nil, cmp.Or(r.ctx.Err(), err)

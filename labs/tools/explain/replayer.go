@@ -71,7 +71,7 @@ func (r *replayer) affordable() int { return int(max(r.left, 0) / r.x.Run.Work()
 // again returns the options that replay a run.
 func (r *replayer) again(run *labs.Run) labs.Options {
 	o := run.Again()
-	o.Start, o.LogPatterns = r.o.Start, true
+	o.Start, o.Record.LogPatterns = r.o.Start, true
 	return o
 }
 

@@ -50,7 +50,7 @@ var missingFsync = sync.OnceValues(func() (*labs.Run, error) {
 	loss := nemesis.Fault{Kind: "power-loss", Form: "all", At: 600 * time.Millisecond, For: 1436599 * time.Microsecond, Nodes: topology.IDs()}
 	return labs.Do(context.Background(), queue.Lab(), labs.Options{
 		Seed: 1, Start: startSim, Bug: "ack-before-sync", Plan: nemesis.Schedule{loss}, Time: 3 * time.Second,
-		Clients: 6, Trace: &labs.TraceOptions{}, Brief: true,
+		Clients: 6, Record: labs.RecordOptions{Trace: &labs.TraceOptions{}, Brief: true},
 	})
 })
 
@@ -82,8 +82,8 @@ func TestRequestsOfDesignsCanBeFollowed(t *testing.T) {
 		all = all[:3]
 	}
 	for _, lab := range all {
-		o := labs.Options{Seed: 1, Start: startSim, Plan: nemesis.Schedule{}, Time: time.Second, Calm: time.Second, Brief: true}
-		o.Trace = &labs.TraceOptions{}
+		o := labs.Options{Seed: 1, Start: startSim, Plan: nemesis.Schedule{}, Time: time.Second, Calm: time.Second, Record: labs.RecordOptions{Brief: true}}
+		o.Record.Trace = &labs.TraceOptions{}
 		run, err := labs.Do(t.Context(), lab, o)
 		if err != nil {
 			t.Fatal(err)
@@ -169,7 +169,7 @@ func TestCorrectReplicasDescribeEqualStates(t *testing.T) {
 		t.Skip("runs three designs twice")
 	}
 	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} {
-		o := labs.Options{Seed: 1, Start: startSim, Nemesis: []string{"kill", "wipe"}, Time: *watchedTime, Brief: true}
+		o := labs.Options{Seed: 1, Start: startSim, Nemesis: []string{"kill", "wipe"}, Time: *watchedTime, Record: labs.RecordOptions{Brief: true}}
 		run, err := labs.Do(t.Context(), lab, o)
 		if err != nil {
 			t.Fatal(err)

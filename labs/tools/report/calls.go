@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// A notation formats the operations of a run: as function calls if Run.AsCall is set, and otherwise as message bodies.
+// A notation formats the operations of a run: as function calls if Run.Display.AsCall is set, and otherwise as message bodies.
 type notation struct {
 	run  *labs.Run
 	tell highlights
@@ -30,14 +30,14 @@ func newNotation(run *labs.Run, reason string, cited int, indices ...int) notati
 	return n
 }
 
-func (n notation) calls() bool { return n.run.AsCall != nil }
+func (n notation) calls() bool { return n.run.Display.AsCall != nil }
 
 // reply returns the reply of an operation in its readable form.
 func (n notation) reply(op *history.Op) any {
-	if n.run.Readable == nil || op.Out == nil {
+	if n.run.Display.Readable == nil || op.Out == nil {
 		return op.Out
 	}
-	return n.run.Readable(op.Out)
+	return n.run.Display.Readable(op.Out)
 }
 
 // long returns the request and the reply of an operation, for a line of text.
@@ -80,7 +80,7 @@ func (n notation) region(op *history.Op) string {
 // subjects returns the words by which related operations are found. For a call, that is its key.
 func (n notation) subjects(op *history.Op) []string {
 	if n.calls() {
-		_, args, _ := n.run.AsCall(op)
+		_, args, _ := n.run.Display.AsCall(op)
 		for _, arg := range parse(string(args)).parts {
 			if arg.field == "key" {
 				return []string{arg.text}
@@ -97,7 +97,7 @@ const noValue = "ok"
 // call formats an operation as a function call, such as "write(3, 1)", and its result. It shortens long lists as
 // [value.shortened] does.
 func (n notation) call(op *history.Op, ends, near int) (call, result string) {
-	function, args, returned := n.run.AsCall(op)
+	function, args, returned := n.run.Display.AsCall(op)
 	var texts []string
 	for _, arg := range parse(string(args)).parts {
 		texts = append(texts, arg.literal(ends, near, n.tell))

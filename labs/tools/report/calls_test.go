@@ -35,7 +35,7 @@ func TestCallsKeepTheirResults(t *testing.T) {
 		{history.Op{Outcome: history.Unknown, Out: wire.Error{Text: "reset"}}, `{}`, "", "f() → unknown: reset"},
 		{history.Op{Outcome: history.Failed, Out: wire.Error{}}, `{}`, "", "f() → failed"},
 	} {
-		say := newNotation(&labs.Run{AsCall: asCall("f", tc.args, tc.result)}, "lacks 5", 1)
+		say := newNotation(&labs.Run{Display: labs.Display{AsCall: asCall("f", tc.args, tc.result)}}, "lacks 5", 1)
 		if in, out := say.brief(&tc.op); in+" → "+out != tc.want {
 			t.Errorf("got %s → %s, want %s", in, out, tc.want)
 		}
@@ -44,7 +44,7 @@ func TestCallsKeepTheirResults(t *testing.T) {
 
 func TestThePageOfAUsersSystemShowsCallsAndServices(t *testing.T) {
 	r := logged()
-	r.AsCall = asCall("<read>", `{"key":3}`, "null")
+	r.Display.AsCall = asCall("<read>", `{"key":3}`, "null")
 	page := write(t, r, given)
 	wellFormed(t, page)
 	op := r.History.Ops[r.Judged[3].Ops[0]]

@@ -15,8 +15,8 @@ type kindRow struct{ Kind, Count, P50, P95, P99 string }
 // counts under the name of its function or request.
 func kindRows(r *labs.Run) (rows []kindRow) {
 	kindOf := func(*history.Op) string { return "" }
-	if r.KindOf != nil {
-		kindOf = r.KindOf(r.Topology)
+	if r.Display.KindOf != nil {
+		kindOf = r.Display.KindOf(r.Topology)
 	}
 	took := latency.Samples{}
 	for i := range r.History.Ops {
@@ -25,8 +25,8 @@ func kindRows(r *labs.Run) (rows []kindRow) {
 			continue
 		}
 		kind := kindOf(op)
-		if kind == "" && r.AsCall != nil {
-			kind, _, _ = r.AsCall(op)
+		if kind == "" && r.Display.AsCall != nil {
+			kind, _, _ = r.Display.AsCall(op)
 		}
 		if kind == "" && op.In != nil {
 			kind = typeName(op.In)

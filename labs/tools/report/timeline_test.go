@@ -102,7 +102,7 @@ func TestAReplyIsShownInItsReadableForm(t *testing.T) {
 		}
 		return f
 	}
-	say := newNotation(&labs.Run{History: h, Readable: decode}, "entry 43 differs", 1)
+	say := newNotation(&labs.Run{History: h, Display: labs.Display{Readable: decode}}, "entry 43 differs", 1)
 	if _, out := say.long(&h.Ops[0]); out != "fetched [seq=0 text, …, seq=43 text, …, seq=99 text] end=0" {
 		t.Errorf("row: %s", out)
 	}

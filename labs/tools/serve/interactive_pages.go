@@ -140,7 +140,7 @@ func lastPart(dir string) string {
 func (h *hand) do(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.Run, err error) {
 	defer close(h.gone)
 	defer labs.Recover(&err)
-	o.Tick = func(now, end time.Duration, ops int) {
+	o.Hooks.Tick = func(now, end time.Duration, ops int) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		if h.over || h.Place.Real && h.state.Phase == "running" && now >= h.state.Until {
@@ -150,7 +150,7 @@ func (h *hand) do(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.
 	if !h.Place.Real {
 		return h.play(ctx, lab, o)
 	}
-	o.Steer = h.steer
+	o.Hooks.Steer = h.steer
 	return labs.Do(ctx, lab, o)
 }
 

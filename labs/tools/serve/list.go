@@ -60,7 +60,7 @@ func (s *Server) listPage(w http.ResponseWriter, r *http.Request) {
 	}
 	b := listBody{Query: q, Of: v.of[q.Set], Runs: f.Runs, Total: f.Total, From: from, Reading: reading, Bad: v.bad, All: len(v.runs)}
 	for _, l := range s.o.Labs {
-		if l.Restore == nil {
+		if l.Internal.Restore == nil {
 			b.Labs = append(b.Labs, l.Name)
 		}
 	}

@@ -50,7 +50,7 @@ func actAt(t *testing.T, lab labs.Lab, saved *labs.Run, at time.Duration, fault 
 		t.Errorf("it opened at %s instead of %s, with the violations %v", in.Time, at, in.Violations)
 	}
 	node := string(saved.Topology.IDs()[0])
-	s.press("request "+node+": "+lab.ManualRequests[0], "step 100ms", "heal all")
+	s.press("request "+node+": "+lab.Help.ManualRequests[0], "step 100ms", "heal all")
 	s.enter(fault)
 	s.press("step 3", "end")
 	run := s.judged()
@@ -136,7 +136,7 @@ func TestEveryRequestOfTheProtocolGetsAReply(t *testing.T) {
 				}
 			}
 			examples := strings.Split(strings.ReplaceAll(strings.TrimSpace(listed), "\n ", " "), "\n")
-			if len(examples) != len(lab.ManualRequests)+1+len(lab.Protocol) {
+			if len(examples) != len(lab.Help.ManualRequests)+1+len(lab.Protocol) {
 				t.Errorf("the examples are %q", examples)
 			}
 			for _, example := range examples {
@@ -191,7 +191,7 @@ func TestBugSwitchesBothWaysAndViolationSurvivesLaterActions(t *testing.T) {
 
 func TestActionInThinnedOutageKeepsThePastAndReplays(t *testing.T) {
 	lab := register.Lab()
-	lab.ManualRequests = []string{labs.AnyRequest}
+	lab.Help.ManualRequests = []string{labs.AnyRequest}
 	saved := savedRun(t, lab, labs.Options{Seed: 1, Time: 40 * time.Second, Plan: nemesis.Schedule{
 		{Kind: "pause", For: 40 * time.Second, Nodes: []nodes.ID{"n3"}, Thin: true},
 		{Kind: "pause", At: 20 * time.Second, For: time.Second, Nodes: []nodes.ID{"n2"}},

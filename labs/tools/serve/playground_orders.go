@@ -101,7 +101,7 @@ func (h *hand) parseForPlayground(name string, args []string, form url.Values) (
 // exampleRequests returns a lab's short commands, and the examples of its protocol in JSON. Those use a client name of
 // their own, so that a node does not take them for retries of the load.
 func exampleRequests(lab labs.Lab) []string {
-	all := append(slices.Clip(lab.ManualRequests), labs.AnyRequest)
+	all := append(slices.Clip(lab.Help.ManualRequests), labs.AnyRequest)
 	var greeting any // only the runtime sends it
 	if t, err := lab.Topology(0); err == nil && lab.System.Greet != nil {
 		greeting = lab.System.Greet(t, t.Members[0].ID)

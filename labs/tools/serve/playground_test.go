@@ -223,7 +223,7 @@ func BenchmarkPlayground(b *testing.B) {
 	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} {
 		for name, buttons := range map[string][]string{
 			"step":        {"next"},
-			"request":     {"request " + string(must(lab.Topology(0)).IDs()[0]) + ": " + lab.ManualRequests[0], "step"},
+			"request":     {"request " + string(must(lab.Topology(0)).IDs()[0]) + ": " + lab.Help.ManualRequests[0], "step"},
 			"back-minute": {"go 64.9", "go 65"},
 		} {
 			b.Run(lab.Name+"/"+name, func(b *testing.B) {

@@ -263,14 +263,14 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 		_, no := op.Out.(refused)
 		return !no && !isState(op) && d.class(op.In) == writes
 	}
-	lab.AsCall = func(op *history.Op) (string, json.RawMessage, json.RawMessage) {
+	lab.Display.AsCall = func(op *history.Op) (string, json.RawMessage, json.RawMessage) {
 		function, args := d.request(op.In)
 		return function, args, returned(op)
 	}
 	lab.Edition = convergenceSince
-	lab.Models = defaultFirst(d.models, s.Consistency)
+	lab.Internal.Models = defaultFirst(d.models, s.Consistency)
 	lab.Defaults.Calm = max(lab.Defaults.Calm, giveUpAfter(s.RecoverWithin)+s.Timeout)
-	lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
+	lab.Internal.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
 		s := d.withModel(s, demands.Consistency)
 		all := d.guarantees(s)
 		for i := range all {
@@ -289,8 +289,8 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 		}
 		return all
 	}
-	lab.Untested = func(run *labs.Run) string { return d.untested(s, run) }
-	lab.Impact = func(h *history.History) labs.Impact {
+	lab.Gaps.Untested = func(run *labs.Run) string { return d.untested(s, run) }
+	lab.Internal.Impact = func(h *history.History) labs.Impact {
 		impact := labs.Impact{Outages: d.outages(h)}
 		if stores {
 			impact.Losses = new(audits.In(h).losses)

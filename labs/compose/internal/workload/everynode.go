@@ -106,11 +106,11 @@ func parseState(raw json.RawMessage) (any, error) {
 }
 
 func (d definition) completeEveryNode(lab *labs.Lab, s settings) {
-	asCall, demanded, impact := lab.AsCall, lab.Demanded, lab.Impact
+	asCall, demanded, impact := lab.Display.AsCall, lab.Internal.Demanded, lab.Internal.Impact
 	masked := &labs.Facts[*history.History]{Of: func(h *history.History) *history.History { return maskStates(h, d.probe(s)) }}
 	surveys := &labs.Facts[*verdicts]{Of: func(h *history.History) *verdicts { return newVerdicts(d, s, h) }}
 
-	lab.AsCall = func(op *history.Op) (string, json.RawMessage, json.RawMessage) {
+	lab.Display.AsCall = func(op *history.Op) (string, json.RawMessage, json.RawMessage) {
 		if !isState(op) {
 			return asCall(op)
 		}
@@ -120,8 +120,8 @@ func (d definition) completeEveryNode(lab *labs.Lab, s settings) {
 		}
 		return stateFunction, json.RawMessage("{}"), value
 	}
-	lab.Impact = func(h *history.History) labs.Impact { return impact(masked.In(h)) }
-	lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
+	lab.Internal.Impact = func(h *history.History) labs.Impact { return impact(masked.In(h)) }
+	lab.Internal.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
 		all := demanded(t, demands)
 		for i, g := range all {
 			all[i].Checker = checker.Func(func(h *history.History) history.Result { return g.Checker.Check(masked.In(h)) })

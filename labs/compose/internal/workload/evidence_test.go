@@ -45,7 +45,7 @@ func TestTheEvidenceIsTheEarliestViolation(t *testing.T) {
 				Call: call, Return: call + 100*time.Millisecond, Outcome: history.OK,
 			})
 		}
-		r := trial{workload: "lin-kv"}.lab(t).Demanded(nodes.Topology{}, labs.Demands{})[0].Checker.Check(h)
+		r := trial{workload: "lin-kv"}.lab(t).Internal.Demanded(nodes.Topology{}, labs.Demands{})[0].Checker.Check(h)
 		if r.Verdict != history.Fail || !slices.Equal(r.Ops, tc.ops) || !strings.Contains(r.Reason, tc.reason) {
 			t.Errorf("got %s %v: %s\nwant %v: %s", r.Verdict, r.Ops, r.Reason, tc.ops, tc.reason)
 		}
@@ -69,7 +69,7 @@ func TestStaleSetReadIsAttributedToItsNode(t *testing.T) {
 		op.Return = op.Call + time.Millisecond
 	}
 	lab := trial{workload: "set", config: Config{Consistency: strong}}.lab(t)
-	r := lab.Demanded(nodes.Topology{}, labs.Demands{})[0].Checker.Check(h)
+	r := lab.Internal.Demanded(nodes.Topology{}, labs.Demands{})[0].Checker.Check(h)
 	if want := "n2 answered the read (#1)"; r.Verdict != history.Fail || !strings.Contains(r.Reason, want) {
 		t.Errorf("got %s: %s; want a violation with %q", r.Verdict, r.Reason, want)
 	}
@@ -80,7 +80,7 @@ func TestAsCallShowsClientReturnValue(t *testing.T) {
 		w, _ := Named(name)
 		run := trial{workload: name, behavior: correct()}.run(t)
 		for _, op := range run.History.Ops {
-			function, _, result := run.AsCall(&op)
+			function, _, result := run.Display.AsCall(&op)
 			if reply, err := w.Reply(op.In, result); op.Out != nil && (err != nil || encode(reply) != encode(op.Out)) {
 				t.Fatalf("%s returned %s, but the report would show %s: %v", function, encode(op.Out), result, err)
 			}

@@ -41,14 +41,14 @@ func (w Workload) AddProgress(lab *labs.Lab, p Progress) {
 	}
 	statement := fmt.Sprintf("While only a minority of each quorum is down or cut off, the other nodes serve reads and "+
 		"writes within %s.", judging.Limit(p.FailoverWithin))
-	demanded := lab.Demanded
-	lab.Demanded = func(t nodes.Topology, d labs.Demands) []labs.Guarantee {
+	demanded := lab.Internal.Demanded
+	lab.Internal.Demanded = func(t nodes.Topology, d labs.Demands) []labs.Guarantee {
 		g := liveness("R3", "majority-serves", statement,
 			checker.Func(func(h *history.History) history.Result { return p.check(h, t, w.definition.class) }))
 		g.Tier = labs.TierImplementation
 		return append(demanded(t, d), g)
 	}
-	lab.Warnings = append(lab.Warnings, func(run *labs.Run) []labs.Warning { return p.neverServed(run, w.definition.class) })
+	lab.Gaps.Warnings = append(lab.Gaps.Warnings, func(run *labs.Run) []labs.Warning { return p.neverServed(run, w.definition.class) })
 }
 
 // neverServed returns a gap if the default faults never showed a majority that serves, even during a fault that is too

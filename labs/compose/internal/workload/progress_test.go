@@ -16,7 +16,8 @@ func progressCheck(failoverWithin time.Duration) labs.Guarantee {
 }
 
 func progressCheckIn(topology nodes.Topology, failoverWithin time.Duration) labs.Guarantee {
-	lab := labs.Lab{Demanded: func(nodes.Topology, labs.Demands) []labs.Guarantee { return nil }}
+	var lab labs.Lab
+	lab.Internal.Demanded = func(nodes.Topology, labs.Demands) []labs.Guarantee { return nil }
 	lock().workload().AddProgress(&lab, Progress{
 		Quorums: [][]string{{"a", "b", "c"}}, FailoverWithin: failoverWithin, RecoverWithin: 30 * time.Second,
 		Exited: func(history.Event) bool { return true },

@@ -87,12 +87,12 @@ func Starlark(name, source string) (Workload, error) {
 	w.Request = func(body any) (string, json.RawMessage) { return starRequest(body.(modelCall), params) }
 	w.Complete = func(lab *labs.Lab, c Config) {
 		d.complete(lab, c)
-		lab.AsCall = func(op *history.Op) (string, json.RawMessage, json.RawMessage) {
+		lab.Display.AsCall = func(op *history.Op) (string, json.RawMessage, json.RawMessage) {
 			function, args := w.Request(op.In)
 			return function, args, returned(op)
 		}
-		demanded := lab.Demanded
-		lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
+		demanded := lab.Internal.Demanded
+		lab.Internal.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
 			return excuseRejections(demanded(t, demands))
 		}
 	}

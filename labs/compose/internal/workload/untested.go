@@ -14,7 +14,7 @@ import (
 	"faultlab/nodes"
 )
 
-// untested is labs.Lab.Untested. It finds runs whose operations did not reach the nodes that the faults targeted.
+// untested is labs.Lab.Gaps.Untested. It finds runs whose operations did not reach the nodes that the faults targeted.
 func (d definition) untested(s settings, run *labs.Run) string {
 	if run.Verdict == history.Fail { // the violation may be the cause, and the remedies would mislead
 		return ""

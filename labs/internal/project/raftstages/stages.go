@@ -29,10 +29,11 @@ func Project() project.Project {
 
 // Lab returns a lab that consists only of the stages. They offer the monitor in place of the consensus service.
 func Lab() labs.Lab {
-	lab := labs.Lab{Name: Name, About: "A course project in which students implement Raft.", Stages: Project().Labs()}
-	for i := range lab.Stages {
-		stage := &lab.Stages[i]
-		stage.ProtocolIntro = monitorProtocol
+	lab := labs.Lab{Name: Name, About: "A course project in which students implement Raft."}
+	lab.Internal.Stages = Project().Labs()
+	for i := range lab.Internal.Stages {
+		stage := &lab.Internal.Stages[i]
+		stage.Help.ProtocolIntro = monitorProtocol
 		targets := stage.Ground
 		stage.Ground = func(t nodes.Topology) nemesis.Ground {
 			g := targets(t)
@@ -40,7 +41,7 @@ func Lab() labs.Lab {
 			return g
 		}
 		stage.Resolve = reportedLeader
-		stage.Tap, stage.MeasuresDisks = newMeter, i == len(lab.Stages)-1
+		stage.Internal.Tap, stage.Internal.MeasuresDisks = newMeter, i == len(lab.Internal.Stages)-1
 		stage.System.Bodies = append(stage.System.Bodies, State{}, Applied{}, Restored{}, Stored{}, Traffic{})
 		stage.System.Services = map[string]func() nodes.Node{monitorName: func() nodes.Node { return monitor{} }}
 	}

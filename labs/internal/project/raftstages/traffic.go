@@ -65,7 +65,7 @@ type metered struct {
 	values map[int]bool
 }
 
-// newMeter is the labs.Lab.Tap of all stages.
+// newMeter is the labs.Lab.Internal.Tap of all stages.
 func newMeter(t nodes.Topology) (nodes.Tap, func() any) {
 	m := &meter{members: map[nodes.ID]*metered{}, senders: map[message]nodes.ID{}}
 	for _, id := range t.IDs() {
