@@ -97,8 +97,8 @@ func (j *judgment) judgeCompletion() {
 		j.inconclusive(run.incomplete())
 		j.inconclusive(run.skippedPowerLoss(j.lab))
 		j.inconclusive(run.unreadAfterLoss())
-		if j.lab.Untested != nil {
-			j.inconclusive(j.lab.Untested(run))
+		if j.lab.Gaps.Untested != nil {
+			j.inconclusive(j.lab.Gaps.Untested(run))
 		}
 	}
 	if !run.Stopped && !run.unfinished && run.Verdict != history.Fail {
@@ -218,4 +218,14 @@ func shadowed(w history.Window, windows []history.Window) bool {
 		}
 	}
 	return len(w.Nodes) > 0
+}
+
+// unsuccessful returns the operations that failed or have an unknown outcome.
+func (run *Run) unsuccessful() (ops []*history.Op) {
+	for i := range run.History.Ops {
+		if op := &run.History.Ops[i]; op.Outcome != history.OK {
+			ops = append(ops, op)
+		}
+	}
+	return ops
 }

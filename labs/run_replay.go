@@ -14,9 +14,9 @@ import (
 // Subject or Start, unless the run has a subject.
 func (run *Run) Again() Options {
 	o := run.Options
-	o.Start, o.Tick, o.Steer, o.Plan, o.Requests = nil, nil, nil, run.Schedule, nil
-	o.Trace, o.Branch, o.focus, o.inSet = nil, nil, nil, false
-	o.FailFast, o.Fits, o.Journal, o.Pause = false, nil, nil, nil
+	o.Start, o.Hooks.Tick, o.Hooks.Steer, o.Plan, o.Requests = nil, nil, nil, run.Schedule, nil
+	o.Record.Trace, o.Branch, o.focus, o.inSet = nil, nil, nil, false
+	o.FailFast, o.Hooks.Fits, o.Record.Journal, o.Hooks.Pause = false, nil, nil, nil
 	o.drewNoFaults, o.missedCues = run.drewNoFaults(), run.missedCues()
 	o.ExactClients = true
 	o.Fingerprint = ""                    // the programs may have changed
@@ -128,4 +128,16 @@ func (s *script) Done(c *Client, op *history.Op) {
 	if op.Outcome == history.OK || op.Outcome == history.Failed && left[0].Outcome == history.Failed {
 		s.final[c.ID] = left[1:]
 	}
+}
+
+// cutAt returns the options with a fault phase that ends at that time. Faults that are active then are healed early.
+func cutAt(o Options, end time.Duration) Options {
+	o.Time = end
+	o.Plan = slices.DeleteFunc(slices.Clone(o.Plan), func(f nemesis.Fault) bool { return f.At >= end })
+	for i := range o.Plan {
+		if f := &o.Plan[i]; f.At+f.For > end {
+			f.For, f.Until = end-f.At, nil
+		}
+	}
+	return o
 }

@@ -11,20 +11,6 @@ import (
 	"faultlab/internal/soften"
 )
 
-// SetOptions are the options of a multi-seed run.
-type SetOptions struct {
-	// Cover lets the first runs replace their random faults with faults that exercise the guarantees not yet judged. It
-	// applies if --nemesis is "all" or "swarm". Line.Vary reproduces such a run.
-	Cover bool
-	// Offset is the number of preceding seeds, if this multi-seed run is one part of a larger range of seeds.
-	Offset int
-	// FailFast ends the multi-seed run at the first failing run in seed order. Later runs are cancelled and not
-	// reported. The keep callback of [DoSet] does not receive them, unless they passed with Options.Brief set.
-	FailFast bool
-	// Jobs is the number of simulated runs in progress at a time; 0 means GOMAXPROCS. The results do not depend on it.
-	Jobs int
-}
-
 // A Share identifies one of the consecutive parts into which a range of seeds is split (lab run --part). It is saved
 // with the part's results, so that a missing part can be detected when the parts are added up.
 type Share struct {
@@ -67,7 +53,7 @@ type Set struct {
 	Flags       map[string]string `json:"flags,omitempty"`       // of lab run, by name
 	Fingerprint string            `json:"fingerprint,omitempty"` // see Subject
 
-	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
+	Description json.RawMessage `json:"description,omitempty"` // see Lab.Internal.Description
 
 	profile  *coverage.Profile // that Coverage counts
 	optional map[string]bool   // ids of the checks that the set may leave unjudged
@@ -95,16 +81,16 @@ type Count struct {
 // Judged returns the number of runs that judged the guarantee.
 func (c Count) Judged() int { return c.Pass + c.Fail + c.Unknown }
 
-// Enough reports whether at least 5% of the runs judged the guarantee. Runs that were unknown for lack of samples
-// count only through Pooled. If Enough is true, those runs do not affect the overall verdict.
-func (c Count) Enough(runs int) bool { return max(c.Judged()-c.Chance, c.Pooled)*20 >= runs }
+// enough reports whether at least 5% of the runs judged the guarantee. Runs that were unknown for lack of samples
+// count only through Pooled. If enough is true, those runs do not affect the overall verdict.
+func (c Count) enough(runs int) bool { return max(c.Judged()-c.Chance, c.Pooled)*20 >= runs }
 
 // Verdict returns the guarantee's overall verdict, given the total number of runs.
 func (c Count) Verdict(runs int) history.Verdict {
 	switch {
 	case c.Fail > 0:
 		return history.Fail
-	case c.Unknown > c.Chance, c.Chance > 0 && !c.Enough(runs), c.Unmet():
+	case c.Unknown > c.Chance, c.Chance > 0 && !c.enough(runs), c.Unmet():
 		return history.Undetermined
 	case c.Pass > 0, c.Pooled > 0:
 		return history.Pass
@@ -284,3 +270,9 @@ func (s *Set) seeds(of func(l *Line) bool) (seeds []uint64) {
 	}
 	return seeds
 }
+
+// Failed is like [Run.Failed].
+func (l Line) Failed() bool { return l.Verdict == history.Fail || l.Doubted }
+
+// Traits returns the traits that the results of a set show: those of its lab and runtime.
+func (s *Set) Traits() Traits { return Options{On: s.On}.traits(s.Description) }

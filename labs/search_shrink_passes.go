@@ -100,18 +100,6 @@ func (s *shrinker) cutEnd() (done bool) {
 	}
 }
 
-// cutAt returns the options with a fault phase that ends at that time. Faults that are active then are healed early.
-func cutAt(o Options, end time.Duration) Options {
-	o.Time = end
-	o.Plan = slices.DeleteFunc(slices.Clone(o.Plan), func(f nemesis.Fault) bool { return f.At >= end })
-	for i := range o.Plan {
-		if f := &o.Plan[i]; f.At+f.For > end {
-			f.For, f.Until = end-f.At, nil
-		}
-	}
-	return o
-}
-
 // evidenceTime returns when the run's most basic violation became visible, not counting the final reads. It returns the
 // end of the run if that is unknown.
 func (run *Run) evidenceTime() (last time.Duration) {
@@ -327,7 +315,7 @@ func (s *shrinker) compacted(whole Options) Options {
 	for i, f := range o.Plan { // a late fault may have moved into the fault phase
 		o.Plan[i].Anytime = f.Anytime && (f.At <= 0 || f.At+f.For > o.Time)
 	}
-	if len(o.Plan) == 0 || s.lab.Job != nil || !s.valid(o) {
+	if len(o.Plan) == 0 || s.lab.Internal.Job != nil || !s.valid(o) {
 		return whole
 	}
 	return o
@@ -387,7 +375,7 @@ func (s *shrinker) halveTime() bool {
 		o.Time = max(o.Time/2, time.Second).Round(time.Second)
 	}
 	o = s.compacted(o)
-	if s.lab.Job != nil || s.real && o.Time < realShortest {
+	if s.lab.Internal.Job != nil || s.real && o.Time < realShortest {
 		return false
 	}
 	return o.Time < s.least.Options.Time && s.try(s.Seeds, o)

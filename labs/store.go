@@ -25,6 +25,10 @@ const (
 	planFile    = "plan.yaml" // of a run whose faults were injected by hand
 	errorFile   = "error.txt" // of a run that was aborted
 	nodesFolder = "nodes"     // nodes/ID/log and nodes/ID/disk
+
+	// MergedLogFile interleaves the logs of all nodes and the faults in time order. It is written for runs of compose
+	// files and of simulated Go programs.
+	MergedLogFile = "merged.log"
 )
 
 // Files returns the names of the files that every run folder has, apart from those of its nodes.
@@ -33,7 +37,7 @@ func Files() []string { return []string{runFile, historyFile, eventsFile, Result
 // OptionalFiles returns the names of the human-readable files that Save writes for this run in addition to [Files].
 func (run *Run) OptionalFiles() (names []string) {
 	if run.Output != nil {
-		names = append(names, JobFile)
+		names = append(names, jobFile)
 	}
 	if len(run.History.Admin) > 0 {
 		names = append(names, AdminFile)
@@ -45,7 +49,7 @@ func (run *Run) OptionalFiles() (names []string) {
 		names = append(names, MergedLogFile)
 	}
 	if run.recorded != nil {
-		names = append(names, TraceFile)
+		names = append(names, traceFile)
 	}
 	if run.Coverage != nil {
 		names = append(names, coverfiles.Table)
@@ -109,8 +113,8 @@ type runJSON struct {
 	NoPass         string `json:"no_pass,omitempty"`    // see Run.RuleOutPass
 
 	Fingerprint string          `json:"fingerprint,omitempty"` // see Subject
-	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
-	Variant     json.RawMessage `json:"variant,omitempty"`     // see Lab.Variant
+	Description json.RawMessage `json:"description,omitempty"` // see Lab.Internal.Description
+	Variant     json.RawMessage `json:"variant,omitempty"`     // see Lab.Internal.WithVariant
 	Diagnostics *Diagnostics    `json:"diagnostics,omitempty"`
 }
 

@@ -125,8 +125,8 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		a.Check = nil
 	}
 	run = &Run{
-		Lab: j.Lab, Edition: j.Edition, Description: j.Description, Variant: lab.Variant, AsCall: lab.AsCall, Diagnostics: j.Diagnostics,
-		Readable: lab.Readable, KindOf: lab.KindOf, actionOf: lab.ActionOf,
+		Lab: j.Lab, Edition: j.Edition, Description: j.Description, Variant: lab.Internal.variant, Diagnostics: j.Diagnostics,
+		Display: lab.Display, actionOf: lab.Actions.Of,
 		Options: Options{
 			Seed: j.Seed, Time: a.Time, Calm: a.Calm, Rate: a.Rate, Clients: a.Clients, Nodes: a.Nodes,
 			Bug: a.Bug, Image: a.Image, Beyond: a.Beyond, Nemesis: a.Nemesis, Vary: a.Vary, On: a.On,
@@ -136,7 +136,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 			load: a.Load, withoutCrossChecks: !a.CrossChecks,
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken,
-		Reached: j.Reached, Unfit: j.Unfit, UnsupportedUse: j.UnsupportedUse, abort: j.Error,
+		Reached: j.Reached, Unfit: j.Unfit, unsupportedUse: j.UnsupportedUse, abort: j.Error,
 		Stopped:    j.Stopped || j.Unfinished && j.EndedEarly == "", // a run that an error ended can be repeated
 		EndedEarly: j.EndedEarly, unfinished: j.Unfinished, UnsupportedCalls: j.UnsupportedCalls, noPass: j.NoPass,
 		Logs: map[nodes.ID][]string{},
