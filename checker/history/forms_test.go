@@ -150,14 +150,12 @@ func TestEveryDialectIsReadInEveryEncoding(t *testing.T) {
 		}
 	}
 	encodings := map[string]func(string) string{
-		"as it is":              func(text string) string { return text },
-		"with old Macs' lines":  func(text string) string { return strings.ReplaceAll(text, "\n", "\r") },
-		"with a mark":           func(text string) string { return "\ufeff" + text },
-		"with Windows' lines":   func(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") },
-		"as UTF-16LE":           wide(binary.LittleEndian, true),
-		"as UTF-16BE":           wide(binary.BigEndian, true),
-		"as UTF-16LE, unmarked": wide(binary.LittleEndian, false),
-		"as UTF-16BE, unmarked": wide(binary.BigEndian, false),
+		"as it is":             func(text string) string { return text },
+		"with old Macs' lines": func(text string) string { return strings.ReplaceAll(text, "\n", "\r") },
+		"with a mark":          func(text string) string { return "\ufeff" + text },
+		"with Windows' lines":  func(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") },
+		"as UTF-16LE":          wide(binary.LittleEndian, true),
+		"as UTF-16BE":          wide(binary.BigEndian, true),
 		"packed": func(text string) string {
 			var b bytes.Buffer
 			z := gzip.NewWriter(&b)
@@ -167,6 +165,12 @@ func TestEveryDialectIsReadInEveryEncoding(t *testing.T) {
 		},
 	}
 	for dialect, text := range short {
+		for _, order := range []binary.AppendByteOrder{binary.LittleEndian, binary.BigEndian} {
+			_, err := history.Collect(history.ReadAny(strings.NewReader(wide(order, false)(text))))
+			if !strings.Contains(fmt.Sprint(err), "UTF-16 without a byte order mark") {
+				t.Errorf("%s, in %v without a mark: %v", dialect, order, err)
+			}
+		}
 		for how, encode := range encodings {
 			if how == "with old Macs' lines" && dialect == "with comments" {
 				continue // whose lines mean something

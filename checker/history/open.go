@@ -6,8 +6,7 @@ import (
 	"compress/gzip"
 	"io"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/unicode" // the encodings that Windows writes, with all their marks
+	"faultlab/internal/text"
 )
 
 // A Dialect is a file format for histories.
@@ -25,7 +24,7 @@ const (
 )
 
 // Open detects the dialect of a file from its first bytes, and returns a reader of its text. The reader decompresses gzip,
-// converts UTF-16 to UTF-8, and drops a byte order mark.
+// and decodes a file that has a byte order mark to UTF-8.
 func Open(r io.Reader) (Dialect, io.Reader, error) {
 	b := bufio.NewReaderSize(r, 1<<16)
 	if magic, _ := b.Peek(2); bytes.Equal(magic, []byte{0x1f, 0x8b}) {
@@ -35,40 +34,19 @@ func Open(r io.Reader) (Dialect, io.Reader, error) {
 		}
 		b = bufio.NewReaderSize(z, 1<<16)
 	}
-	if start, _ := b.Peek(4); wide(start) != nil {
-		b = bufio.NewReaderSize(wide(start).NewDecoder().Reader(b), 1<<16)
-	}
-	if mark, _ := b.Peek(3); bytes.Equal(mark, []byte("\ufeff")) {
-		b.Discard(3)
-	}
+	b = bufio.NewReaderSize(text.NewReader(b), 1<<16)
 	head, err := b.Peek(1 << 14)
 	if err != nil && err != io.EOF {
 		return "", nil, err
 	}
 	d := dialect(head)
+	if d == EDN && bytes.IndexByte(head[:min(2, len(head))], 0) >= 0 {
+		return "", nil, text.ErrZeroByte
+	}
 	if d == Empty && err == nil { // more follows the comments, and only EDN has comments
 		d = EDN
 	}
 	return d, b, nil
-}
-
-// wide returns the UTF-16 encoding of a file that starts with these bytes, or nil if it is not UTF-16. It looks for a byte
-// order mark, or for alternating zero bytes, since a history starts with ASCII.
-func wide(start []byte) encoding.Encoding {
-	if len(start) < 2 {
-		return nil
-	}
-	little, big := start[1] == 0, start[0] == 0
-	if len(start) == 4 {
-		little, big = little && start[0] != 0 && start[3] == 0, big && start[1] != 0 && start[2] == 0
-	}
-	switch {
-	case start[0] == 0xff && start[1] == 0xfe, little && !big:
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
-	case start[0] == 0xfe && start[1] == 0xff, big && !little:
-		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
-	}
-	return nil
 }
 
 func dialect(head []byte) Dialect {

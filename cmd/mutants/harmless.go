@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"faultlab/cmd/internal/mutation"
+	"faultlab/internal/text"
 )
 
 // A mark declares that a mutant is harmless, and gives the reason.
@@ -63,9 +64,9 @@ func readMarks(root, pattern string) ([]*mark, error) {
 	return marks, nil
 }
 
-func parseMarks(text, path string) (marks []*mark, err error) {
+func parseMarks(content, path string) (marks []*mark, err error) {
 	n := 0
-	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
+	for line := range strings.Lines(string(text.Decode([]byte(content)))) {
 		n++
 		said := mutation.OneLine(line)
 		switch {

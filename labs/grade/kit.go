@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/text"
 	"faultlab/labs"
 )
 
@@ -106,9 +107,9 @@ func removeByteOrderMark(file string) error {
 	if !slices.Contains([]string{".go", ".mod", ".java"}, filepath.Ext(file)) {
 		return nil
 	}
-	text, err := os.ReadFile(file)
-	if rest, marked := bytes.CutPrefix(text, []byte("\ufeff")); marked {
-		return os.WriteFile(file, rest, 0o644)
+	source, err := os.ReadFile(file)
+	if decoded := text.Decode(source); !bytes.Equal(decoded, source) {
+		return os.WriteFile(file, decoded, 0o644)
 	}
 	return err
 }

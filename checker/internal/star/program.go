@@ -14,10 +14,9 @@ import (
 	"go.starlark.net/resolve"
 	"go.starlark.net/starlark"
 	"go.starlark.net/syntax"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"faultlab/internal/starmeter"
+	"faultlab/internal/text"
 )
 
 const (
@@ -131,17 +130,16 @@ func (p *Program) decode(source []byte) (string, error) {
 	if len(source) > maxSource {
 		return "", bug(fmt.Sprintf("%s: the file is larger than the limit of %d MiB", p.Name, maxSource>>20))
 	}
-	data, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), source)
-	if err != nil {
-		return "", bug(fmt.Sprintf("%s: %v", p.Name, err))
-	}
-	text := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(data))
-	for i, line := range strings.Split(text, "\n") {
-		if !utf8.ValidString(line) || strings.ContainsRune(line, 0) {
+	decoded := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text.Decode(source)))
+	for i, line := range strings.Split(decoded, "\n") {
+		if strings.ContainsRune(line, 0) {
+			return "", p.bugAt(i+1, "%v", text.ErrZeroByte)
+		}
+		if !utf8.ValidString(line) {
 			return "", p.bugAt(i+1, "the line is not valid UTF-8: save the file as UTF-8")
 		}
 	}
-	return text, nil
+	return decoded, nil
 }
 
 // execute runs the top level of a file after mark has rewritten it, and returns its frozen globals.

@@ -64,7 +64,7 @@ func TestFilesVerifyWithoutLedger(t *testing.T) {
 		"unchanged":       {receipt(), nil, "not checked: that the ledger"},
 		"BOM and CRLF":    {receipt(replace(`^`, "\ufeff"), replace(`,`, ",\r\n  ")), nil, ""},
 		"UTF-16":          {receipt(asUTF16(unicode.LittleEndian, unicode.UseBOM)), nil, ""},
-		"unmarked UTF-16": {receipt(asUTF16(unicode.BigEndian, unicode.IgnoreBOM)), nil, ""},
+		"unmarked UTF-16": {receipt(asUTF16(unicode.BigEndian, unicode.IgnoreBOM)), ErrInvalid, "UTF-16 without a byte order mark"},
 		"reordered":       {receipt(replace(`^\{(.*),("proof":.*)\}`, `{$2,"type":"receipt",$1}`)), nil, ""},
 		"upper case":      {receipt(replace(`"entry"`, `"Entry"`), replace(amount, `"AMOUNT":7`)), nil, ""},
 		"fewest digits":   {receipt(asFloats('f', -1)), nil, restored},

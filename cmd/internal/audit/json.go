@@ -15,8 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"faultlab/internal/text"
 )
 
 // fields maps the names of an object's fields, in lower case, to pointers that receive their values.
@@ -26,25 +25,21 @@ type fields map[string]any
 // ErrInvalid for content that would mislead a reader because no proof covers it: a repeated field, an unknown field
 // inside a wanted one, or a second value.
 func readJSON(path string, wanted fields) error {
-	text, err := os.ReadFile(path)
+	data, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
-	if err := decode(text, wanted); err != nil {
+	if err := decode(text.Decode(data), wanted); err != nil {
 		return fmt.Errorf("the file %w: %w", ErrInvalid, reworded(err))
 	}
 	return nil
 }
 
-func decode(text []byte, wanted fields) error {
-	encoding := unicode.UTF8
-	switch bytes.IndexByte(text, 0) { // for UTF-16 without a byte order mark
-	case 0:
-		encoding = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	case 1:
-		encoding = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+func decode(data []byte, wanted fields) error {
+	if bytes.IndexByte(data, 0) >= 0 {
+		return text.ErrZeroByte
 	}
-	in := jsontext.NewDecoder(transform.NewReader(bytes.NewReader(text), unicode.BOMOverride(encoding.NewDecoder())),
+	in := jsontext.NewDecoder(bytes.NewReader(data),
 		jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false),
 		jsontext.AllowDuplicateNames(false), json.RejectUnknownMembers(true),
 		json.WithUnmarshalers(json.JoinUnmarshalers(

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -14,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/text"
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
 	"faultlab/nemesis"
@@ -227,11 +229,14 @@ func (t *testFlags) repairDashes(c *cobra.Command, args []string) (rest []string
 // nodeNames merges the flags that name nodes, as Maelstrom does.
 func (t *testFlags) nodeNames(flags *pflag.FlagSet) (names []string, err error) {
 	if flags.Changed("nodes-file") {
-		text, err := labs.ReadFile(t.nodesFile)
+		data, err := labs.ReadFile(t.nodesFile)
 		if err != nil {
 			return nil, usage.Errorf("--nodes-file %s: %w", t.nodesFile, usage.Cause(err))
 		}
-		names = trimmed(strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n"))
+		if data, err = text.Read(t.nodesFile, bytes.NewReader(data), 1); err != nil {
+			return nil, usage.Errorf("--nodes-file %w", err)
+		}
+		names = trimmed(strings.Split(string(data), "\n"))
 	}
 	listed := trimmed(t.nodes)
 	if flags.Changed("node-count") {

@@ -15,14 +15,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/text"
 	"faultlab/labs"
 	"faultlab/labs/tools/serve"
 )
@@ -216,8 +215,8 @@ func (u *upSession) openStore() (err error) {
 
 // greet prints the addresses of a cluster that has become ready, and starts to read commands.
 func (u *upSession) greet(ctx context.Context, in io.Reader) {
-	text, _, _ := u.console.Command(ctx, "status")
-	_, table, _ := strings.Cut(text, "\n")
+	status, _, _ := u.console.Command(ctx, "status")
+	_, table, _ := strings.Cut(status, "\n")
 	if u.simulated { // the page shows the cluster
 		table = ""
 	}
@@ -226,7 +225,7 @@ func (u *upSession) greet(ctx context.Context, in io.Reader) {
 		u.interactive, in = true, foreground(file)
 		u.print("Type a fault, such as kill or pause:for=5s. Type help for the other commands.\n")
 	} else { // a script may have been saved with a byte order mark, or as UTF-16
-		in = transform.NewReader(in, unicode.BOMOverride(transform.Nop))
+		in = text.NewReader(in)
 	}
 	go u.read(ctx, in)
 }

@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"github.com/containerd/errdefs"
+
+	"faultlab/internal/text"
 )
 
 const (
@@ -125,11 +127,11 @@ func needsPython(program string) bool {
 func requirements(scripts []string, dir string) []byte {
 	var texts []string
 	for _, script := range scripts {
-		text, err := os.ReadFile(filepath.Join(filepath.Dir(script), requirementsFile))
+		data, err := os.ReadFile(filepath.Join(filepath.Dir(script), requirementsFile))
 		if err != nil {
-			text, _ = os.ReadFile(filepath.Join(dir, requirementsFile)) // the file is optional
+			data, _ = os.ReadFile(filepath.Join(dir, requirementsFile)) // the file is optional
 		}
-		texts = append(texts, strings.TrimPrefix(string(text), "\ufeff"))
+		texts = append(texts, string(text.Decode(data)))
 	}
 	slices.Sort(texts)
 	return []byte(strings.TrimSpace(strings.Join(slices.Compact(texts), "\n")))

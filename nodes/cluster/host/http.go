@@ -18,6 +18,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"faultlab/internal/text"
 	"faultlab/nodes/wire"
 )
 
@@ -134,16 +135,16 @@ func (a *httpAdapter) allowsHost(r *http.Request) bool {
 
 // decode returns the request in a body, or the reply that rejects it. name is the type in the path, or "". Unknown fields
 // are rejected, because a misspelled field would silently mean zero.
-func (a *httpAdapter) decode(name string, text []byte) (request any, rejection *httpReply) {
+func (a *httpAdapter) decode(name string, body []byte) (request any, rejection *httpReply) {
 	var fields map[string]json.RawMessage
-	text = bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff")))
-	if len(text) > 0 && text[0] != '{' {
-		return nil, badRequest("the body must be a JSON object in UTF-8, but starts with %.20q", text)
+	data := bytes.TrimSpace(text.Decode(body))
+	if len(data) > 0 && data[0] != '{' {
+		return nil, badRequest("the body must be a JSON object in UTF-8, but starts with %.20q", data)
 	}
-	if err := json.Unmarshal(text, &fields); err != nil && len(text) > 0 {
+	if err := json.Unmarshal(data, &fields); err != nil && len(data) > 0 {
 		return nil, badRequest("the body is not valid JSON: %s", err)
 	}
-	if !validUnicode(text) {
+	if !validUnicode(body) {
 		return nil, badRequest("the body has invalid UTF-8, or an escape of half a surrogate pair")
 	}
 	typeName := name
@@ -159,8 +160,8 @@ func (a *httpAdapter) decode(name string, text []byte) (request any, rejection *
 	}
 	delete(fields, "type")
 	delete(fields, "msg_id")
-	text, _ = json.Marshal(fields)
-	decoder := json.NewDecoder(bytes.NewReader(text))
+	data, _ = json.Marshal(fields)
+	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.DisallowUnknownFields()
 	value := reflect.New(reflect.TypeOf(zero))
 	err := decoder.Decode(value.Interface())

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"faultlab/internal/text"
 )
 
 // shell runs scripts that have no #! line, as it does under Maelstrom.
@@ -33,5 +35,5 @@ func needsShell(path string) bool {
 	if err != nil || len(head) == 0 || bytes.IndexByte(head, 0) >= 0 { // the header of a compiled program has a zero byte
 		return false
 	}
-	return !bytes.HasPrefix(bytes.TrimPrefix(head, []byte("\ufeff")), []byte("#!"))
+	return !bytes.HasPrefix(text.Decode(head), []byte("#!"))
 }

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+
+	"faultlab/internal/text"
 )
 
 const maxLine = 64 << 20 // bytes of one reply
@@ -40,7 +42,7 @@ func (d *dialog) request(r Request) ([]byte, error) {
 
 // receive parses a line of standard output. The reply is nil if the line is blank or a banner.
 func (d *dialog) receive(line []byte) (*Reply, error) {
-	if line = bytes.TrimSpace(bytes.TrimPrefix(line, []byte("\ufeff"))); len(line) == 0 {
+	if line = bytes.TrimSpace(text.Decode(line)); len(line) == 0 {
 		return nil, nil
 	}
 	reply, err := decode(line)

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"faultlab/internal/gohelper"
+	"faultlab/internal/text"
 	"faultlab/labs/compose/internal/client/launch"
 )
 
@@ -192,7 +193,7 @@ func shebang(path string) []string {
 	defer f.Close()
 	head := make([]byte, 512)
 	n, _ := f.Read(head)
-	line, _, _ := strings.Cut(strings.TrimPrefix(string(head[:n]), "\ufeff"), "\n")
+	line, _, _ := strings.Cut(string(text.Decode(head[:n])), "\n")
 	line, found := strings.CutPrefix(line, "#!")
 	words := strings.Fields(line)
 	if !found || len(words) == 0 {

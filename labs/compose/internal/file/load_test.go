@@ -161,13 +161,12 @@ func encodeUTF16(text string, bigEndian bool) string {
 func TestEncodingsAndLineEndsDoNotChangeTheResult(t *testing.T) {
 	crlf := func(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }
 	for name, encode := range map[string]func(string) string{
-		"CRLF":               crlf,
-		"CR":                 func(text string) string { return strings.ReplaceAll(text, "\n", "\r") },
-		"BOM":                func(text string) string { return "\ufeff" + text },
-		"UTF-16":             func(text string) string { return encodeUTF16("\ufeff"+crlf(text), false) },
-		"UTF-16 big-endian":  func(text string) string { return encodeUTF16("\ufeff"+text, true) },
-		"UTF-16 without BOM": func(text string) string { return encodeUTF16(text, false) },
-		"no final line end":  strings.TrimSpace,
+		"CRLF":              crlf,
+		"CR":                func(text string) string { return strings.ReplaceAll(text, "\n", "\r") },
+		"BOM":               func(text string) string { return "\ufeff" + text },
+		"UTF-16":            func(text string) string { return encodeUTF16("\ufeff"+crlf(text), false) },
+		"UTF-16 big-endian": func(text string) string { return encodeUTF16("\ufeff"+text, true) },
+		"no final line end": strings.TrimSpace,
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := files{

@@ -47,12 +47,13 @@ func TestLoadErrorNamesTheLine(t *testing.T) {
 		{bomb, "1: with aliases expanded, the file has more than the limit"},
 		{service + "  \u00a0\u00a0user: x\n", "4: the key \"\\u00a0\\u00a0user\" has a special space"},
 		{service + "    user: \xe9\n", "4: the line is not valid UTF-8"},
+		{encodeUTF16(service, false), "1: the text has a zero byte, as in UTF-16 without a byte order mark"},
 		{"```yaml\n" + service, "1: the line is a Markdown code fence"},
 		{service + "    environment: {1: x}\n", `4: the key "1" must be in quotes`},
 		{service + "    command: [wget, -O, -, a]\n", `4: invalid YAML: found character that cannot start any token: put the dash in quotes`},
 		{service + `    command: ["it\'s"]`, "4: invalid YAML: found unknown escape character: between double quotes, write '"},
 		{service + "    command: [get, a:]\n", `4: services.a.command: YAML reads the item with "a:" as a mapping`},
-		{strings.Repeat("#", maxFileSize+1), " the file is larger than the limit of 1 MiB"},
+		{strings.Repeat("#", maxFileMiB<<20+1), " the file is larger than the limit of 1 MiB"},
 
 		// Settings that would have no effect
 		{service + "x-labs: {client: c}\n", "4: lab would ignore x-labs: did you mean x-lab?"},

@@ -12,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"faultlab/internal/text"
 	"faultlab/internal/warning"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -156,7 +157,7 @@ var stringOrNonNumber = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|NaN|-?Infinity`)
 // Parse returns the messages of one line: each is an Assertion, Unreadable, SetupComplete or Quiet. It ignores the other
 // output of an SDK, such as guidance and custom events.
 func Parse(line []byte) (messages []any) {
-	line = bytes.Trim(bytes.TrimPrefix(line, []byte("\uFEFF")), "\x00 \t\r")
+	line = bytes.Trim(text.Decode(line), "\x00 \t\r")
 	if bytes.Contains(line, []byte("NaN")) || bytes.Contains(line, []byte("Infinity")) {
 		line = stringOrNonNumber.ReplaceAllFunc(line, func(token []byte) []byte {
 			if token[0] == '"' {
