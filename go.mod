@@ -53,13 +53,12 @@ require (
 	go.etcd.io/etcd/client/v3 v3.7.5 // the etcd adapter's client
 	go.etcd.io/raft/v3 v3.6.0 // Raft without input or output of its own; nodes/raftlog says why this release
 	go.starlark.net v0.0.0-20261021141710-4f4267fb140d // users' models, and the programs that rollout ships: the same input gives the same result, in bounded steps
-	go.yaml.in/yaml/v3 v3.0.6 // parses plans, with the line and column of each error
-	go.yaml.in/yaml/v4 v4.0.0 // the parser of compose-go, used directly to find the line of an error
+	go.yaml.in/yaml/v4 v4.0.0 // all YAML, with the line and column of each error; compose-go uses it too
 	golang.org/x/mod v0.44.0 // sumdb/tlog, the Merkle tree of the ledger's nodes; it also checks checker/merkle in tests; modfile reads students' go.mod
 	golang.org/x/net v0.65.0 // dns/dnsmessage, the wire format of the simulator's DNS server
 	golang.org/x/sys v0.51.0 // TCP_USER_TIMEOUT, the lock on a data folder, whether a process still lives
 	golang.org/x/term v0.49.0 // whether output is a terminal, and how wide
-	golang.org/x/text v0.45.0 // histories in UTF-16, as PowerShell writes them
+	golang.org/x/text v0.45.0 // files in UTF-16, as PowerShell writes them; the spellings of students' names
 	golang.org/x/tools v0.54.0 // go/packages, which reads the code to mutate
 	gonum.org/v1/gonum v0.18.0 // in tests, the distributions that tell how often an experiment of the recommender is decided wrongly
 	google.golang.org/grpc v1.86.0 // the etcd adapter's connection, without the retry interceptor of clientv3
@@ -149,6 +148,7 @@ require (
 	go.opentelemetry.io/otel/trace v1.48.0 // indirect
 	go.uber.org/multierr v1.11.0 // indirect
 	go.uber.org/zap v1.28.0 // indirect
+	go.yaml.in/yaml/v3 v3.0.6 // indirect
 	golang.org/x/crypto v0.62.0 // indirect
 	golang.org/x/exp/typeparams v0.0.0-20261113113407-e3970619a1a4 // indirect
 	golang.org/x/oauth2 v0.38.0 // indirect

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/yamlfile"
 	"faultlab/nodes"
 )
 
@@ -196,8 +197,8 @@ func ReadPlan(r io.Reader) (Schedule, error) {
 	return p.Faults, err
 }
 
-// ReadWholePlan reads a plan file: JSON if it starts with a brace, and otherwise YAML. It accepts what CleanYAML accepts. An error
-// gives the position, and the file name if r has a Name method like *os.File. Validate checks the faults themselves.
+// ReadWholePlan reads a plan file: JSON if it starts with a brace, and otherwise YAML. An error gives the position,
+// and the file name if r has a Name method like *os.File. Validate checks the faults themselves.
 func ReadWholePlan(r io.Reader) (Plan, error) {
 	name := planName(r)
 	p, err := decodePlan(name, r)
@@ -218,14 +219,11 @@ func ReadWholePlan(r io.Reader) (Plan, error) {
 
 // decodePlan decodes the file with that name from JSON or YAML.
 func decodePlan(name string, r io.Reader) (*plan, error) {
-	data, tabLine, err := readClean(name, r)
+	data, err := yamlfile.Read(name, r)
 	if err != nil {
 		return nil, err
 	}
 	if !bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
-		if data, err = unquote(name, data, tabLine); err != nil {
-			return nil, err
-		}
 		return readYAML(name, data)
 	}
 	var p plan
@@ -241,6 +239,9 @@ func decodePlan(name string, r io.Reader) (*plan, error) {
 	if err != nil {
 		if wrong := (*json.SyntaxError)(nil); errors.As(err, &wrong) {
 			at = wrong.Offset
+			start := bytes.LastIndexByte(data[:max(at-1, 0)], '\n') + 1
+			line, _, _ := bytes.Cut(data[start:], []byte("\n"))
+			err = errors.New(cmp.Or(yamlfile.Pasted(string(line)), err.Error()))
 		}
 		if wrong := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrong) {
 			at, err = wrong.Offset, fmt.Errorf("the field %s has a JSON %s, but needs the type %s",

@@ -147,7 +147,7 @@ func TestInvalidPlanIsRejectedWithNameAndLocation(t *testing.T) {
 		"format: 2\n":                                        `: "format" is 2, but this version reads only format 1`,
 		strings.Repeat("word ", 1000):                        `:1:1: "` + strings.Repeat("word ", 12) + `...": a plan must be a mapping`,
 		"- kill\n":                                           ":1:1: a plan must be a mapping",
-		"format: 1\nfaults:\n  - kind: [\n":                  ":3:1: did not find expected node content",
+		"format: 1\nfaults:\n  - kind: [\n":                  ":3: invalid YAML: did not find expected node content",
 		"{\"format\":1,\n\"faults\":[":                       ":2:10: the file ends in the middle of the plan",
 		"{\"format\":1,\n\"faults\":[}":                      ":2:11: invalid character '}' looking for beginning of value",
 		"{\"format\":1,\n\n\"faults\":[{\"at_ns\":\"3s\"}]}": ":3:23: the field faults.0.at_ns has a JSON string, but needs the type time.Duration",

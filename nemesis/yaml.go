@@ -11,9 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"faultlab/internal/flagtext"
+	"faultlab/internal/yamlfile"
 	"faultlab/nodes"
 )
 
@@ -243,14 +244,6 @@ func orNil[T any](list []T) any {
 	return list
 }
 
-// A positionError is an error with its position in a file.
-type positionError struct {
-	line, column int
-	text         string
-}
-
-func (m *positionError) Error() string { return m.text }
-
 func errorAt(n *yaml.Node, text string) error {
 	if n.Kind == yaml.AliasNode {
 		text = "a plan cannot use YAML aliases: write the value out"
@@ -258,7 +251,7 @@ func errorAt(n *yaml.Node, text string) error {
 	if n.Kind == yaml.ScalarNode && n.Value != "" {
 		text = fmt.Sprintf("%q: %s", brief(n.Value), text)
 	}
-	return &positionError{n.Line, n.Column, text}
+	return yamlfile.ErrorAt(n, "%s", text)
 }
 
 func scalar(n *yaml.Node, what string) error {
@@ -356,7 +349,7 @@ func toNode(value any) *yaml.Node {
 		return n
 	}
 	n := &yaml.Node{}
-	if err := n.Encode(value); err != nil {
+	if err := n.Dump(value, yaml.WithV3Defaults(), yaml.WithLineWidth(-1)); err != nil {
 		panic(fmt.Sprintf("nemesis: encode a plan as YAML: %v", err)) // these are numbers, texts and lists
 	}
 	return n
@@ -411,11 +404,8 @@ func (p Plan) WriteYAML(w io.Writer) error {
 // writeItem writes one item of a top-level list. Each item has its own encoder, because an encoder retains hundreds
 // of bytes for every value that it has written.
 func writeItem(out *bufio.Writer, item any) error {
-	var text bytes.Buffer
-	e := yaml.NewEncoder(&text)
-	e.SetIndent(2)
-	err := cmp.Or(e.Encode([]any{item}), e.Close())
-	for line := range bytes.Lines(text.Bytes()) {
+	text, err := yamlfile.Marshal([]any{item})
+	for line := range bytes.Lines(text) {
 		out.WriteString("  ")
 		out.Write(line)
 	}
@@ -423,30 +413,21 @@ func writeItem(out *bufio.Writer, item any) error {
 }
 
 func readYAML(name string, data []byte) (*plan, error) {
-	d := yaml.NewDecoder(bytes.NewReader(data))
-	var doc, more yaml.Node
-	switch err := d.Decode(&doc); {
-	case err == io.EOF:
+	documents, err := yamlfile.Parse(name, data)
+	if err != nil {
+		return nil, err
+	}
+	if len(documents) == 0 {
 		return nil, fmt.Errorf("%s:1:1: the file is empty: a plan starts with format: 1", name)
-	case err != nil:
-		text := strings.TrimPrefix(err.Error(), "yaml: ")
-		if line, what, ok := strings.Cut(strings.TrimPrefix(text, "line "), ": "); ok && line != text {
-			if n, err := strconv.Atoi(line); err == nil {
-				return nil, fmt.Errorf("%s:%d:1: %s", name, n, what)
-			}
-		}
-		return nil, fmt.Errorf("%s:1:1: %s", name, text)
 	}
 	var p plan
-	err := readFields(&p, doc.Content[0], "a plan", planFields)
-	if err == nil && d.Decode(&more) != io.EOF {
-		err = &positionError{max(1, more.Line), max(1, more.Column), "unexpected text after the plan: a file may hold only one plan"}
-	}
-	if at, ok := err.(*positionError); ok {
-		return nil, fmt.Errorf("%s:%d:%d: %s", name, at.line, at.column, at.text)
+	err = readFields(&p, documents[0].Content[0], "a plan", planFields)
+	if err == nil && len(documents) > 1 {
+		err = errorAt(documents[1], "unexpected text after the plan: a file may hold only one plan")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		cause := yamlfile.Cause(err)
+		return nil, fmt.Errorf("%s:%d:%d: %s", name, cause.Mark.Line, cause.Mark.Column, cause.Message)
 	}
 	return &p, nil
 }
@@ -466,9 +447,6 @@ func (s Schedule) MarshalYAML() (any, error) {
 func (s *Schedule) UnmarshalYAML(n *yaml.Node) error {
 	p := plan{Faults: Schedule{}}
 	err := planFields[1].read(&p, n)
-	if at, ok := err.(*positionError); ok {
-		return fmt.Errorf("line %d: %s", at.line, at.text)
-	}
 	*s = p.Faults
 	return err
 }

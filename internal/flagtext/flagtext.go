@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // Of returns a value as it is written on the command line: [a, b] is a,b, and {a: 1, b: 2} is a=1,b=2. The value must

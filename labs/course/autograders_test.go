@@ -20,7 +20,7 @@ import (
 	"testing/fstest"
 	"unicode"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"faultlab/labs/course"
 	"faultlab/labs/grade"

@@ -2,17 +2,18 @@ package grade
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
+	"faultlab/internal/yamlfile"
 	"faultlab/nemesis"
 )
 
@@ -63,21 +64,18 @@ func (t *Task) readPlan(assignment, name string) (nemesis.Schedule, error) {
 func Parse(name string, text []byte) (*Assignment, error) { return decode(name, bytes.NewReader(text)) }
 
 func decode(name string, r io.Reader) (*Assignment, error) {
-	text, err := nemesis.CleanYAML(name, r)
+	documents, err := yamlfile.Load(name, r)
 	if err != nil {
 		return nil, err
 	}
-	a := &Assignment{}
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	d.KnownFields(true)
-	err = d.Decode(a)
-	if err == io.EOF {
+	if len(documents) == 0 {
 		return nil, fmt.Errorf("%s: the file is empty; an assignment starts with format: 1", name)
 	}
-	if err != nil {
+	a := &Assignment{}
+	if err := documents[0].Load(a, yaml.WithV3Defaults(), yaml.WithKnownFields()); err != nil {
 		return nil, yamlError(name, err)
 	}
-	if d.Decode(&yaml.Node{}) != io.EOF {
+	if len(documents) > 1 {
 		return nil, fmt.Errorf("%s: the file has several YAML documents; use one file per assignment", name)
 	}
 	if err := a.fill(); err != nil {
@@ -88,22 +86,15 @@ func decode(name string, r io.Reader) (*Assignment, error) {
 
 var (
 	unknownField = regexp.MustCompile(`field (\S+) not found in type \S+`)
-	wrongType    = regexp.MustCompile("cannot unmarshal !!(\\w+)(?: `(.*)`)? into (\\S+)")
+	wrongType    = regexp.MustCompile("cannot construct !!(\\w+)(?: `(.*)`)? into (\\S+)")
 )
 
 // yamlError rewrites an error of the YAML decoder as a readable message with the file name and line.
 func yamlError(name string, err error) error {
-	if m := (*lineError)(nil); errors.As(err, &m) {
-		return fmt.Errorf("%s:%d: %s", name, m.line, m.text)
-	}
-	text := err.Error()
-	if wrong := (*yaml.TypeError)(nil); errors.As(err, &wrong) {
-		text = wrong.Errors[0]
-	}
-	text = strings.TrimPrefix(text, "yaml: ")
-	place := name
-	if line, rest, ok := strings.Cut(strings.TrimPrefix(text, "line "), ": "); ok && "line "+line+": "+rest == text {
-		place, text = name+":"+line, rest
+	cause := yamlfile.Cause(err)
+	place, text := name, cause.Message
+	if cause.Mark.Line > 0 {
+		place = fmt.Sprintf("%s:%d", name, cause.Mark.Line)
 	}
 	if m := unknownField.FindStringSubmatch(text); m != nil {
 		text = "unknown field " + m[1] + " (docs/reference/grading.md lists the fields)"
@@ -116,6 +107,9 @@ func yamlError(name string, err error) error {
 		if text = "expected " + wanted; m[2] != "" {
 			text += ", found " + m[2]
 		}
+		if _, err := strconv.ParseFloat(m[2], 64); err == nil && m[1] == "str" {
+			text += " in quotes"
+		}
 	}
 	return fmt.Errorf("%s: %s", place, text)
 }
@@ -125,7 +119,7 @@ func (p *Points) UnmarshalYAML(n *yaml.Node) error {
 	*p = nil
 	add := func(name *yaml.Node, most int) error {
 		if slices.ContainsFunc(*p, func(x Point) bool { return x.Name == name.Value }) {
-			return at(name, "%s is listed twice", name.Value)
+			return yamlfile.ErrorAt(name, "%s is listed twice", name.Value)
 		}
 		*p = append(*p, Point{name.Value, most})
 		return nil
@@ -141,7 +135,7 @@ func (p *Points) UnmarshalYAML(n *yaml.Node) error {
 		for i := 0; i+1 < len(n.Content); i += 2 {
 			var most int
 			if err := n.Content[i+1].Decode(&most); err != nil || most < 0 {
-				return at(n.Content[i+1], "%s: %s: points must be a whole number, 0 or more",
+				return yamlfile.ErrorAt(n.Content[i+1], "%s: %s: points must be a whole number, 0 or more",
 					n.Content[i].Value, n.Content[i+1].Value)
 			}
 			if err := add(n.Content[i], most); err != nil {
@@ -149,7 +143,7 @@ func (p *Points) UnmarshalYAML(n *yaml.Node) error {
 			}
 		}
 	default:
-		return at(n, "expected points, such as {B1: 5, B2: 5}")
+		return yamlfile.ErrorAt(n, "expected points, such as {B1: 5, B2: 5}")
 	}
 	return nil
 }
@@ -175,19 +169,7 @@ func words(n *yaml.Node, split func(string) []string) (all []string, err error) 
 		return split(n.Value), nil
 	}
 	if err := n.Decode(&all); err != nil {
-		return nil, at(n, "expected a list of words, such as [one, two]")
+		return nil, yamlfile.ErrorAt(n, "expected a list of words, such as [one, two]")
 	}
 	return all, nil
-}
-
-// A lineError is an error in an assignment file, with its line number.
-type lineError struct {
-	line int
-	text string
-}
-
-func (m *lineError) Error() string { return m.text }
-
-func at(n *yaml.Node, format string, args ...any) error {
-	return &lineError{n.Line, fmt.Sprintf(format, args...)}
 }

@@ -111,17 +111,6 @@ func TestReadParsesAssignmentAndItsPlans(t *testing.T) {
 	}
 }
 
-func TestAnAssignmentPastedFromADocumentIsRead(t *testing.T) {
-	want, err := Parse("a.yaml", []byte(example))
-	if err != nil {
-		t.Fatal(err)
-	}
-	pasted := strings.NewReplacer("format: 1", `format: "1"`, "  ", "\u00a0\u00a0").Replace(example)
-	if got, err := Parse("a.yaml", []byte(pasted)); err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v (%v), want %+v", got, err, want)
-	}
-}
-
 func TestAssignmentErrorsNameCauseAndLocation(t *testing.T) {
 	for _, tc := range []struct{ old, new, want string }{
 		{example, "", "a.yaml: the file is empty; an assignment starts with format: 1"},
@@ -130,6 +119,9 @@ func TestAssignmentErrorsNameCauseAndLocation(t *testing.T) {
 		{"title: Gossip", "lab: echo", "a.yaml:4: mapping key \"lab\" already defined at line 3"},
 		{"name: broadcast", "name: a b", `a.yaml: name "a b": use one word`},
 		{"budget: 10m", "budget: 10", "a.yaml:14: expected a duration such as 10s or 2m, found 10"},
+		{"rate: 20", `rate: "20"`, "a.yaml:18: expected a whole number, found 20 in quotes"},
+		{"title: Gossip", "title: “Gossip”", `a.yaml:3: "“Gossip”" has typographic quotes`},
+		{"budget: 10m", "\u00a0budget: 10m", `a.yaml:14: "\u00a0budget" has a special space`},
 		{"rate: 20", "rate: many", "a.yaml:18: expected a whole number, found many"},
 		{"{B1: 5, B2: 5}", "{B1: 5, B2: half}", "a.yaml:22: B2: half: points must be a whole number"},
 		{"{B1: 5, B2: 5}", "{B1: 5, B1: 5}", "a.yaml:22: B1 is listed twice"},

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"

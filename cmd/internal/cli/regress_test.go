@@ -142,6 +142,8 @@ func TestInvalidRegressionFileIsReportedWithLine(t *testing.T) {
 		{"format: 1\nlab: register\nfaults:\n  - {kind: kill, at: soon}\n", "line 4: \"soon\": expected a duration"},
 		{"format: 1\nlab: register\nrun: {nemesis: kill}\nfaults: []\n", "faults cannot be combined with the flags"},
 		{"format: 1\nlab: register\n---\nformat: 1\n", "a second YAML document"},
+		{"format: 1\nlab: register\nargs: [“a”]\n", `x.yaml:3: "“a”" has typographic quotes`},
+		{"format: \"1\"\n", "line 1: the value 1 has the wrong type: write it without quotes"},
 		{"\tformat", "x.yaml:1: the line is indented with a tab"},
 	} {
 		if err := os.WriteFile("x.yaml", []byte(test.text), 0o666); err != nil {

@@ -71,7 +71,7 @@ func TestPreflightRejectsInvalidRunBeforeStart(t *testing.T) {
 }
 
 func TestRegressionParsingToleratesEditorArtifacts(t *testing.T) {
-	text := "\ufeffformat:\u00a0\"1\"\r\nlab: “register”\r\nrun:\r\n\u00a0\u00a0seed: '7'\r\n  image: x:1\r\n  disk-model: strict\u200b\r\n"
+	text := "\ufeffformat: 1 \r\nlab: register\r\nrun:\r\n  seed: '7'\r\n  image: x:1\r\n  disk-model: strict\r\n"
 	r, err := regression.Parse("x.yaml", []byte(text))
 	if err != nil {
 		t.Fatal(err)

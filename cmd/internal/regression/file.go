@@ -4,7 +4,6 @@ package regression
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -13,12 +12,13 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"faultlab/cmd/internal/hitrate"
 	"faultlab/cmd/internal/usage"
 	"faultlab/internal/atomicfile"
 	"faultlab/internal/flagtext"
+	"faultlab/internal/yamlfile"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -98,7 +98,8 @@ func (r *File) ID() string {
 
 var (
 	unknownField = regexp.MustCompile(`field (\S+) not found in type \S+`)
-	wrongType    = regexp.MustCompile("cannot unmarshal !!\\w+(?: `(.*)`)? into \\S+")
+	quotedValue  = regexp.MustCompile("!!str `([0-9]+|true|false)` into (int|bool)$")
+	wrongType    = regexp.MustCompile("cannot construct !!\\w+(?: `(.*)`)? into [^\\s:]+")
 )
 
 // Parse parses the text of a regression file. An error gives the file name and, if known, the line.
@@ -117,26 +118,22 @@ func Read(path string) (*File, error) {
 }
 
 func decode(name string, from io.Reader) (*File, error) {
-	text, err := nemesis.CleanYAML(name, from)
+	documents, err := yamlfile.Load(name, from)
 	if err != nil {
 		return nil, usage.Errorf("%w", err)
 	}
-	r := &File{}
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	d.KnownFields(true)
-	err = d.Decode(r)
-	switch {
-	case err == io.EOF:
+	if len(documents) == 0 {
 		return nil, usage.Errorf("%s: the file is empty; a regression starts with format: 1", name)
+	}
+	r := &File{}
+	switch err := documents[0].Load(r, yaml.WithV3Defaults(), yaml.WithKnownFields()); {
 	case err != nil:
-		what := err.Error()
-		if wrong := (*yaml.TypeError)(nil); errors.As(err, &wrong) {
-			what = wrong.Errors[0]
-		}
-		what = unknownField.ReplaceAllString(strings.TrimPrefix(what, "yaml: "), "$1 is not a field of a regression")
+		cause := yamlfile.Cause(err)
+		what := unknownField.ReplaceAllString(cause.Message, "$1 is not a field of a regression")
+		what = quotedValue.ReplaceAllString(what, "$0: write it without quotes")
 		what = wrongType.ReplaceAllString(what, "the value $1 has the wrong type")
-		return nil, usage.Errorf("%s: %s", name, what)
-	case d.Decode(&yaml.Node{}) != io.EOF:
+		return nil, usage.Errorf("%s: line %d: %s", name, cause.Mark.Line, what)
+	case len(documents) > 1:
 		return nil, usage.Errorf("%s: the file has a second YAML document; use one file per regression", name)
 	case r.Format != labs.Format:
 		return nil, usage.Errorf("%s: format is %d, but this version reads format %d", name, r.Format, labs.Format)
@@ -218,12 +215,11 @@ func (r *File) Encode(why []string) ([]byte, error) {
 	for _, line := range why {
 		fmt.Fprintf(&b, "# %s\n", strings.Join(strings.Fields(line), " "))
 	}
-	e := yaml.NewEncoder(&b)
-	e.SetIndent(2)
-	if err := errors.Join(e.Encode(r), e.Close()); err != nil {
+	fields, err := yamlfile.Marshal(r)
+	if err != nil {
 		return nil, fmt.Errorf("encode the regression as YAML: %w", err)
 	}
-	return b.Bytes(), nil
+	return append(b.Bytes(), fields...), nil
 }
 
 // NoteHolds adds the line "holds: SINCE" to a regression file, and leaves the rest unchanged.
@@ -233,7 +229,7 @@ func NoteHolds(name, since string) error {
 		return usage.Errorf("cannot read %s: %w", name, usage.Cause(err))
 	}
 	if !bytes.Contains(text, []byte("\nlab:")) { // another encoding, or other line ends
-		if text, err = nemesis.CleanYAML(name, bytes.NewReader(text)); err != nil {
+		if text, err = yamlfile.Read(name, bytes.NewReader(text)); err != nil {
 			return usage.Errorf("%w", err)
 		}
 	}

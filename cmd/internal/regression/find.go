@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"faultlab/cmd/internal/usage"
-	"faultlab/nemesis"
+	"faultlab/internal/yamlfile"
 )
 
 // Find returns the files that paths name. A folder stands for all .yaml and .yml files below it, except compose
@@ -57,7 +57,7 @@ func isComposeFile(path string) bool {
 	}
 	defer file.Close()
 	var top map[string]yaml.Node
-	if text, err := nemesis.CleanYAML(path, file); err != nil || yaml.Unmarshal(text, &top) != nil {
+	if text, err := yamlfile.Read(path, file); err != nil || yaml.Unmarshal(text, &top) != nil {
 		return false
 	}
 	has := func(key string) bool { _, ok := top[key]; return ok }

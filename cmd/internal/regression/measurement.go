@@ -3,21 +3,20 @@ package regression
 import (
 	"bytes"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
 	"strconv"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"faultlab/cmd/internal/hitrate"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/usage"
 	"faultlab/internal/atomicfile"
+	"faultlab/internal/yamlfile"
 	"faultlab/labs"
-	"faultlab/nemesis"
 )
 
 // A Measurement is the hit rate of a regression on a build with the bug.
@@ -64,28 +63,26 @@ func (r *File) Power(runs int) (power *float64, text string) {
 
 // NoteRate writes the fields that SetRate changed into the regression's file. Comments and other fields stay.
 func (r *File) NoteRate(name string) error {
-	var document, measured yaml.Node
+	var documents []*yaml.Node
+	var measured yaml.Node
 	text, err := labs.ReadFile(name)
 	if err == nil {
-		text, err = nemesis.CleanYAML(name, bytes.NewReader(text))
+		documents, err = yamlfile.Load(name, bytes.NewReader(text))
 	}
 	if err == nil {
-		err = errors.Join(yaml.Unmarshal(text, &document), measured.Encode(r.Measured))
+		err = measured.Dump(r.Measured, yaml.WithV3Defaults())
 	}
 	if err != nil {
 		return usage.Errorf("cannot read %s: %w", name, usage.Cause(err))
 	}
-	if len(document.Content) == 0 || document.Content[0].Kind != yaml.MappingNode {
+	if len(documents) == 0 || documents[0].Content[0].Kind != yaml.MappingNode {
 		return usage.Errorf("%s was replaced during the measurement", name)
 	}
 	measured.Style = yaml.FlowStyle
-	setField(document.Content[0], "run", &r.Run)
-	setField(document.Content[0], "measured", &measured)
-	var b bytes.Buffer
-	e := yaml.NewEncoder(&b)
-	e.SetIndent(2)
-	if err = errors.Join(e.Encode(&document), e.Close()); err == nil {
-		err = atomicfile.Replace(name, b.Bytes())
+	setField(documents[0].Content[0], "run", &r.Run)
+	setField(documents[0].Content[0], "measured", &measured)
+	if text, err = yamlfile.Marshal(documents[0]); err == nil {
+		err = atomicfile.Replace(name, text)
 	}
 	if err != nil {
 		return usage.Errorf("cannot write %s: %w", name, usage.Cause(err))

@@ -3,13 +3,12 @@ package file
 import (
 	"errors"
 	"io"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode"
 
 	"go.yaml.in/yaml/v4"
+
+	"faultlab/internal/yamlfile"
 )
 
 // maxValues is the limit of values in one file, with aliases expanded.
@@ -97,7 +96,8 @@ func parseYAML(path, text string) ([]*node, error) {
 		if err := decoder.Decode(&doc); errors.Is(err, io.EOF) {
 			return roots, nil
 		} else if err != nil {
-			return nil, syntaxError(path, text, err)
+			line, message := yamlfile.Explain(text, err)
+			return nil, position{path, line}.errorf("%s", message)
 		}
 		for _, content := range doc.Content {
 			root, err := e.expand(content)
@@ -207,87 +207,8 @@ func checkKey(key *yaml.Node, at position, earlier int) error {
 		return at.errorf("the key %q is already on line %d", key.Value, earlier)
 	case tag != "!!str" && tag != "!!merge":
 		return at.errorf("the key %q must be in quotes", key.Value)
-	case strings.ContainsFunc(key.Value, invisible):
+	case strings.ContainsFunc(key.Value, yamlfile.Invisible):
 		return at.errorf("the key %+q has a special space or an invisible character: retype the line", key.Value)
 	}
 	return nil
-}
-
-func invisible(r rune) bool { return r != ' ' && unicode.In(r, unicode.Zs, unicode.Cf) }
-
-// syntaxError rewrites an error of the YAML parser. It names the likely cause if the line shows one.
-func syntaxError(path, text string, err error) error {
-	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
-	cause := loadError(err)
-	last, message := firstInvalidLine(lines, cause), cause.Message
-	if start := cause.ContextMark.Line; cause.ContextMsg != "" && start < last {
-		message += " (" + cause.ContextMsg + " that starts on line " + strconv.Itoa(start) + ")"
-	}
-	for i := last; i >= max(1, last-1); i-- {
-		if cause := visibleCause(lines[i-1]); cause != "" {
-			return position{path, i}.errorf("%s", cause)
-		}
-	}
-	return position{path, last}.errorf("invalid YAML: %s%s", message, remedy(lines, cause.Mark))
-}
-
-// bareDash matches a dash that is a whole item of a list in brackets.
-var bareDash = regexp.MustCompile(`^-\s*([,\]]|$)`)
-
-// remedy returns advice for the syntax error at a mark, or "". Some YAML parsers accept these forms, so files have them.
-func remedy(lines []string, at yaml.Mark) string {
-	if at.Line < 1 || at.Line > len(lines) {
-		return ""
-	}
-	line := []rune(lines[at.Line-1])
-	column := min(max(at.Column-1, 0), len(line))
-	before, rest := string(line[:column]), string(line[column:])
-	switch {
-	case bareDash.MatchString(rest) && strings.TrimSpace(before) != "":
-		return `: put the dash in quotes, as in [wget, -O, "-"]`
-	case strings.HasPrefix(rest, `\`):
-		return `: between double quotes, write ' without a backslash, and \\ for a backslash`
-	}
-	return ""
-}
-
-// loadError returns the parts of an error of the YAML parser.
-func loadError(err error) *yaml.LoadError {
-	if cause, ok := errors.AsType[*yaml.LoadError](err); ok {
-		return cause
-	}
-	return &yaml.LoadError{Message: strings.TrimPrefix(err.Error(), "yaml: ")}
-}
-
-// firstInvalidLine returns the length of the shortest prefix of lines for which the parser returns the same error.
-func firstInvalidLine(lines []string, want *yaml.LoadError) int {
-	low, high := 1, len(lines)
-	for low < high {
-		middle := (low + high) / 2
-		var err error
-		for decoder := yaml.NewDecoder(strings.NewReader(strings.Join(lines[:middle], "\n") + "\n")); err == nil; {
-			err = decoder.Decode(new(yaml.Node))
-		}
-		if got := loadError(err); got.Message == want.Message && got.Mark == want.Mark {
-			high = middle
-		} else {
-			low = middle + 1
-		}
-	}
-	return low
-}
-
-func visibleCause(line string) string {
-	content := strings.TrimLeft(line, " \t")
-	switch {
-	case content == "" || content[0] == '#':
-		return ""
-	case strings.Contains(line[:len(line)-len(content)], "\t"):
-		return "the line is indented with a tab: YAML allows only spaces there"
-	case strings.HasPrefix(content, "```"):
-		return "the line is a Markdown code fence: remove it"
-	case strings.ContainsFunc(line, invisible):
-		return "the line has a special space or an invisible character: retype the line"
-	}
-	return ""
 }
