@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
+	"faultlab/internal/plural"
 )
 
 // Atomic checks that either all appends of a transaction are visible or none is. A reader that sees one of the appends must
@@ -82,12 +83,12 @@ func (c Atomic) Check(h *history.History) history.Result {
 		for _, p := range parts[by] {
 			if r, ok := p.key.last(); ok && l.txns[r.by].Call > seen.at && !p.key.has(r, p.value) {
 				return history.Refuted(l.ops(by, seen.by, r.by), "%s appended to %s, and %s read one of those values, but the last read of %s, %s, lacks %d",
-					l.name(by), plural(len(parts[by]), "key"), l.name(seen.by), p.key.name, l.name(r.by), p.value).As("partial-write")
+					l.name(by), plural.Count(len(parts[by]), "key"), l.name(seen.by), p.key.name, l.name(r.by), p.value).As("partial-write")
 			}
 		}
 	}
-	r := history.Passed("no read saw a partly applied transaction (%s compared)", plural(told, "write pair")).
-		Summarized("%s, none seen in part", plural(told, "write pair"))
+	r := history.Passed("no read saw a partly applied transaction (%s compared)", plural.Count(told, "write pair")).
+		Summarized("%s, none seen in part", plural.Count(told, "write pair"))
 	r.Evidence = map[string]any{"read_together": told}
 	return sampled(r, told, or(c.AtLeast, 10), "write pairs of one transaction were compared")
 }
@@ -96,7 +97,7 @@ func times(n int) string {
 	if n == 1 {
 		return "once"
 	}
-	return plural(n, "time")
+	return plural.Count(n, "time")
 }
 
 // A part is one append of a transaction.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 )
 
@@ -312,7 +313,7 @@ func (a Availability) written(list []span, intervals []interval) history.Result 
 			for _, k := range writeKinds(ops, a.Writes) {
 				if !k.acked && len(k.ops) >= intervalWritesLeast {
 					return history.Refuted(k.examples(), "%s: none of %s was acknowledged from %s to %s%s",
-						k.name, plural(len(k.ops), "write"), seconds(k.ops[0].Call), seconds(k.ops[len(k.ops)-1].Return),
+						k.name, plural.Count(len(k.ops), "write"), seconds(k.ops[0].Call), seconds(k.ops[len(k.ops)-1].Return),
 						errorsOf(k.ops, never)).As("unavailable")
 				}
 			}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // Bank checks atomic reads of all accounts. In each read, the balances of a currency must add up to its initial total, and no
@@ -68,12 +69,12 @@ func (c Bank) Check(h *history.History) history.Result {
 	var r history.Result
 	switch least := or(c.AtLeast, 20); {
 	case reads < least:
-		r = history.Scarce("only %s covered all accounts; the minimum is %d", plural(reads, "read"), least)
+		r = history.Scarce("only %s covered all accounts; the minimum is %d", plural.Count(reads, "read"), least)
 	case moves > 0 && !changed:
-		r = history.Doubted("%s returned the same balances despite %s, so the snapshot may be frozen", plural(reads, "read"), plural(moves, "acknowledged transfer"))
+		r = history.Doubted("%s returned the same balances despite %s, so the snapshot may be frozen", plural.Count(reads, "read"), plural.Count(moves, "acknowledged transfer"))
 	default:
-		r = history.Passed("%s had the right totals and no account below its limit", plural(reads, "read")).
-			Summarized("%s had the right totals", plural(reads, "read"))
+		r = history.Passed("%s had the right totals and no account below its limit", plural.Count(reads, "read")).
+			Summarized("%s had the right totals", plural.Count(reads, "read"))
 	}
 	r.Evidence = map[string]any{"reads": reads, "transfers": moves}
 	return r

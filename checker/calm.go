@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // Calm checks steady-state behaviour, when no fault is active and the system has had time to recover. Each operation must
@@ -75,7 +76,7 @@ func (c Calm) check(h *history.History) history.Result {
 			len(late), judged, c.Class, name(worst), millis(worst.Return-worst.Call), millis(c.Within(worst))).As("slow")
 	case bound > 0 && sent > bound:
 		r = history.Refuted(nil, "after recovery, nodes exchanged %d messages in %d s for %s; the limit is %d",
-			sent, seconds, plural(asked, "operation"), bound).As("messages")
+			sent, seconds, plural.Count(asked, "operation"), bound).As("messages")
 	case judged < c.AtLeast:
 		r = history.Scarce("too few %s after recovery (%d; the minimum is %d)", c.Class, judged, c.AtLeast)
 	}

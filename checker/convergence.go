@@ -2,6 +2,7 @@ package checker
 
 import (
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // A Copy is the state of one object on one replica.
@@ -61,9 +62,9 @@ func (c Convergence) Check(h *history.History) history.Result {
 			compared++
 		}
 	}
-	r := history.Passed("all replicas converged on %s", plural(compared, "item"))
+	r := history.Passed("all replicas converged on %s", plural.Count(compared, "item"))
 	if least := or(c.AtLeast, 1); compared < least {
-		r = history.Scarce("replicas could be compared on only %s; the minimum is %d", plural(compared, "item"), least)
+		r = history.Scarce("replicas could be compared on only %s; the minimum is %d", plural.Count(compared, "item"), least)
 	}
 	r.Evidence = map[string]any{"compared": compared}
 	return r

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // A CounterOp is an operation that either adds the amount Add to a counter, or reads the counter and returns Value.
@@ -64,8 +65,8 @@ func (c Counter) check(h *history.History, initial amount, view func(*history.Op
 	}
 	called.sum()
 	done.sum()
-	r := history.Passed("%s of the counter stayed within the range that the adds allow", plural(len(reads), "read")).
-		Summarized("%s in the allowed range", plural(len(reads), "read"))
+	r := history.Passed("%s of the counter stayed within the range that the adds allow", plural.Count(len(reads), "read")).
+		Summarized("%s in the allowed range", plural.Count(len(reads), "read"))
 	for _, op := range reads {
 		x, _ := view(op)
 		definite := done.before(op.Call)         // acknowledged before the read started
@@ -87,7 +88,7 @@ func (c Counter) check(h *history.History, initial amount, view func(*history.Op
 		r = roundingDoubt(failure)
 	}
 	if least := or(c.AtLeast, 1); len(reads) < least {
-		r = history.Scarce("the history has only %s of the counter; the minimum is %d", plural(len(reads), "read"), least)
+		r = history.Scarce("the history has only %s of the counter; the minimum is %d", plural.Count(len(reads), "read"), least)
 	}
 	r.Evidence = map[string]any{"reads": len(reads), "changes": len(called.list)}
 	return r

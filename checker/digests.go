@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // Digests checks that replicas apply the log deterministically. All digests of a group's state at one log index must be
@@ -69,8 +70,8 @@ func (c Digests) Check(h *history.History) history.Result {
 		}
 		i = j
 	}
-	r := history.Passed("all replicas had the same state at %s", plural(compared, "log index")).
-		Summarized("same state at %s", plural(compared, "log index"))
+	r := history.Passed("all replicas had the same state at %s", plural.Count(compared, "log index")).
+		Summarized("same state at %s", plural.Count(compared, "log index"))
 	if len(reports) == 0 {
 		r = history.Skipped("no node reported its state")
 	}

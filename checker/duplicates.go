@@ -1,6 +1,9 @@
 package checker
 
-import "faultlab/checker/history"
+import (
+	"faultlab/checker/history"
+	"faultlab/internal/plural"
+)
 
 // Duplicates checks that a transaction is applied at most once: a value that was appended once appears at most once in any
 // read. Values that clients tried to append more than once are ignored.
@@ -38,8 +41,8 @@ func (c Duplicates) Check(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("no list held a value twice (%s read)", plural(values, "value")).
-		Summarized("%s read, no duplicates", plural(values, "value"))
+	r := history.Passed("no list held a value twice (%s read)", plural.Count(values, "value")).
+		Summarized("%s read, no duplicates", plural.Count(values, "value"))
 	r.Evidence = map[string]any{"values": values}
 	return sampled(r, values, or(c.AtLeast, 50), "values were read")
 }

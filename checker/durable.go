@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // Durable checks that acknowledged appends are not lost. Each value appended by an OK transaction must be in the last read of
@@ -105,8 +106,8 @@ func (c Durable) Check(h *history.History) history.Result {
 	}
 	r := c.judge(l, acked, middle, end, first, unread)
 	if c.Spares > 0 && r.Verdict == history.Pass {
-		r.Reason = fmt.Sprintf("crashes lost %[2]d of %[1]s, none older than %[3]s", plural(acked, "acknowledged value"), spared, c.Spares)
-		r = r.Summarized("%s, %d lost in crashes", plural(acked, "value"), spared)
+		r.Reason = fmt.Sprintf("crashes lost %[2]d of %[1]s, none older than %[3]s", plural.Count(acked, "acknowledged value"), spared, c.Spares)
+		r = r.Summarized("%s, %d lost in crashes", plural.Count(acked, "value"), spared)
 	}
 	r.Evidence = map[string]any{"acknowledged": acked, "lost_middle": middle, "lost_end": end, "keys_not_read_again": len(unread)}
 	return r
@@ -118,14 +119,14 @@ func (c Durable) judge(l *lists, acked, middle, end int, first *loss, unread []s
 		return first.refute(l, middle+end)
 	case end > 0:
 		return history.Doubted("the last reads lack %s acknowledged at the ends of lists, such as %d in key %s; either they were lost, or the reads are stale",
-			plural(end, "value"), first.w.value, first.key.name)
+			plural.Count(end, "value"), first.w.value, first.key.name)
 	case len(unread) > 0:
 		const few = 3
 		return history.Doubted("%s had no complete read after the last acknowledged append: %s",
-			plural(len(unread), "key"), strings.Join(unread[:min(few, len(unread))], ", "))
+			plural.Count(len(unread), "key"), strings.Join(unread[:min(few, len(unread))], ", "))
 	}
-	r := history.Passed("no acknowledged write was lost: the last reads contain %s", plural(acked, "acknowledged value")).
-		Summarized("%s, none lost", plural(acked, "acknowledged value"))
+	r := history.Passed("no acknowledged write was lost: the last reads contain %s", plural.Count(acked, "acknowledged value")).
+		Summarized("%s, none lost", plural.Count(acked, "acknowledged value"))
 	return sampled(r, acked, or(c.AtLeast, 50), "appends were acknowledged")
 }
 
@@ -157,7 +158,7 @@ func (lost *loss) refute(l *lists, n int) history.Result {
 	}
 	others := ""
 	if n > 1 {
-		others = " (and " + plural(n-1, "other value") + ")"
+		others = " (and " + plural.Count(n-1, "other value") + ")"
 	}
 	return history.Refuted(l.ops(ops...), "%s appended %d to %s and was acknowledged, but %s, which started later, did not read that value%s: %s",
 		l.name(w.by), w.value, k.name, l.name(lost.missed), others, how).As("lost")

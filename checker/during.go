@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 const (
@@ -43,7 +44,7 @@ func (a Availability) unexercised(r history.Result, list, scheduled []span, inte
 	if long < duringEnough {
 		return faultAbsent(r, "the required fault was never the only active fault for %s", seconds(a.Settle+duringEnough)), true
 	}
-	return history.Scarce("only %s started while the required fault was active; the minimum is %d", plural(n, "operation"), duringLeast), true
+	return history.Scarce("only %s started while the required fault was active; the minimum is %d", plural.Count(n, "operation"), duringLeast), true
 }
 
 // calledDuring returns the operations of an interval that were called while a.During held.

@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // An Epoch identifies the epoch under which an operation took effect, such as a write that an owner accepted, or a fence.
@@ -62,10 +63,10 @@ func (c Epochs) Check(h *history.History) history.Result {
 		}
 		w.add(e.Of, mark{e.Number, i})
 	}
-	r := history.Passed("no request was served in a stale epoch (%s, %s)", plural(done, "operation"), plural(len(epochs), "epoch")).
-		Summarized("%s, none in a stale epoch", plural(done, "operation"))
+	r := history.Passed("no request was served in a stale epoch (%s, %s)", plural.Count(done, "operation"), plural.Count(len(epochs), "epoch")).
+		Summarized("%s, none in a stale epoch", plural.Count(done, "operation"))
 	if least := or(c.AtLeast, 2); len(epochs) < least {
-		r = history.Scarce("the history has only %s; the minimum is %d", plural(len(epochs), "epoch"), least)
+		r = history.Scarce("the history has only %s; the minimum is %d", plural.Count(len(epochs), "epoch"), least)
 	}
 	r.Evidence = map[string]any{"operations": done, "epochs": len(epochs)}
 	return r

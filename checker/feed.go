@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/spelling"
 )
 
@@ -207,15 +208,16 @@ func (f Feed) Check(h *history.History) history.Result {
 	case events == 0:
 		return history.Doubted("no watch returned an event")
 	}
-	return history.Passed("%s returned %s, and %s acknowledged", counted(len(s.watches), "watch", "watches"),
-		counted(events, "event", "events"), counted(len(s.acknowledged), "change was", "changes were"))
+	return history.Passed("%s returned %s, and %s acknowledged", plural.Count(len(s.watches), "watch"),
+		plural.Count(events, "event"), countWere(len(s.acknowledged), "change"))
 }
 
-func counted(n int, one, many string) string {
+// countWere returns a count as the subject of a passive clause: "1 change was", "2 changes were".
+func countWere(n int, noun string) string {
 	if n == 1 {
-		return "1 " + one
+		return plural.Count(n, noun) + " was"
 	}
-	return fmt.Sprint(n, " ", many)
+	return plural.Count(n, noun) + " were"
 }
 
 // Undelivered returns the acknowledged changes after a revision that no watch returned, in the order of their revisions.
@@ -488,7 +490,7 @@ func (s *feedState) checkReapplied() {
 		if len(all) > made {
 			previous := all[len(all)-2]
 			s.report(FeedReapplied, []*feedOp{previous.by, k.by}, "%s was sent %s and has %d revisions: %s, and %s",
-				k.call(), counted(made, "time", "times"), len(all), previous.proof(), k.proof())
+				k.call(), plural.Count(made, "time"), len(all), previous.proof(), k.proof())
 			return
 		}
 	}

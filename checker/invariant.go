@@ -1,6 +1,9 @@
 package checker
 
-import "faultlab/checker/history"
+import (
+	"faultlab/checker/history"
+	"faultlab/internal/plural"
+)
 
 // An Invariant checks that a predicate over several registers holds whenever they are read together, such as "at least one
 // doctor is on call". Under write skew, each transaction preserves the predicate but two together violate it.
@@ -30,8 +33,8 @@ func (c Invariant[T]) Check(h *history.History) history.Result {
 		}
 		reads++
 	}
-	r := history.Passed("the invariant held in %s", plural(reads, "read")).
-		Summarized("the invariant held in %s", plural(reads, "read"))
+	r := history.Passed("the invariant held in %s", plural.Count(reads, "read")).
+		Summarized("the invariant held in %s", plural.Count(reads, "read"))
 	r.Evidence = map[string]any{"reads": reads}
 	return sampled(r, reads, or(c.AtLeast, 20), "reads covered the invariant")
 }

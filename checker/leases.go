@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 )
 
@@ -148,7 +149,7 @@ func (f *leaseFindings) or(r history.Result) history.Result {
 	}
 	r = f.first
 	if n := len(f.leases); n > 1 {
-		r.Reason += " (the first of " + plural(n, "such lease") + ")"
+		r.Reason += " (the first of " + plural.Count(n, "such lease") + ")"
 	}
 	return r
 }
@@ -194,7 +195,7 @@ func (c Leases) Last(h *history.History) history.Result {
 		if samples == 0 {
 			return found.or(history.Scarce("no lease was observed within its TTL at a time when the guarantee applied"))
 		}
-		return found.or(history.Passed("%s within a TTL found the lease alive", plural(samples, "operation")))
+		return found.or(history.Passed("%s within a TTL found the lease alive", plural.Count(samples, "operation")))
 	})
 }
 
@@ -228,7 +229,7 @@ func (c Leases) StayGone(h *history.History) history.Result {
 		if samples == 0 {
 			return found.or(history.Scarce("no lease was observed after its end at a time when the guarantee applied"))
 		}
-		return found.or(history.Passed("%s after the end of a lease found it gone", plural(samples, "operation")))
+		return found.or(history.Passed("%s after the end of a lease found it gone", plural.Count(samples, "operation")))
 	})
 }
 
@@ -277,7 +278,7 @@ func (c Leases) expire(h *history.History) history.Result {
 		if expired == 0 {
 			return found.or(history.Scarce("no lease was seen to expire"))
 		}
-		return found.or(history.Passed("%s expired, and none was alive after its grace period", plural(expired, "lease")))
+		return found.or(history.Passed("%s expired, and none was alive after its grace period", plural.Count(expired, "lease")))
 	})
 }
 

@@ -1,6 +1,9 @@
 package checker
 
-import "faultlab/checker/history"
+import (
+	"faultlab/checker/history"
+	"faultlab/internal/plural"
+)
 
 // Limit checks that a running total stays within its bound, such as the number of requests sent to a failing version, or the
 // amount spent from a budget.
@@ -31,7 +34,7 @@ func (c Limit) Check(h *history.History) history.Result {
 			return history.Refuted([]int{h.Ops[i].Index}, "%s reached %d with %s; the limit is %d", of, n.sum, name(&h.Ops[i]), n.most)
 		}
 	}
-	r := history.Passed("no limit was exceeded (%s checked)", plural(len(numbers), "total"))
+	r := history.Passed("no limit was exceeded (%s checked)", plural.Count(len(numbers), "total"))
 	r.Evidence = map[string]any{"numbers": len(numbers)}
 	return sampled(r, len(numbers), or(c.AtLeast, 1), "totals were checked")
 }

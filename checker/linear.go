@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/plural"
 )
 
 // Linearizable checks objects for linearizability against a sequential model: see checker/linear.
@@ -100,7 +101,7 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 	r.Ops = slices.Compact(r.Ops)
 	if least := or(c.AtLeast, 50); known < least && (r.Verdict == history.Pass || r.Verdict == history.NotJudged) {
 		r.Verdict, r.Chance = history.Undetermined, true
-		r.Reason = fmt.Sprintf("only %s succeeded; the minimum is %d", plural(known, "operation"), least)
+		r.Reason = fmt.Sprintf("only %s succeeded; the minimum is %d", plural.Count(known, "operation"), least)
 	}
 	r.Evidence = map[string]any{"succeeded": known, "resolved": resolved, "never_read": dropped}
 	if r.Verdict == history.Pass {
@@ -109,7 +110,7 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 			checked += n
 		}
 		// One operation may access several objects, so this number can exceed the operations of the run.
-		r = r.Summarized("%d accesses to %s", checked, plural(len(sizes), "object"))
+		r = r.Summarized("%d accesses to %s", checked, plural.Count(len(sizes), "object"))
 	}
 	return r
 }

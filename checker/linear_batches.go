@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/plural"
 )
 
 // batchOps is the number of operations that [checkInBatches] should check at once. They take about 15 MB.
@@ -76,7 +77,7 @@ func (c *census) count(key string, o *linear.Op) {
 // unchanged. Each batch gets its share of Porcupine's remaining budget.
 func passInBatches[S comparable](m linear.Model[S], ops iter.Seq[linear.Op], b linear.Budget, c *census, size int) (_ linear.Report, ok bool) {
 	total := linear.Report{Verdict: history.Pass}
-	total.Reason = fmt.Sprintf("%d operations on %s are linearizable as %s", c.ops, plural(len(c.sizes), "object"), m.Name)
+	total.Reason = fmt.Sprintf("%d operations on %s are linearizable as %s", c.ops, plural.Count(len(c.sizes), "object"), m.Name)
 	confirm := b.Confirm
 	if confirm != nil {
 		b.Confirm = new(*confirm)

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 )
 
@@ -126,7 +127,7 @@ func (c Locks) check(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("of %s, the longest was held for %s, not counting time blocked by faults; the limit is %s",
-		plural(len(holdings), "lock"), seconds(longest), seconds(c.Bound))
+		plural.Count(len(holdings), "lock"), seconds(longest), seconds(c.Bound))
 	r.Evidence = map[string]any{"locks": len(holdings), "longest_unexcused_ms": longest.Milliseconds(), "taken_just_after_a_cut": crossInCut}
 	return sampled(late.Or(r), len(holdings), or(c.AtLeast, 20), "locks were taken")
 }

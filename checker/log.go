@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // A LogOp describes the sends, polls and commits that one operation performed as a single transaction.
@@ -465,7 +466,7 @@ func (s *logState[V]) result(acked, seen int) history.Result {
 			}
 		}
 	}
-	r := history.Passed("polls returned %s in order and at the right offsets, and none is missing", plural(seen, "acknowledged value"))
+	r := history.Passed("polls returned %s in order and at the right offsets, and none is missing", plural.Count(seen, "acknowledged value"))
 	switch {
 	case len(bad) > 0:
 		r = s.first[bad[0]]
@@ -475,7 +476,7 @@ func (s *logState[V]) result(acked, seen int) history.Result {
 			r.Reason = fmt.Sprintf("%s (also found: %s)", r.Reason, strings.Join(bad[1:], ", "))
 		}
 	case seen < or(s.AtLeast, 1):
-		r = history.Scarce("only %s polled; the minimum is %d", plural(seen, "acknowledged value"), or(s.AtLeast, 1))
+		r = history.Scarce("only %s polled; the minimum is %d", plural.Count(seen, "acknowledged value"), or(s.AtLeast, 1))
 	}
 	if len(s.first) > 0 {
 		evidence["examples"] = s.first // of each kind that was found

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"faultlab/internal/plural"
 )
 
 // A pollGraph has an edge from each transaction to the senders of the values that it polled. A poll returns only
@@ -92,7 +94,7 @@ func (g *pollGraph[V]) report(transactions func() []int, conclusion string) {
 		at := slices.IndexFunc(polls, func(r Record[V]) bool { return g.values[r.Value].called == sender })
 		step := fmt.Sprintf("polled %v from %s", polls[at].Value, name(&g.h.Ops[sender]))
 		if k >= longest {
-			step = fmt.Sprintf("leads through %s to one that %s", plural(k-longest+1, "poll"), step)
+			step = fmt.Sprintf("leads through %s to one that %s", plural.Count(k-longest+1, "poll"), step)
 		}
 		steps = append(steps, step)
 	}

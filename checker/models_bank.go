@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // bankReader reads Jepsen's bank workload with exact arithmetic. It translates each operation into a transfer or a
@@ -252,7 +253,7 @@ func (r *bankReader) check(h *history.History, p *premises) history.Result {
 		result = history.Scarce("the accounts were never read")
 	case moves > 0 && a.frozen():
 		result = history.Doubted("%s returned the same balances despite %s, so the snapshot may be frozen",
-			plural(len(a.reads), "read"), plural(moves, "acknowledged transfer"))
+			plural.Count(len(a.reads), "read"), plural.Count(moves, "acknowledged transfer"))
 	case len(a.reads) == 1 && !p.hasInitial():
 		result = history.Doubted("the only read of all accounts has a total of %s, which cannot be verified: "+
 			"record a second read, or give the initial total with --initial", a.start.total)
@@ -298,9 +299,9 @@ func commonStatement(reads []*history.Op) (common statement) {
 // balances checks each read by itself: its total is the bank's total, and no balance is negative unless
 // overdrafts are allowed.
 func (a *bankAudit) balances() history.Result {
-	result := history.Passed("%s had the right totals and no account below its limit", plural(len(a.reads), "read"))
+	result := history.Passed("%s had the right totals and no account below its limit", plural.Count(len(a.reads), "read"))
 	if a.overdraft {
-		result = history.Passed("%s had the right totals", plural(len(a.reads), "read"))
+		result = history.Passed("%s had the right totals", plural.Count(len(a.reads), "read"))
 	}
 	total := a.start.total
 	for _, op := range a.reads {

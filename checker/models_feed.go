@@ -166,7 +166,7 @@ func (r *feedReader) check(h *history.History, p *premises) history.Result {
 	})
 	if len(rest) > 0 {
 		result = history.Doubted("no watch got beyond revision %d, so %s never delivered; end the history with a watch that catches up",
-			reached(rest[0]), counted(len(rest), "acknowledged change was", "acknowledged changes were"))
+			reached(rest[0]), countWere(len(rest), "acknowledged change"))
 		result.Ops = []int{rest[0].Index}
 	}
 	return result

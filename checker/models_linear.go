@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/plural"
 )
 
 // A turn is a function that translates an operation into the input and output of a checker/linear model. The output is
@@ -193,7 +194,7 @@ func (o *objects) answer() (a Judgement) {
 		return Judgement{Result: history.Doubted("no operation that %s checks took effect", o.name)}
 	case len(o.ops) == 0:
 		return Judgement{Result: history.Passed("every operation failed, so none took effect (%s)",
-			plural(o.failed, "operation"))}
+			plural.Count(o.failed, "operation"))}
 	}
 	if o.q.Initial != nil {
 		o.q.Initial = new(spelled(*o.q.Initial, o.ops))
@@ -207,7 +208,7 @@ func (o *objects) answer() (a Judgement) {
 	switch {
 	case a.Verdict == history.Pass && (valueless || o.answers() == 0):
 		a.Result = history.Doubted("%s cannot be checked: no read returned a value, "+
-			"and no other reply shows the state of the %s", plural(len(o.ops), "operation"), o.name)
+			"and no other reply shows the state of the %s", plural.Count(len(o.ops), "operation"), o.name)
 	case o.otherLocks:
 		a.doubt("the history does not pass if the values of acquire and release name separate locks: " +
 			"put the name of a lock into the field key, or remove the values")

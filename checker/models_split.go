@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // A splitter routes each operation to the [piece] that checks the operation's object.
@@ -258,7 +259,7 @@ const wantSameKey = "the key of the invocation, %s, not %s"
 func (s *splitter) judgement() Judgement {
 	a := s.answer()
 	if s.ok == 0 {
-		a.doubt("there is nothing to judge: no operation succeeded (%s)", plural(s.seen, "operation"))
+		a.doubt("there is nothing to judge: no operation succeeded (%s)", plural.Count(s.seen, "operation"))
 	}
 	if a.Verdict == history.Pass && s.uninvoked != nil {
 		if why, doubtful := s.dependsOnStart(); doubtful {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // A Reading is a number that an operation observed for a named object.
@@ -54,13 +55,13 @@ func (c Monotonic) Check(h *history.History) history.Result {
 		}
 		w.add(r.Of, mark{r.Number, i})
 	}
-	r := history.Passed("no value decreased in %s", plural(readings, "reading")).
-		Summarized("%s, no decrease", plural(readings, "reading"))
+	r := history.Passed("no value decreased in %s", plural.Count(readings, "reading")).
+		Summarized("%s, no decrease", plural.Count(readings, "reading"))
 	if least := or(c.AtLeast, 1); readings < least {
-		r = history.Scarce("the history has only %s; the minimum is %d", plural(readings, "reading"), least)
+		r = history.Scarce("the history has only %s; the minimum is %d", plural.Count(readings, "reading"), least)
 	} else if c.Compared && !compared {
 		r = history.Scarce("the history has %s, but none started after another had completed, so none can be compared",
-			plural(readings, "reading"))
+			plural.Count(readings, "reading"))
 	}
 	r.Evidence = map[string]any{"readings": readings}
 	return r

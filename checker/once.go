@@ -2,6 +2,7 @@ package checker
 
 import (
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // Once checks exactly-once effects. An acknowledged request takes effect exactly once, and an unknown one at most once. A
@@ -60,11 +61,11 @@ func (c Once[E]) Check(h *history.History) history.Result {
 	if c.Again != nil {
 		again = c.Again(h)
 	}
-	r := history.Passed("%s took effect exactly once", plural(len(effects), "request")).
-		Summarized("%s took effect exactly once", plural(len(effects), "request"))
+	r := history.Passed("%s took effect exactly once", plural.Count(len(effects), "request")).
+		Summarized("%s took effect exactly once", plural.Count(len(effects), "request"))
 	switch least := or(c.AtLeast, 1); {
 	case len(effects) < least:
-		r = history.Scarce("only %s took effect; the minimum is %d", plural(len(effects), "request"), least)
+		r = history.Scarce("only %s took effect; the minimum is %d", plural.Count(len(effects), "request"), least)
 	case c.Again != nil && again == 0:
 		r = history.Scarce("no request was delivered twice, so deduplication was not tested")
 	}

@@ -1,6 +1,9 @@
 package checker
 
-import "faultlab/checker/history"
+import (
+	"faultlab/checker/history"
+	"faultlab/internal/plural"
+)
 
 // An Answer pairs the system's result with the oracle's.
 type Answer struct {
@@ -34,8 +37,8 @@ func (c Oracle) Check(h *history.History) history.Result {
 			return r
 		}
 	}
-	r := history.Passed("%s matched the expected values", plural(len(answers), "answer")).
-		Summarized("%s as expected", plural(len(answers), "answer"))
+	r := history.Passed("%s matched the expected values", plural.Count(len(answers), "answer")).
+		Summarized("%s as expected", plural.Count(len(answers), "answer"))
 	r.Evidence = map[string]any{"answers": len(answers)}
 	return sampled(r, len(answers), or(c.AtLeast, 1), "answers were compared")
 }

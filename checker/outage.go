@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 )
 
@@ -84,7 +85,7 @@ func (c Recovery) betweenFaults(h *history.History) (r history.Result) {
 			first, last := series[0], series[len(series)-1]
 			r = r.Or(history.Refuted([]int{first.Index, last.Index},
 				"%s: none of %s was served from %s to %s, although no fault was active; the limit is %s%s", group.name,
-				plural(len(series), "request"), seconds(first.Call), seconds(last.Call), seconds(c.Within),
+				plural.Count(len(series), "request"), seconds(first.Call), seconds(last.Call), seconds(c.Within),
 				errorsOf(series, never)).Late(first.Call, last.Call, length-c.Within))
 		}
 	}

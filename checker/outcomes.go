@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // Outcomes checks that transaction outcomes are final. A failed transaction is never visible. An unknown transaction either
@@ -66,14 +67,14 @@ func (c Outcomes) Check(h *history.History) history.Result {
 	case len(unread) > 0:
 		const few = 3
 		r = history.Doubted("the outcome of %s stays unknown, because no client read these keys afterwards: %s",
-			plural(len(unread), "transaction"), strings.Join(openKeys[:min(few, len(openKeys))], ", "))
+			plural.Count(len(unread), "transaction"), strings.Join(openKeys[:min(few, len(openKeys))], ", "))
 	case failed+happened+not == 0:
 		r = history.Skipped("no transaction failed or had an unknown outcome")
 	default:
 		r = history.Passed("no failed transaction is visible (%d failed); "+
 			"of %s with an unknown outcome, %d took full effect and %d had none",
-			failed, plural(happened+not, "transaction"), happened, not).
-			Summarized("%s", plural(failed+happened+not, "failed or unknown transaction"))
+			failed, plural.Count(happened+not, "transaction"), happened, not).
+			Summarized("%s", plural.Count(failed+happened+not, "failed or unknown transaction"))
 	}
 	r.Evidence = map[string]any{"failed": failed, "happened": happened, "did_not": not, "unresolved": len(unread)}
 	return r

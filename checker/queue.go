@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // A QueueOp enqueues a value or dequeues some.
@@ -124,7 +125,7 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("every acknowledged value was dequeued (%s)", plural(came, "value"))
+	r := history.Passed("every acknowledged value was dequeued (%s)", plural.Count(came, "value"))
 	switch {
 	case lost > vanished && !drained:
 		// More values are missing than the dequeues of unknown outcome can explain.
@@ -134,11 +135,11 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 		// disorder has stored the violation in r. It precedes the next case, because it is certain even if the loss is
 		// not.
 	case lost > 0:
-		by := plural(vanished, "dequeue")
+		by := plural.Count(vanished, "dequeue")
 		if drained {
 			by = "a drain"
 		}
-		r = history.Doubted("%s went missing, but %s of unknown outcome may explain that", plural(lost, "value"), by)
+		r = history.Doubted("%s went missing, but %s of unknown outcome may explain that", plural.Count(lost, "value"), by)
 	}
 	r.Evidence = map[string]any{"dequeued": came, "lost": lost, "unknown_dequeues": vanished}
 	return sampled(r, came, or(c.AtLeast, 1), "values were dequeued")

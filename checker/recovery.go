@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 )
 
@@ -130,14 +131,14 @@ func (c Recovery) check(h *history.History) history.Result {
 				when = "the first was served after " + seconds(at-h.Healed).Text
 			}
 			return history.Refuted(examples(asked[p]), "%s: none of %s was served within %s of the last heal (%s); %s%s",
-				p, plural(len(asked[p]), "request"), seconds(c.Within), seconds(h.Healed), when, errorsOf(asked[p], never))
+				p, plural.Count(len(asked[p]), "request"), seconds(c.Within), seconds(h.Healed), when, errorsOf(asked[p], never))
 		default:
 			silent = append(silent, p)
 		}
 	}
 	if name, asked, late := c.neverRecovered(ops, bound); name != "" {
 		return history.Refuted(examples(asked), "%s was never served after the last heal, despite %s, %d of them more than %s after the heal%s",
-			name, plural(len(asked), "request"), late, seconds(c.Within), errorsOf(asked, never))
+			name, plural.Count(len(asked), "request"), late, seconds(c.Within), errorsOf(asked, never))
 	}
 	kinds := writeKinds(after(h, nil), c.Writes)
 	written := c.written(h, kinds)
@@ -210,10 +211,10 @@ func (c Recovery) written(h *history.History, kinds []*writeKind) history.Result
 		case k.acked || len(k.ops) < writesLeast && unservedLate < insist:
 		case h.End >= bound:
 			return history.Refuted(k.examples(), "%s: none of %s was acknowledged after the last heal (%s)%s",
-				k.name, plural(len(k.ops), "write"), seconds(h.Healed), errorsOf(k.ops, never))
+				k.name, plural.Count(len(k.ops), "write"), seconds(h.Healed), errorsOf(k.ops, never))
 		default:
 			r = history.Doubted("%s: none of %s was acknowledged after the last heal (%s), but the run ended less than %s after it%s",
-				k.name, plural(len(k.ops), "write"), seconds(h.Healed), seconds(c.Within), errorsOf(k.ops, never))
+				k.name, plural.Count(len(k.ops), "write"), seconds(h.Healed), seconds(c.Within), errorsOf(k.ops, never))
 		}
 	}
 	for _, k := range kinds {

@@ -1,6 +1,9 @@
 package checker
 
-import "faultlab/checker/history"
+import (
+	"faultlab/checker/history"
+	"faultlab/internal/plural"
+)
 
 // Reverse checks that a read which contains an element x also contains every element that was acknowledged before the
 // first attempt to add x. A violation is Jepsen's causal-reverse anomaly, which strict serializability forbids and
@@ -57,7 +60,7 @@ func (c Reverse[E]) Check(h *history.History) history.Result {
 		}
 	}
 	if least := or(c.AtLeast, 1); told < least {
-		return history.Doubted("reads showed only %s of elements; the minimum is %d", plural(told, "ordered pair"), least)
+		return history.Doubted("reads showed only %s of elements; the minimum is %d", plural.Count(told, "ordered pair"), least)
 	}
-	return history.Passed("no read showed an element without the elements added before it (%s)", plural(told, "ordered pair"))
+	return history.Passed("no read showed an element without the elements added before it (%s)", plural.Count(told, "ordered pair"))
 }

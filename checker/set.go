@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // A SetOp is an operation that adds one element to a set, or reads the whole set.
@@ -86,8 +87,8 @@ func (c Set[E]) Check(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("the last read contains %s, and none is missing", plural(acked, "acknowledged element")).
-		Summarized("%s, none lost", plural(acked, "acknowledged element"))
+	r := history.Passed("the last read contains %s, and none is missing", plural.Count(acked, "acknowledged element")).
+		Summarized("%s, none lost", plural.Count(acked, "acknowledged element"))
 	switch {
 	case lost > 0:
 		s, _ := c.View(first)
@@ -95,7 +96,7 @@ func (c Set[E]) Check(h *history.History) history.Result {
 			name(first), s.Element, name(read), others(lost-1, "element")).As("lost")
 	case acked < or(c.AtLeast, 1):
 		r = history.Scarce("the history has only %s; the minimum is %d",
-			plural(acked, "acknowledged element"), or(c.AtLeast, 1))
+			plural.Count(acked, "acknowledged element"), or(c.AtLeast, 1))
 	}
 	r.Evidence = map[string]any{"acknowledged": acked, "lost": lost, "unknown": unknown, "recovered": recovered}
 	return r
@@ -126,5 +127,5 @@ func others(n int, noun string) string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" (and %s)", plural(n, "other "+noun))
+	return fmt.Sprintf(" (and %s)", plural.Count(n, "other "+noun))
 }

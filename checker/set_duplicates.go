@@ -1,6 +1,9 @@
 package checker
 
-import "faultlab/checker/history"
+import (
+	"faultlab/checker/history"
+	"faultlab/internal/plural"
+)
 
 // SetDuplicates checks that each add to a set is applied at most once. No read may contain an element more often than
 // clients tried to add it. Failed adds do not count, and one occurrence of an element is always allowed: [Set] and
@@ -23,7 +26,7 @@ func (c SetDuplicates[E]) Check(h *history.History) history.Result {
 			reads = append(reads, op)
 		}
 	}
-	r := history.Passed("%s had no duplicates", plural(len(reads), "read"))
+	r := history.Passed("%s had no duplicates", plural.Count(len(reads), "read"))
 	if len(reads) == 0 {
 		r = history.Doubted("the set was never read")
 	}
@@ -49,7 +52,7 @@ func (c SetDuplicates[E]) Check(h *history.History) history.Result {
 		}
 	}
 	if len(duplicated) > 0 {
-		r.Reason = "the reads have " + plural(len(duplicated), "duplicated element") + ": " + r.Reason
+		r.Reason = "the reads have " + plural.Count(len(duplicated), "duplicated element") + ": " + r.Reason
 	}
 	r.Evidence = map[string]any{"duplicates": len(duplicated)}
 	return r

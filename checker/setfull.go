@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // SetFull checks a set by all of its reads. An element is known once its add is acknowledged or a read contains it, whichever
@@ -177,7 +178,7 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 			never++
 		}
 	}
-	r := history.Passed("%s stayed in the set, and none was lost", plural(stable, "element"))
+	r := history.Passed("%s stayed in the set, and none was lost", plural.Count(stable, "element"))
 	if wrong > 0 {
 		r = worst
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // SettledCounter checks an eventually consistent counter. A read after convergence must equal the sum of all acknowledged
@@ -62,8 +63,8 @@ func (c SettledCounter) Check(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("%s matched the sum of %s (%d) plus a subset of %s of unknown outcome",
-		plural(settled, "final read"),
-		plural(changes, "acknowledged change"), sure, plural(len(unsure), "change"))
+		plural.Count(settled, "final read"),
+		plural.Count(changes, "acknowledged change"), sure, plural.Count(len(unsure), "change"))
 	r.Evidence = map[string]any{"settled_reads": settled, "changes": changes, "unknown": len(unsure), "sum": sure}
 	return sampled(r, settled, or(c.AtLeast, 1), "reads came after the system had settled")
 }
@@ -115,7 +116,7 @@ func (s sumSet) beside(unknown int) string {
 			list = append(list, v)
 		}
 		slices.Sort(list)
-		return fmt.Sprintf(", and with a subset of %s to one of %v", plural(unknown, "unknown change"), list)
+		return fmt.Sprintf(", and with a subset of %s to one of %v", plural.Count(unknown, "unknown change"), list)
 	}
-	return fmt.Sprintf(", and no subset of %s gives that value (their sums range from %d to %d)", plural(unknown, "unknown change"), s.least, s.most)
+	return fmt.Sprintf(", and no subset of %s gives that value (their sums range from %d to %d)", plural.Count(unknown, "unknown change"), s.least, s.most)
 }

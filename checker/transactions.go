@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
+	"faultlab/internal/plural"
 )
 
 // Transactions extracts the list-append or register transactions of a history once, and caches them and their analyses for
@@ -93,7 +94,7 @@ func (c Isolation) Check(h *history.History) history.Result {
 	}
 	r := report.Result()
 	if r.Verdict == history.Pass {
-		r = r.Summarized("%s", plural(committed, "acknowledged transaction"))
+		r = r.Summarized("%s", plural.Count(committed, "acknowledged transaction"))
 	}
 	r.Evidence = map[string]any{
 		"committed": committed, "anomalies": report.Counts, "holds": report.Holds, "broken": report.Broken}
@@ -105,7 +106,7 @@ func (c Isolation) Check(h *history.History) history.Result {
 	}
 	if least := or(c.AtLeast, 50); r.Verdict == history.Pass && committed < least {
 		r.Verdict, r.Chance = history.Undetermined, true
-		r.Reason = fmt.Sprintf("only %s committed; the minimum is %d", plural(committed, "transaction"), least)
+		r.Reason = fmt.Sprintf("only %s committed; the minimum is %d", plural.Count(committed, "transaction"), least)
 	}
 	return r
 }

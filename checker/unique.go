@@ -1,6 +1,9 @@
 package checker
 
-import "faultlab/checker/history"
+import (
+	"faultlab/checker/history"
+	"faultlab/internal/plural"
+)
 
 // Unique checks that no two operations received the same id.
 type Unique[E comparable] struct {
@@ -25,8 +28,8 @@ func (c Unique[E]) Check(h *history.History) history.Result {
 		}
 		first[id] = i
 	}
-	r := history.Passed("no id was issued twice (%s)", plural(len(first), "id")).
-		Summarized("%s, none issued twice", plural(len(first), "id"))
+	r := history.Passed("no id was issued twice (%s)", plural.Count(len(first), "id")).
+		Summarized("%s, none issued twice", plural.Count(len(first), "id"))
 	r.Evidence = map[string]any{"ids": len(first)}
 	return sampled(r, len(first), or(c.AtLeast, 1), "ids were issued")
 }

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/spelling"
-	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
@@ -27,7 +27,7 @@ func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []
 	ops := run.Evidence(r)
 	for n, op := range ops {
 		if n == most {
-			return append(lines, "and "+judging.Count(len(ops)-n, "more operation"))
+			return append(lines, "and "+plural.Count(len(ops)-n, "more operation"))
 		}
 		route := spelling.Client(op.Client) + " to node " + op.Node
 		line := fmt.Sprintf("operation %d: %s at %s: %s", op.Index, route, moment(op.Call), formatBody(codec, op.In))

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"faultlab/labs/internal/judging"
+	"faultlab/internal/plural"
 )
 
 // An Impact summarizes the lost writes and outages that clients saw in a run. It is informational, and does not affect
@@ -106,7 +106,7 @@ func (s *ImpactSum) Lines() (lines []string) {
 	if s.Losses != nil {
 		line := "lost writes: " + s.Losses.String()
 		if s.LosingRuns > 0 {
-			line += ", in " + judging.Count(s.LosingRuns, "run")
+			line += ", in " + plural.Count(s.LosingRuns, "run")
 		}
 		lines = append(lines, line)
 		if n := s.Losses.Duplicated; n > 0 {
@@ -116,7 +116,7 @@ func (s *ImpactSum) Lines() (lines []string) {
 	if s.Faults > 0 {
 		mean := s.Unavailable / time.Duration(s.Faults)
 		lines = append(lines, fmt.Sprintf("writes unavailable: mean %.1f s over %s, longest %s (%s, seed %d)",
-			mean.Seconds(), judging.Count(s.Faults, "fault"), s.Longest.Length(), s.Longest.Fault, s.LongestSeed))
+			mean.Seconds(), plural.Count(s.Faults, "fault"), s.Longest.Length(), s.Longest.Fault, s.LongestSeed))
 	}
 	return lines
 }

@@ -11,6 +11,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -72,7 +73,7 @@ func Vacant(h *history.History, voters func(group string) []nodes.ID) (vacant []
 		}
 		if len(gone) > 0 {
 			vacant = append(vacant, fmt.Sprintf("group %s has only %s and is missing %s",
-				group, judging.Count(len(now), "voter"), judging.List(gone)))
+				group, plural.Count(len(now), "voter"), judging.List(gone)))
 		}
 	}
 	return vacant
@@ -128,7 +129,7 @@ func OneLeader(h *history.History) history.Result {
 	if len(leaders) == 0 {
 		return history.Doubted("no node reported an election")
 	}
-	return history.Passed("no Raft term had two leaders (%s checked)", judging.Count(len(leaders), "term"))
+	return history.Passed("no Raft term had two leaders (%s checked)", plural.Count(len(leaders), "term"))
 }
 
 // A run may have freeFailedElections failed elections, plus one per electionsPerFailure successful ones.
@@ -190,7 +191,7 @@ func ledTerms(h *history.History, founders map[string][]nodes.ID) (result histor
 		last[v.Group] = v
 	}
 	tally.Cases(judging.UndisturbedElection, excused)
-	counts := fmt.Sprintf("%s succeeded and %d failed", judging.Count(led, "leader election"), lost+excused)
+	counts := fmt.Sprintf("%s succeeded and %d failed", plural.Count(led, "leader election"), lost+excused)
 	if excused > 0 {
 		counts += fmt.Sprintf(", of which faults excuse %d", excused)
 	}
@@ -350,7 +351,7 @@ func KeepsVotes(h *history.History, groups []string, voters func(group string) [
 		}
 	}
 	return history.Passed("no node wrongly lost or kept its Raft vote (%s checked)",
-		judging.Count(changes, "membership change"))
+		plural.Count(changes, "membership change"))
 }
 
 // keptVoteAfterWipe reports whether a node lost its disk but kept its vote in a group, and returns when it lost the disk.
@@ -455,7 +456,7 @@ func succeeded(h *history.History, within time.Duration) (result history.Result)
 		return history.Skipped("the run had no leader crash that was isolated from other faults")
 	}
 	return history.Passed("a new leader was elected within %s of each crash (%s checked)",
-		judging.Limit(within), judging.Count(judged, "leader crash"))
+		judging.Limit(within), plural.Count(judged, "leader crash"))
 }
 
 // Steady returns four implementation checks of a design's consensus groups: elections, votes, admin operations and

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/compact"
-	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
 
@@ -239,7 +239,7 @@ func readFile[T any](path string, codec history.Codec, want int, unfinished bool
 	}
 	if len(lines) != want && !unfinished {
 		return nil, fmt.Errorf("%s: the file has %s, but %s records %d; it was truncated or edited",
-			path, judging.Count(len(lines), "line"), runFile, want)
+			path, plural.Count(len(lines), "line"), runFile, want)
 	}
 	return lines, nil
 }

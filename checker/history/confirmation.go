@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+
+	"faultlab/internal/plural"
 )
 
 // A Confirmation asks Porcupine to repeat checks of linearizability as a second checker, and collects its results. The
@@ -57,11 +59,8 @@ func (c Confirmation) String() string {
 	}
 	var parts []string
 	count := func(confirmed, all int, noun string) {
-		if all > 1 {
-			noun += "s"
-		}
 		if all > 0 {
-			parts = append(parts, fmt.Sprintf("%d of %d %s", confirmed, all, noun))
+			parts = append(parts, fmt.Sprintf("%d of %s", confirmed, plural.Count(all, noun)))
 		}
 	}
 	count(c.ConfirmedCounterexamples, c.Counterexamples, "counterexample")

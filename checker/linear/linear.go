@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // A Model is the sequential specification of an object. S is its state: a plain value that is compared with == and never
@@ -312,7 +313,7 @@ func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Re
 			verb = "is"
 		}
 		r.Reason = fmt.Sprintf("%d %s on %d %s %s linearizable as %s",
-			n, plural(n, "operation"), len(parts), plural(len(parts), "object"), verb, m.Name)
+			n, plural.Noun(n, "operation"), len(parts), plural.Noun(len(parts), "object"), verb, m.Name)
 		return r
 	}
 	r.Key = keys[worst]
@@ -498,11 +499,4 @@ func each(n int, do func(i int)) {
 		panic(p)
 	default:
 	}
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return noun
-	}
-	return noun + "s"
 }

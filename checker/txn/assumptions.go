@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // assume records a fact that the verdict relies on and that the history does not state.
@@ -137,7 +138,7 @@ func (r *registers) assumeOfOrphans(reads []orphanRead, claim string) {
 		return
 	}
 	if len(reads) > 1 {
-		claim += fmt.Sprintf(" (likewise for %s)", count(len(reads)-1, "other key"))
+		claim += fmt.Sprintf(" (likewise for %s)", plural.Count(len(reads)-1, "other key"))
 	}
 	o := reads[0]
 	r.found.assume("%s, which %s read and no transaction wrote, %s", r.valueAt(o.txn, o.op), r.name(o.txn), claim)

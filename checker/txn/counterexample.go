@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/txn/internal/polygraph"
+	"faultlab/internal/plural"
 )
 
 // shrinkSteps is the budget for making an example small. It does not affect a verdict.
@@ -63,7 +64,7 @@ func (p *puzzle) noOrder(g goal, core []int32) Anomaly {
 		did = append(did, fmt.Sprintf("%s %s%s", p.name(t), strings.Join(ops, ", "), when))
 	}
 	if len(core) > most {
-		did = append(did, "and "+count(len(core)-most, "more transaction"))
+		did = append(did, "and "+plural.Count(len(core)-most, "more transaction"))
 	}
 	return p.anomaly(fmt.Sprintf("in every possible version order, %s is violated: %s", g.model, strings.Join(did, "; ")), core...)
 }

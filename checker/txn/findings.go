@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // findings collects anomalies: all are counted, the first few of each name are explained.
@@ -132,7 +133,7 @@ func (f *findings) sum(c *compiled) Report {
 	case c.unseen():
 		r.Verdict, r.Reason = history.Undetermined, fmt.Sprintf(
 			"the history has %s, but no written key was read, so the writes cannot be checked",
-			count(judged, "committed transaction"))
+			plural.Count(judged, "committed transaction"))
 		r.Holds, r.Broken, r.Open = nil, nil, nil
 	case f.hiddenForks:
 		r.Verdict = history.Undetermined
@@ -140,7 +141,7 @@ func (f *findings) sum(c *compiled) Report {
 			"write each key once, or check the consistency model prefix"
 	default:
 		r.Verdict = history.Pass
-		r.Reason = fmt.Sprintf("checked %s; %s", count(judged, "committed transaction"), f.opts.asked())
+		r.Reason = fmt.Sprintf("checked %s; %s", plural.Count(judged, "committed transaction"), f.opts.asked())
 		f.assumeForPass(c)
 	}
 	r.Assumed = f.assumed

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"faultlab/internal/plural"
 )
 
 // A doubt records why a model could not be judged.
@@ -19,7 +21,7 @@ func (f *findings) leave(model, anomaly, why string) { f.doubt(doubt{model, anom
 
 // giveUp notes that a model could not be judged, because a search used up its steps.
 func (f *findings) giveUp(model, anomaly, search string) {
-	why := fmt.Sprintf("the search %s exceeded its budget of %s", search, count(f.opts.Steps, "step"))
+	why := fmt.Sprintf("the search %s exceeded its budget of %s", search, plural.Count(f.opts.Steps, "step"))
 	f.doubt(doubt{model, anomaly, why, true})
 }
 
@@ -84,12 +86,4 @@ func (f *findings) unexplained() *Anomaly {
 		}
 	}
 	return nil
-}
-
-// count returns a number with its noun: "1 step", "2 steps".
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
 }

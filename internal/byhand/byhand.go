@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
 
 // The stored names of nemesis.ManualRequest and nemesis.ManualIdle.
@@ -38,7 +39,7 @@ func Summary(h *history.History) string {
 	if requests == 0 && len(pauses) == 0 {
 		return ""
 	}
-	text := count(faults, "fault") + ", " + count(requests, "request") + " by hand"
+	text := plural.Count(faults, "fault") + ", " + plural.Count(requests, "request") + " by hand"
 	if added := load(h, pauses).Round(time.Second); added > 0 {
 		text += fmt.Sprintf(", and %.0f s of load that lab added", added.Seconds())
 	}
@@ -64,11 +65,4 @@ func load(h *history.History, pauses []history.Window) (total time.Duration) {
 		from = max(from, w.End)
 	}
 	return total + max(0, end-from)
-}
-
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprint(n, " ", noun)
 }

@@ -10,6 +10,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/gateway"
+	"faultlab/internal/plural"
 	"faultlab/internal/stops"
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/client"
@@ -132,14 +133,14 @@ func (d description) checkDrains(h *history.History) history.Result {
 			excused++
 		}
 	}
-	r := history.Passed("%s came during %s", judging.Count(signals, "stop signal"), judging.Count(accepted, "request"))
+	r := history.Passed("%s came during %s", plural.Count(signals, "stop signal"), plural.Count(accepted, "request"))
 	switch {
 	case opaque != "":
 		return history.Doubted("%s%s; remove it from x-lab.drains", opaque, gateway.NotPlain)
 	case signals == 0:
 		return history.Skipped("no such service got a stop signal after it had received a request")
 	case excused > 0:
-		r.Reason += fmt.Sprintf("; faults excused %s", judging.Count(excused, "dropped request"))
+		r.Reason += fmt.Sprintf("; faults excused %s", plural.Count(excused, "dropped request"))
 	}
 	return r
 }
@@ -196,7 +197,7 @@ func (d description) excusedWarnings(run *labs.Run) (warnings []labs.Warning) {
 		warnings[i].Cases++
 	}
 	for i, w := range warnings {
-		warnings[i].Detail = fmt.Sprintf("%s, %s", judging.Count(w.Cases, "request"), w.Detail)
+		warnings[i].Detail = fmt.Sprintf("%s, %s", plural.Count(w.Cases, "request"), w.Detail)
 	}
 	return warnings
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"faultlab/internal/plural"
 	"faultlab/internal/stops"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -58,7 +59,7 @@ func killedStopWarnings(run *labs.Run) (warnings []labs.Warning) {
 		warnings[i].Cases++
 	}
 	for i, w := range warnings {
-		warnings[i].Detail = fmt.Sprintf("%s, %s", judging.Count(w.Cases, "time"), w.Detail)
+		warnings[i].Detail = fmt.Sprintf("%s, %s", plural.Count(w.Cases, "time"), w.Detail)
 	}
 	return warnings
 }

@@ -16,8 +16,8 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/labs/maelstrom"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/server"
@@ -131,7 +131,7 @@ func kept(h *history.History) history.Result {
 	case unread > 0:
 		return history.Doubted("the logs of %d of %d acknowledged messages could not be read to their end", unread, acked)
 	case acked < 20:
-		return history.Scarce("only %s acknowledged; the minimum is 20", judging.Count(acked, "message"))
+		return history.Scarce("only %s acknowledged; the minimum is 20", plural.Count(acked, "message"))
 	}
 	return history.Passed("the final reads contain all %d acknowledged messages", acked)
 }

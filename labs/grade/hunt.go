@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 )
 
@@ -41,9 +41,9 @@ func (h *Hunt) rejection(plan nemesis.Schedule, requests []history.Op) string {
 	}
 	switch {
 	case len(plan) > h.Longest:
-		return fmt.Sprintf("the plan has %s, but the limit is %d", judging.Count(len(plan), "fault"), h.Longest)
+		return fmt.Sprintf("the plan has %s, but the limit is %d", plural.Count(len(plan), "fault"), h.Longest)
 	case counted > h.Requests:
-		return fmt.Sprintf("the submission has %s, but the limit is %d", judging.Count(counted, "request"), h.Requests)
+		return fmt.Sprintf("the submission has %s, but the limit is %d", plural.Count(counted, "request"), h.Requests)
 	case slices.ContainsFunc(plan, func(f nemesis.Fault) bool { return f.Bin != "" }):
 		return "the plan names a program (bin), which a hunt does not allow"
 	case slices.ContainsFunc(plan, func(f nemesis.Fault) bool { return f.Anytime || strings.HasPrefix(f.Request, "{") }):
@@ -164,7 +164,7 @@ func (h huntGrader) scoreBug(e *Earned, t bugTally) {
 			e.Points = share(e.Most, t.failed, total)
 		}
 		e.Verdict = history.Pass
-		e.Why = fmt.Sprintf("caught in %d of %s", t.failed, judging.Count(t.finished, "run"))
+		e.Why = fmt.Sprintf("caught in %d of %s", t.failed, plural.Count(t.finished, "run"))
 		if v := t.firstFailure.Violations(); len(v) > 0 && h.mayShow(t.firstSeed) {
 			e.Why += fmt.Sprintf(": %s %s was violated with seed %d: %s",
 				v[0].ID, v[0].Name, t.firstSeed.number, v[0].Reason)
@@ -172,7 +172,7 @@ func (h huntGrader) scoreBug(e *Earned, t bugTally) {
 	case t.failed > 0:
 		e.Verdict, e.Why = history.Fail, "the bug must be caught in every run, but at least one run missed it"
 	default:
-		e.Verdict, e.Why = history.Fail, "not caught in "+judging.Count(t.finished, "run")
+		e.Verdict, e.Why = history.Fail, "not caught in "+plural.Count(t.finished, "run")
 	}
 }
 

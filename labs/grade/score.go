@@ -9,8 +9,8 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 )
 
@@ -239,12 +239,12 @@ func (g *Grader) score(t *Task, e *Earned, of *tally, all int) {
 	switch {
 	case t.Credit == EachSeed && enough && of.lost:
 		e.Verdict, e.Points = max(e.Verdict, history.Undetermined), share(e.Most, of.held, judged)
-		e.Why = fmt.Sprintf("held in %d of %s; %s", of.held, judging.Count(judged, "run"), against)
+		e.Why = fmt.Sprintf("held in %d of %s; %s", of.held, plural.Count(judged, "run"), against)
 	case of.lost:
 		e.Why = against
 	case !enough:
 		e.Verdict = history.Undetermined
-		e.Why = fmt.Sprintf("could not be judged in %d of %s", of.open, judging.Count(all, "run"))
+		e.Why = fmt.Sprintf("could not be judged in %d of %s", of.open, plural.Count(all, "run"))
 	default:
 		e.Verdict, e.Points, e.Why = history.Pass, float64(e.Most), "held in "+runs(of.held, all)
 	}

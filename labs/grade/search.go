@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 )
 
@@ -150,13 +150,13 @@ func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall,
 		gap = s.gaps[unmet[0]]
 	case 3*s.served < s.runs:
 		e.Why = fmt.Sprintf("only %d of %s served %d%% of their requests; a third must",
-			s.served, judging.Count(s.runs, "run"), servedLeastPooled)
+			s.served, plural.Count(s.runs, "run"), servedLeastPooled)
 		gap = s.gaps[""]
 	case unjudged != "":
 		e.Why, gap = why, s.gaps[unjudged]
 	default:
 		e.Verdict, e.Points = history.Pass, float64(e.Most)
-		e.Why = "no violation in " + judging.Count(all.runs, "run")
+		e.Why = "no violation in " + plural.Count(all.runs, "run")
 	}
 	if gap.run != nil {
 		fb.explain(gap.task, r, []tally{{open: 1, first: gap.finding, seed: gap.seed, run: gap.run}})
@@ -172,7 +172,7 @@ func (s *searcher) unjudged() (id, why string) {
 	for _, id := range s.Search.Guarantees {
 		if least := max(1, (s.runs-s.excused[id]+2)/3); s.held[id] < least {
 			return id, fmt.Sprintf("%s could be judged in only %d of %s, and needs %d",
-				s.named("", id), s.held[id], judging.Count(s.runs, "run"), least)
+				s.named("", id), s.held[id], plural.Count(s.runs, "run"), least)
 		}
 	}
 	return "", ""

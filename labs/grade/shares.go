@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 )
@@ -77,7 +78,7 @@ func (g *Grader) deductForShares(r *Result, t *Task, all pooledShares) {
 			continue
 		}
 		e.Points, e.Verdict = 0, history.Fail
-		e.Why = fmt.Sprintf("%s was violated by %s together", g.named("", low.id), judging.Count(low.runs, "run"))
+		e.Why = fmt.Sprintf("%s was violated by %s together", g.named("", low.id), plural.Count(low.runs, "run"))
 		if g.Show.Public == ShowPoints || g.Key != nil && g.Show.Secret == ShowPoints {
 			continue
 		}

@@ -8,8 +8,8 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
 
@@ -343,5 +343,5 @@ func committed(h *history.History) history.Result {
 		return history.Doubted("no node reported a committed offset")
 	}
 	return history.Passed("no reported offset was more than 1 above the highest offset in a commit request (%s)",
-		judging.Count(told, "offset"))
+		plural.Count(told, "offset"))
 }

@@ -12,6 +12,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -211,7 +212,7 @@ func (p plan) answers() labs.Guarantee {
 			if replies == 0 {
 				return judging.NoValidReply(h)
 			}
-			return history.Passed("%s matched the protocol", judging.Count(replies, "reply"))
+			return history.Passed("%s matched the protocol", plural.Count(replies, "reply"))
 		}),
 		Under: under,
 	}

@@ -8,8 +8,8 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
 
@@ -104,7 +104,7 @@ func setGuarantees(t nodes.Topology, letter, noun string, view view) []labs.Guar
 				if worst.Verdict == history.Pass {
 					how, evidence := delivery(h, view)
 					worst.Reason = fmt.Sprintf("every node has all %v acknowledged %ss (%s); %s",
-						worst.Evidence["acknowledged"], noun, judging.Count(asked, "node"), how)
+						worst.Evidence["acknowledged"], noun, plural.Count(asked, "node"), how)
 					worst.Evidence["delivered_ms"] = evidence
 					if n := len(h.Events); n > 0 && len(h.Ops) > 0 {
 						if sent, counted := h.Events[n-1].Event.(Traffic); counted {

@@ -8,9 +8,9 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/nodes/wire"
 )
 
@@ -55,7 +55,7 @@ func eachTypeSucceeds() labs.Guarantee {
 			if len(byType) == 0 {
 				return history.Doubted("no request was made")
 			}
-			return history.Passed("each type of request succeeded at least once (%s)", judging.Count(len(byType), "type"))
+			return history.Passed("each type of request succeeded at least once (%s)", plural.Count(len(byType), "type"))
 		}),
 	}
 }
@@ -77,7 +77,7 @@ func noExtraFields() labs.Guarantee {
 					return history.Refuted(nil, "every %s has a field that the protocol does not have, such as %.40q", reply, field).As("protocol")
 				}
 			}
-			return history.Passed("%s of reply matched the protocol", judging.Count(len(counts.Extra), "type"))
+			return history.Passed("%s of reply matched the protocol", plural.Count(len(counts.Extra), "type"))
 		}),
 	}
 }
@@ -120,7 +120,7 @@ func notLost(noun string, v view) checker.Checker {
 		case stable == 0:
 			return history.Doubted("no read returned any %s", noun)
 		}
-		return history.Passed("%s stayed visible to reads, and none was lost", judging.Count(stable, noun))
+		return history.Passed("%s stayed visible to reads, and none was lost", plural.Count(stable, noun))
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/describe"
 )
@@ -187,7 +188,7 @@ func (x Describer) snapshot(group string, body *shown, data []byte) string {
 		return "empty log, waits for a snapshot from the leader"
 	}
 	if x.Snapshot == nil || !describe.Try(func() { body.State = x.Snapshot(group, data) }) || body.State == "" {
-		body.State = describe.Count(len(data), "byte")
+		body.State = plural.Count(len(data), "byte")
 	}
 	return fmt.Sprintf("snapshot up to entry %d: %s", body.Index, body.State)
 }

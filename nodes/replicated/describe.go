@@ -7,6 +7,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/describe"
 	"faultlab/nodes/internal/nodelog"
@@ -86,7 +87,7 @@ func (x describer) body(v any) (d nodes.Description) {
 	case rollCall:
 		d.Text = "asks which groups have started"
 	case rollAnswer:
-		d.Text = fmt.Sprintf("%s had started before that boot", describe.Count(len(v.Before), "group"))
+		d.Text = fmt.Sprintf("%s had started before that boot", plural.Count(len(v.Before), "group"))
 	case HandOver:
 		d.Text, d.Group = fmt.Sprintf("leadership to %s", v.Node), v.Group
 	case Reseat:
@@ -179,13 +180,13 @@ func (x describer) entry(_ string, data []byte) nodes.Description {
 
 // snapshot returns a summary of the content of a group's snapshot.
 func (x describer) snapshot(group string, data []byte) string {
-	size := describe.Count(len(data), "byte")
+	size := plural.Count(len(data), "byte")
 	var s struct {
 		State    cbor.RawMessage
 		Sessions map[string]cbor.RawMessage
 	}
 	if decoder.Unmarshal(data, &s) == nil && s.State != nil {
-		return size + ", " + describe.Count(len(s.Sessions), "client session")
+		return size + ", " + plural.Count(len(s.Sessions), "client session")
 	}
 	var holds string
 	if x.d.Describe != nil {

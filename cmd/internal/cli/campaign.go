@@ -18,6 +18,7 @@ import (
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/tools/campaign"
 )
@@ -72,7 +73,7 @@ func (a *app) doCampaign(ctx context.Context, lab labs.Lab, o labs.Options, f ru
 	defer lock.Close()
 	before := now.Runs
 	if now.State != "" {
-		f.output.Say(fmt.Sprintf("resuming the campaign %s after %s", dir, phrase.Count(before, "run")))
+		f.output.Say(fmt.Sprintf("resuming the campaign %s after %s", dir, plural.Count(before, "run")))
 	}
 	bar := a.bar(f.output.Quiet)
 	l := &campaign.Leader{
@@ -95,7 +96,7 @@ func (a *app) doCampaign(ctx context.Context, lab labs.Lab, o labs.Options, f ru
 					left = ", " + phrase.Duration(remaining.Round(time.Second)) + " to go"
 				}
 				return fmt.Sprintf("%d of %d seeds, %s, %d failed, %d unknown%s",
-					c.Runs, c.Seeds, phrase.Count(len(c.Workers), "worker"), c.Failed, c.Unknown, left)
+					c.Runs, c.Seeds, plural.Count(len(c.Workers), "worker"), c.Failed, c.Unknown, left)
 			})
 		},
 		Say: func(text string) {

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/checker/history"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -145,7 +145,7 @@ func (a *app) prepareConfirmation(ctx context.Context, r *replay, lab labs.Lab, 
 // judge changes the verdict pass to unknown if a fault was dropped.
 func (c *confirmation) judge(run *labs.Run) {
 	if len(c.dropped) > 0 {
-		faults := phrase.Count(len(c.dropped), "saved fault")
+		faults := plural.Count(len(c.dropped), "saved fault")
 		run.RuleOutPass("nothing failed, but " + c.hosts + " could not inject " + faults)
 	}
 }

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -304,7 +304,7 @@ func checkDocker(ctx context.Context) (runtimeCheck, error) {
 }
 
 func leftoverWarning(n int, noun string) string {
-	return "earlier runs left " + phrase.Count(n, noun) + " behind (lab doctor --clean)"
+	return "earlier runs left " + plural.Count(n, noun) + " behind (lab doctor --clean)"
 }
 
 // checkTextOrJSON returns a usage error for any other value of --format.
@@ -343,7 +343,7 @@ func (a *app) printDiagnosis(d diagnosis, format string, clean, verbose bool) er
 		case !r.Can:
 			state = r.Name + " does not work"
 		case len(problems) > 0:
-			state = r.Name + " has " + phrase.Count(len(problems), "problem")
+			state = r.Name + " has " + plural.Count(len(problems), "problem")
 		}
 		summary = append(summary, state)
 		switch {

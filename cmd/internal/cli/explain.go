@@ -16,9 +16,9 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/output"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/tools/explain"
 	"faultlab/labs/tools/explain/page"
@@ -262,5 +262,5 @@ func progressLine(p explain.Progress) string {
 	const cells = 16
 	full := int(cells * p.Spent)
 	return fmt.Sprintf("[%s%s] %d%% of the budget: %s, %d of about %s", strings.Repeat("#", full),
-		strings.Repeat("-", cells-full), int(100*p.Spent), p.Stage, p.Done, phrase.Count(max(p.Total, 1), "run"))
+		strings.Repeat("-", cells-full), int(100*p.Spent), p.Stage, p.Done, plural.Count(max(p.Total, 1), "run"))
 }

@@ -16,12 +16,12 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/gotest"
 	"faultlab/cmd/internal/output"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/internal/atomicfile"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/gosim"
 )
@@ -240,7 +240,7 @@ func (a *app) runGoTests(ctx context.Context, suite *gotest.Suite, o gotest.Opti
 			failed[last] = true
 		}
 		timer.Stop()
-		state := fmt.Sprintf("%s failed; seed %d: ", phrase.Count(len(failed), "test"), seed)
+		state := fmt.Sprintf("%s failed; seed %d: ", plural.Count(len(failed), "test"), seed)
 		if last = t; t == nil {
 			progress.step(state + "the tests in one process")
 			return

@@ -10,9 +10,9 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/grading"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/grade"
 	"faultlab/nodes"
@@ -39,7 +39,7 @@ func (m *grader) warn() (n int) {
 	for _, w := range m.warnings() {
 		n++
 		p.Line(fmt.Sprintf("lab: warning: task %q cannot judge %s %s (%s)",
-			w.Task, w.ID, w.Name, phrase.Count(w.Points, "point")))
+			w.Task, w.ID, w.Name, plural.Count(w.Points, "point")))
 		p.Prefixed("  cause: ", w.Cause)
 		p.Prefixed("  fix:   ", w.Fix)
 	}
@@ -92,7 +92,7 @@ func (m *grader) doCheck(c *cobra.Command) error {
 // checkAssignment fails if the assignment has warnings, or if the solution misses a point.
 func (m *grader) checkAssignment(ctx context.Context, hasSolution bool) error {
 	warnings, missed := m.warn(), 0
-	summary := phrase.Count(warnings, "warning") + "; no solution was run (add --submission)"
+	summary := plural.Count(warnings, "warning") + "; no solution was run (add --submission)"
 	if hasSolution {
 		m.assignment = m.assignment.Trial()
 		g, err := m.gradeOne(ctx, grade.Submission{Paths: m.submission}, nil)
@@ -106,9 +106,9 @@ func (m *grader) checkAssignment(ctx context.Context, hasSolution bool) error {
 		if missed, err = grading.PrintMisses(m.out, m.screen, g); err != nil {
 			return err
 		}
-		summary = phrase.Count(warnings, "warning") + "; the solution earns every point"
+		summary = plural.Count(warnings, "warning") + "; the solution earns every point"
 		if missed > 0 {
-			summary = phrase.Count(warnings, "warning") + "; the solution misses points in " + phrase.Count(missed, "case")
+			summary = plural.Count(warnings, "warning") + "; the solution misses points in " + plural.Count(missed, "case")
 		}
 	}
 	if warnings+missed > 0 {

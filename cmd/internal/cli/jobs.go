@@ -6,9 +6,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/cmd/internal/memory"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/plural"
 	"faultlab/internal/pool"
 )
 
@@ -32,7 +32,7 @@ func (a *app) providePool(c *cobra.Command) error {
 
 // throttled says that the pool has lowered its parallelism. The message replaces any progress line.
 func (a *app) throttled(jobs int) {
-	text := "lab: memory is running out; continuing with " + phrase.Count(jobs, "run") + " at a time"
+	text := "lab: memory is running out; continuing with " + plural.Count(jobs, "run") + " at a time"
 	if a.progress {
 		text = terminal.Overwrite(text)
 	}

@@ -10,9 +10,9 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/txn"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/compose"
 	"faultlab/nemesis"
@@ -251,7 +251,7 @@ func (a *app) listChecks(p *terminal.Printer, l labs.Lab, checks []terminal.Entr
 		p.Entries(checks)
 	default:
 		for _, text := range terminal.Wrap(fmt.Sprintf("and %s (%s list %s --verbose)",
-			phrase.Count(len(checks), "implementation check"), a.program(), l.Name), p.Screen.Width-2) {
+			plural.Count(len(checks), "implementation check"), a.program(), l.Name), p.Screen.Width-2) {
 			p.Line("  " + text)
 		}
 	}

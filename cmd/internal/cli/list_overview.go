@@ -4,8 +4,8 @@ import (
 	"io"
 	"strings"
 
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -97,7 +97,7 @@ func (a *app) summarizeLab(p *terminal.Printer, l labs.Lab) {
 	command := "  " + a.program() + " list "
 	rows := []terminal.Entry{{Name: command + l.Name + " " + id, About: "the statement of one guarantee"}}
 	if n := len(l.System.Bugs); n > 0 {
-		rows = append(rows, terminal.Entry{Name: command + "bugs " + l.Name, About: phrase.Count(n, "known bug")})
+		rows = append(rows, terminal.Entry{Name: command + "bugs " + l.Name, About: plural.Count(n, "known bug")})
 	}
 	p.Entries(append(rows,
 		terminal.Entry{Name: command + l.Name + " --verbose", About: "all statements, messages and knobs"}))

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/host"
 	"faultlab/nodes/wire"
@@ -62,7 +62,7 @@ func (a *app) nodeInitCommand() *cobra.Command {
 					return &statusError{Cannot, fmt.Errorf("node %s at %s: %w", id, addresses[id], err)}
 				}
 			}
-			fmt.Fprintf(a.out, "initialized %s\n", phrase.Count(len(addresses), "node"))
+			fmt.Fprintf(a.out, "initialized %s\n", plural.Count(len(addresses), "node"))
 			return nil
 		},
 	}

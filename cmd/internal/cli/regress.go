@@ -15,11 +15,11 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/output"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/internal/flagtext"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -324,7 +324,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		r.system.progress.label(name)
 		defer r.system.progress.clear()
 		r.system.progress.above(func() {
-			out.Say(fmt.Sprintf("%s: at most %s on real containers", name, phrase.Count(f.Seeds, "run")))
+			out.Say(fmt.Sprintf("%s: at most %s on real containers", name, plural.Count(f.Seeds, "run")))
 		})
 	}
 	if showsFaults(lab, o) {

@@ -11,6 +11,7 @@ import (
 	"faultlab/cmd/internal/hitrate"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -53,7 +54,7 @@ func (b *budgetFlag) orDefault(t labs.Traits) time.Duration {
 // countRuns shows the progress of a [hitrate.Meter].
 func (p *startProgress) countRuns(stage string, runs int) {
 	p.label(stage)
-	p.show(func() string { return phrase.Count(runs, "run") })
+	p.show(func() string { return plural.Count(runs, "run") })
 }
 
 // measure is [hitrate.Meter.Measure] with a progress line.
@@ -120,7 +121,7 @@ func (a *app) measureAgain(ctx context.Context, name string, r *regressionRun, o
 		return withStatus(fmt.Errorf("%s: %w", name, err))
 	case sample.Hits == 0:
 		f.output.Say(fmt.Sprintf("%s is unchanged: no hit in %s; measure a build that has the bug, or raise --budget",
-			name, phrase.Count(sample.Runs, "fresh seed")))
+			name, plural.Count(sample.Runs, "fresh seed")))
 		return nil
 	}
 	_, power := chooseSeeds(r.File, sample, m.Budget, flags.Seeds)

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
 	"faultlab/internal/errorcount"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -63,11 +63,11 @@ func noteWarnings(t *regression.Result, sum *labs.Sum) {
 		return cmp.Or(cmp.Compare(sum.Warnings[b], sum.Warnings[a]), cmp.Compare(a, b))
 	})
 	for _, clause := range clauses[:min(len(clauses), most)] {
-		runs := phrase.Count(sum.Warnings[clause], "run")
+		runs := plural.Count(sum.Warnings[clause], "run")
 		t.AddNote(fmt.Sprintf("warning: in %s, %s%s", runs, clause, errorcount.MostOften(sum.WarningErrors[clause])))
 	}
 	if len(clauses) > most {
-		t.AddNote(phrase.Count(len(clauses)-most, "further warning"))
+		t.AddNote(plural.Count(len(clauses)-most, "further warning"))
 	}
 }
 

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -36,7 +36,7 @@ func (f *runFlags) selectPart() error {
 		return err
 	}
 	if f.Seeds < of {
-		return usage.Errorf("--part %s: cannot split %s into %d parts", f.part, phrase.Count(f.Seeds, "seed"), of)
+		return usage.Errorf("--part %s: cannot split %s into %d parts", f.part, plural.Count(f.Seeds, "seed"), of)
 	}
 	f.parsedPart = &labs.Share{Number: n, Of: of, Seed: f.Seed, Seeds: f.Seeds}
 	from, to := portion(f.Seeds, n-1, of), portion(f.Seeds, n, of)

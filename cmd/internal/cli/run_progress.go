@@ -13,6 +13,7 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 	"faultlab/internal/runwatch"
 	"faultlab/labs"
 )
@@ -83,7 +84,7 @@ func statusLine(s runwatch.Status) string {
 		line += ", " + phrase.Duration(elapsed)
 	}
 	if s.Operations > 0 {
-		line += ", " + phrase.Count(s.Operations, "operation")
+		line += ", " + plural.Count(s.Operations, "operation")
 	}
 	if len(s.Faults) > 0 {
 		line += "; active: " + strings.Join(s.Faults, ", ")
@@ -181,7 +182,7 @@ func percentTick(show func(line func() string)) func(now, end time.Duration, ops
 	return func(now, end time.Duration, ops int) {
 		show(func() string {
 			return fmt.Sprintf("%3d%%  %s of %s, %s",
-				now*100/end, now.Truncate(time.Second), end.Truncate(time.Second), phrase.Count(ops, "operation"))
+				now*100/end, now.Truncate(time.Second), end.Truncate(time.Second), plural.Count(ops, "operation"))
 		})
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
+	"faultlab/internal/plural"
 	"faultlab/internal/pool"
 	"faultlab/labs"
 )
@@ -164,10 +165,10 @@ func coverageNotes(set *labs.Set, took time.Duration, newProbes []string) []stri
 		}
 	}
 	notes := []string{fmt.Sprintf("covered: %s in %s, starting at seed %d; %d of %s judged; %s injected",
-		phrase.Count(len(set.Runs), "seed"), phrase.Duration(took.Round(time.Second)), set.Seed,
-		judged, phrase.Count(len(set.Guarantees), "check"), phrase.Count(len(set.Struck), "form")+" of fault")}
+		plural.Count(len(set.Runs), "seed"), phrase.Duration(took.Round(time.Second)), set.Seed,
+		judged, plural.Count(len(set.Guarantees), "check"), plural.Count(len(set.Struck), "form")+" of fault")}
 	if len(newProbes) > 0 {
-		notes = append(notes, phrase.Count(len(newProbes), "probe")+" reached for the first time")
+		notes = append(notes, plural.Count(len(newProbes), "probe")+" reached for the first time")
 	}
 	return notes
 }

@@ -16,6 +16,7 @@ import (
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -158,7 +159,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		a.announce("restoring all requests for the regression, because other seeds need them", out.Quiet)
 	} else {
 		out.Say(fmt.Sprintf("shrinking %s in at most %s; Ctrl-C keeps the smallest run so far",
-			dir, phrase.Count(s.limit, "attempt")))
+			dir, plural.Count(s.limit, "attempt")))
 	}
 	ctx, progress := a.progressOf(ctx, lab, saved.Options, out.Quiet)
 	if err := s.search(ctx, lab, progress, out); err != nil {
@@ -177,7 +178,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		out.Say("the saved violation does not occur on this build; lab replay says what has changed")
 	default:
 		out.Say(fmt.Sprintf("the saved violation did not occur in %s; it is fixed, or it depends on timing",
-			phrase.Count(s.runs, "attempt")))
+			plural.Count(s.runs, "attempt")))
 	}
 	var failure error = silentExit{Unknown}
 	if exact {
@@ -243,14 +244,14 @@ func (s *shrunk) search(ctx context.Context, lab labs.Lab, progress *startProgre
 	traits, faults, tries := s.saved.Traits(), len(s.saved.Schedule), map[string]int{}
 	announce := func() {
 		progress.label(fmt.Sprint("attempt ", s.runs+1))
-		progress.show(func() string { return phrase.Count(faults, "fault") + " left" })
+		progress.show(func() string { return plural.Count(faults, "fault") + " left" })
 	}
 	announce()
 	tried := func(r *labs.Run, smaller bool) {
 		s.runs++
 		what, outcome := output.FaultPhase(r)+faultNames(r.Schedule), "the violation did not occur"
 		if knobs := len(r.Knobs()); knobs > 0 {
-			what += ", " + phrase.Count(knobs, "changed knob")
+			what += ", " + plural.Count(knobs, "changed knob")
 		}
 		if kinds := r.Options.Actions; len(kinds) > 0 {
 			what += ", --actions " + strings.Join(kinds, ",")
@@ -261,7 +262,7 @@ func (s *shrunk) search(ctx context.Context, lab labs.Lab, progress *startProgre
 		candidate := fmt.Sprint(r.Options.Time, r.Schedule, r.Knobs(), r.Options.Actions)
 		tries[candidate]++
 		if traits.Deterministic {
-			what += ", " + phrase.Count(r.Options.Clients, "client") + ", " + phrase.Count(len(r.History.Ops), "operation")
+			what += ", " + plural.Count(r.Options.Clients, "client") + ", " + plural.Count(len(r.History.Ops), "operation")
 		} else if tries[candidate] > 1 {
 			what += ", again in case the violation depends on timing"
 		}
@@ -317,7 +318,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 		compare("fault phase", phrase.Duration(was.Time), phrase.Duration(is.Time))
 		compare("operations", len(saved.History.Ops), len(run.History.Ops))
 	}
-	note := fmt.Sprintf("shrunk in %s: %s", phrase.Count(runs, "run"),
+	note := fmt.Sprintf("shrunk in %s: %s", plural.Count(runs, "run"),
 		cmp.Or(strings.Join(changes, ", "), "no fault, client or operation was removed"))
 	notes := []string{note}
 	switch left := run.ActionKinds(); {
@@ -341,7 +342,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	case ctx.Err() != nil:
 		notes = append(notes, "this is the smallest run so far; shrinking was interrupted")
 	case runs == s.limit:
-		notes = append(notes, "this is the smallest run found within the limit of "+phrase.Count(runs, "run"))
+		notes = append(notes, "this is the smallest run found within the limit of "+plural.Count(runs, "run"))
 	}
 	result := runResult(run, lab, folder, again, notes...)
 	if save == "" && folder != "" {

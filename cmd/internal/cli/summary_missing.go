@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"sort"
 
-	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -56,7 +56,7 @@ func missingSeeds(sets []savedSet, all seedRange) (missing []string) {
 		next = s.seeds().end
 		if done := s.Sum.Runs - s.Sum.Interrupted; done < s.Seeds {
 			missing = append(missing, fmt.Sprintf("incomplete: %s has %d of %s in %s",
-				withParts(sets, s.seeds()), done, phrase.Count(s.Seeds, "run"), filepath.Dir(s.path)))
+				withParts(sets, s.seeds()), done, plural.Count(s.Seeds, "run"), filepath.Dir(s.path)))
 		}
 	}
 	gap(all.end)

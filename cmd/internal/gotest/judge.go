@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/plural"
 	"faultlab/nodes/cluster/gosim"
 )
 
@@ -207,7 +208,7 @@ func (o *outcome) describeErrors(test string, errors []message) {
 		o.excerpt += cmp.Or(m.text(), "    "+noMessage) + "\n"
 	}
 	if more := len(errors) - most; more > 0 {
-		o.excerpt += "    and " + phrase.Count(more, "more error") + "\n"
+		o.excerpt += "    and " + plural.Count(more, "more error") + "\n"
 	}
 }
 

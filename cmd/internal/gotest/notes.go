@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/plural"
 	"faultlab/nodes/cluster/gosim"
 )
 
@@ -25,7 +25,7 @@ func (o *outcome) addObservations(test string, leaksFail bool) {
 		o.ruleOutPass("late", "lab could not look for leaks, because after the test: "+why+remedy)
 	}
 	if n := o.exit.Undecided; n > 0 && leaksFail {
-		goroutines := phrase.Count(n, "goroutine") + " that still ran or could be woken"
+		goroutines := plural.Count(n, "goroutine") + " that still ran or could be woken"
 		o.ruleOutPass("undecided", "the search for leaks gave up on "+goroutines+remedy)
 	}
 	for _, line := range o.lines {
@@ -53,11 +53,11 @@ func (o *outcome) addLeaks(test string, leaksFail bool) {
 	groups := slices.Clone(o.exit.Leaks)
 	slices.SortStableFunc(groups, func(a, b gosim.StackGroup) int { return strings.Compare(a.Stack, b.Stack) })
 	leak := note{cause: "leak " + groups[0].Line}
-	leak.reason = fmt.Sprintf("it leaves %s blocked for good", phrase.Count(o.exit.LeakCount, "goroutine"))
+	leak.reason = fmt.Sprintf("it leaves %s blocked for good", plural.Count(o.exit.LeakCount, "goroutine"))
 	leak.reason += fmt.Sprintf(", at %s (%s)", groups[0].Line, groups[0].State)
 	const mostStacks = 3
 	for _, g := range groups[:min(len(groups), mostStacks)] {
-		leak.excerpt += fmt.Sprintf("%s [%s]:\n%s", phrase.Count(g.Count, "goroutine"), g.State, g.Stack)
+		leak.excerpt += fmt.Sprintf("%s [%s]:\n%s", plural.Count(g.Count, "goroutine"), g.State, g.Stack)
 	}
 	if !leaksFail {
 		o.notes = append(o.notes, leak)

@@ -11,6 +11,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/internal/coverage"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/gosim"
 )
@@ -236,7 +237,7 @@ func (t *Test) HasNewFailure() bool {
 
 // Rate returns the test's results in words, as in "failed with 3 of 200 seeds (1.5%)".
 func (t *Test) Rate() string {
-	of := phrase.Count(t.Runs, "seed")
+	of := plural.Count(t.Runs, "seed")
 	var parts []string
 	add := func(n int, text string) {
 		if n > 0 {
@@ -297,7 +298,7 @@ func Tally(packages ...*Package) string {
 			words = append(words, fmt.Sprintf("%d %s", counts[word], word))
 		}
 	}
-	return phrase.Count(all, "test") + phrase.Colon(strings.Join(words, ", "))
+	return plural.Count(all, "test") + phrase.Colon(strings.Join(words, ", "))
 }
 
 // conclude sets the verdicts of the packages and of the whole set.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/gosim"
 )
@@ -148,7 +148,7 @@ func judgeTogether(members []*job, output []byte, exit gosim.TestExit) map[*job]
 	failures := map[*job]outcome{}
 	for _, j := range blamed {
 		o := judgeTranscript(j.Name, t.only(j.Name), exit)
-		o.reason = "in one process with " + phrase.Count(len(members)-1, "other test") + ": " + o.reason
+		o.reason = "in one process with " + plural.Count(len(members)-1, "other test") + ": " + o.reason
 		o.cause, o.together = "together "+o.cause, true
 		failures[j] = o
 	}

@@ -25,6 +25,7 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/usage"
 	"faultlab/internal/atomicfile"
+	"faultlab/internal/plural"
 	"faultlab/internal/pool"
 	"faultlab/labs"
 	"faultlab/labs/grade"
@@ -137,7 +138,7 @@ func (c *Class) Grade(ctx context.Context) error {
 		}
 	}
 	if len(selected) == 0 {
-		fmt.Fprintf(c.Progress, "this part is empty: the class has %s\n", phrase.Count(len(all), "submission"))
+		fmt.Fprintf(c.Progress, "this part is empty: the class has %s\n", plural.Count(len(all), "submission"))
 		return nil
 	}
 	if err := c.resume(selected); err != nil {
@@ -164,11 +165,11 @@ func (c *Class) Grade(ctx context.Context) error {
 	}
 	if len(ungraded) > 0 {
 		err = fmt.Errorf("the grader failed on %s: %s\nsee the gradebook's notes, and run the same command "+
-			"again to retry", phrase.Count(len(ungraded), "submission"), strings.Join(ungraded, ", "))
+			"again to retry", plural.Count(len(ungraded), "submission"), strings.Join(ungraded, ", "))
 	}
 	if len(unmatched) > 0 {
 		err = errors.Join(err, usage.Errorf("no grade for %s: %s\ndownload the export again, or grade each with "+
-			"--submission and --student", phrase.Count(len(unmatched), "unmatched submission"), strings.Join(unmatched, ", ")))
+			"--submission and --student", plural.Count(len(unmatched), "unmatched submission"), strings.Join(unmatched, ", ")))
 	}
 	return err
 }

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"faultlab/cmd/internal/mutation"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 )
 
 // Strength is the result of lab grade --check --mutants.
@@ -61,7 +61,7 @@ func (s *Strength) Print(w io.Writer, screen terminal.Screen, asJSON bool) error
 	}
 	p.Line("")
 	p.Text(fmt.Sprintf("%s of %s: %d lost points, %d kept full points, %d got no grade",
-		phrase.Count(len(s.Mutants), "mutant"), phrase.Count(s.Sites, "site"), count[Caught], count[Survived], count[Ungraded]))
+		plural.Count(len(s.Mutants), "mutant"), plural.Count(s.Sites, "site"), count[Caught], count[Survived], count[Ungraded]))
 	if s.Interrupted {
 		p.Line("interrupted: the sample is incomplete")
 	}

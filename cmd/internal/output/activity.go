@@ -8,7 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
-	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -19,10 +19,10 @@ func activityLines(v history.Verdict, a *labs.Activity) (lines []string) {
 	}
 	var events []string
 	if a.LeaderChanges != nil {
-		events = append(events, phrase.Count(*a.LeaderChanges, "leader change"))
+		events = append(events, plural.Count(*a.LeaderChanges, "leader change"))
 	}
 	if a.Restarts > 0 {
-		events = append(events, phrase.Count(a.Restarts, "restart"))
+		events = append(events, plural.Count(a.Restarts, "restart"))
 	}
 	if a.PowerLosses > 0 {
 		text := fmt.Sprint(a.PowerLosses, " power loss")
@@ -39,7 +39,7 @@ func activityLines(v history.Verdict, a *labs.Activity) (lines []string) {
 	}
 	if ops := a.DuringFaults; ops.Asked > 0 {
 		lines = append(lines,
-			fmt.Sprintf("during faults: %d of %s succeeded", ops.OK, phrase.Count(ops.Asked, "operation")))
+			fmt.Sprintf("during faults: %d of %s succeeded", ops.OK, plural.Count(ops.Asked, "operation")))
 	}
 	if a.ReliedOnExt4 != "" {
 		lines = append(lines, "relied on ext4: "+a.ReliedOnExt4+"; to test without ext4's guarantees, use --disk-model strict")

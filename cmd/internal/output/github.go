@@ -10,6 +10,7 @@ import (
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -92,7 +93,7 @@ func (p *printer) annotateSeeds(r Set, v history.Verdict, what string, why func(
 		return
 	}
 	if more := len(seeds) - 1; more > 0 {
-		reason += "\nand " + phrase.Count(more, "more seed") + ": " + labs.Seeds(seeds[1:])
+		reason += "\nand " + plural.Count(more, "more seed") + ": " + labs.Seeds(seeds[1:])
 	}
 	p.annotate(v, fmt.Sprintf("%s seed %d%s", r.Set.Lab, seeds[0], what), reason+"\nrepeat it: "+r.Command(seeds[0]))
 }
@@ -120,7 +121,7 @@ func githubCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 		p.annotate(history.Undetermined, r.title(), why)
 	}
 	p.logGaps(r.title(), r.gaps())
-	p.Line(fmt.Sprintf("%s: %d of %s passed", r.title(), r.Passed, phrase.Count(r.Runs, "run")))
+	p.Line(fmt.Sprintf("%s: %d of %s passed", r.title(), r.Passed, plural.Count(r.Runs, "run")))
 	return p.Err
 }
 

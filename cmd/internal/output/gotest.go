@@ -12,8 +12,8 @@ import (
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/gotest"
 	"faultlab/cmd/internal/junit"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -47,7 +47,7 @@ func (o *Writer) PrintGoTests(r GoTests) error {
 func (r GoTests) summary() string {
 	text := gotest.Tally(r.Packages...)
 	if broken := slices.DeleteFunc(slices.Clone(r.Packages), func(p *gotest.Package) bool { return p.BuildError == "" }); len(broken) > 0 {
-		text += "; " + phrase.Count(len(broken), "package") + " not built"
+		text += "; " + plural.Count(len(broken), "package") + " not built"
 	}
 	switch {
 	case r.Seeds == 1:

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -37,10 +38,10 @@ func groupTitle(g labs.Group) string {
 func describeGroup(g labs.Group, runs int) string {
 	also := ""
 	if n := len(g.Also); n > 0 {
-		also = " (some also for " + phrase.Count(n, "other check") + ")"
+		also = " (some also for " + plural.Count(n, "other check") + ")"
 	}
 	return fmt.Sprintf("%d of %s, with %s%s%s",
-		g.Runs, phrase.Count(runs, "run"), groupSeeds(g), also, phrase.Colon(g.Reason))
+		g.Runs, plural.Count(runs, "run"), groupSeeds(g), also, phrase.Colon(g.Reason))
 }
 
 // groupSeeds returns "seed 1" or "seeds 1, 2, 3, 4, 5 and 7 more".
@@ -76,7 +77,7 @@ func groupCommand(g labs.Group) string {
 
 func describeExample(e *labs.Example) string {
 	return fmt.Sprintf("seed %d, with %s and %s",
-		e.Seed, phrase.Count(e.Faults, "fault"), phrase.Count(e.Operations, "operation"))
+		e.Seed, plural.Count(e.Faults, "fault"), plural.Count(e.Operations, "operation"))
 }
 
 // knownRuns says how many of the failed runs had only known failures.

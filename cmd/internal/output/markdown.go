@@ -9,6 +9,7 @@ import (
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -136,7 +137,7 @@ func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 		p.item(history.Undetermined, "the campaign as a whole", why)
 	}
 	p.Line("")
-	p.Line(fmt.Sprintf("%d of %s passed.", r.Passed, phrase.Count(r.Runs, "run")))
+	p.Line(fmt.Sprintf("%d of %s passed.", r.Passed, plural.Count(r.Runs, "run")))
 	p.Line("")
 	return p.Err
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
-	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/plural"
 	"faultlab/internal/spelling"
 	"faultlab/labs"
 )
@@ -52,7 +52,7 @@ func porcupineSentence(v history.Verdict, all []confirmation) string {
 		case c.Confirmed == 0:
 			undecided = append(undecided, c.id)
 		case agreed == nil:
-			agreed = []string{fmt.Sprintf("%s (%d of %s)", c.id, c.Confirmed, phrase.Count(c.Objects, "object"))}
+			agreed = []string{fmt.Sprintf("%s (%d of %s)", c.id, c.Confirmed, plural.Count(c.Objects, "object"))}
 		default:
 			agreed = append(agreed, fmt.Sprintf("%s (%d of %d)", c.id, c.Confirmed, c.Objects))
 		}

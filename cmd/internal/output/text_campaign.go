@@ -8,13 +8,14 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
 func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	p := newPrinter(w, s)
 	head := fmt.Sprintf("%s: %s, %d passed, %d failed%s, %d unknown%s",
-		r.title(), phrase.Count(r.Runs, "run"), r.Passed, r.Failed, knownRuns(r.Groups), r.Unknown,
+		r.title(), plural.Count(r.Runs, "run"), r.Passed, r.Failed, knownRuns(r.Groups), r.Unknown,
 		excusedRuns(r.ByChance)+doubtedRuns(r.Doubted))
 	if r.quiet {
 		p.Line(s.Paint(r.Verdict, r.Verdict.String()) + "  " + head + "  " + r.folder +
@@ -36,7 +37,7 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	}
 	p.advisories(notes)
 	if n := len(r.Unreached); n > 0 && r.verbose {
-		p.Text(fmt.Sprintf("%s never reached: %s", phrase.Count(n, "probe"), strings.Join(r.Unreached, "; ")))
+		p.Text(fmt.Sprintf("%s never reached: %s", plural.Count(n, "probe"), strings.Join(r.Unreached, "; ")))
 	}
 	p.activity(r.Verdict, r.Activity, r.verbose)
 	p.sites(r.Verdict, r.Activity, r.verbose)
@@ -45,7 +46,7 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 		p.Text("code coverage: " + r.Coverage.String())
 	}
 	for _, by := range r.Workers {
-		p.Text(fmt.Sprintf("worker %s completed %s", by.Name, phrase.Count(by.Runs, "run")))
+		p.Text(fmt.Sprintf("worker %s completed %s", by.Name, plural.Count(by.Runs, "run")))
 	}
 	p.caveat(r.Unsupported, r.verbose)
 	if len(r.Unsupported) > 0 && r.Failed+r.Doubted > 0 {

@@ -10,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 	"faultlab/internal/spelling"
 	"faultlab/labs"
 	"faultlab/labs/tools/explain"
@@ -68,7 +69,7 @@ func (p *printer) hanging(prefix, text string, limit int) {
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	if end := 2 * limit; limit > 0 && len(lines) > 2*end+1 {
 		omitted := len(lines) - 2*end
-		lines = slices.Replace(lines, end, end+omitted, "... "+phrase.Count(omitted, "more line"))
+		lines = slices.Replace(lines, end, end+omitted, "... "+plural.Count(omitted, "more line"))
 	}
 	for _, line := range lines {
 		for _, l := range wrapIndented(line, width, limit) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"faultlab/cmd/internal/escape"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim"
@@ -41,7 +41,7 @@ func (p *printer) stack(stack string, verbose bool) {
 	frames, most := len(lines)/2, p.limit(maxStackFrames, 3)
 	for i := range frames {
 		if i == most && frames > most+1 && !verbose {
-			p.Line(fmt.Sprintf("  and %s, see --verbose or the report", phrase.Count(frames-most, "more frame")))
+			p.Line(fmt.Sprintf("  and %s, see --verbose or the report", plural.Count(frames-most, "more frame")))
 			return
 		}
 		p.frame("  ", lines[2*i], path.Base(strings.TrimSpace(lines[2*i+1])))
@@ -93,7 +93,7 @@ func (p *printer) goroutines(dump gosim.Dump, verbose bool) {
 		p.Line(string(dump.Machine) + ": not running")
 		return
 	}
-	p.Line(string(dump.Machine) + ": " + phrase.Count(total, "goroutine"))
+	p.Line(string(dump.Machine) + ": " + plural.Count(total, "goroutine"))
 	if !verbose {
 		groups = groups[:min(len(groups), maxStackGroups)]
 	}
@@ -102,7 +102,7 @@ func (p *printer) goroutines(dump gosim.Dump, verbose bool) {
 	}
 	for _, g := range groups {
 		if total -= g.Count; verbose {
-			p.Line(fmt.Sprintf("%s in state %s:", phrase.Count(g.Count, "goroutine"), g.State))
+			p.Line(fmt.Sprintf("%s in state %s:", plural.Count(g.Count, "goroutine"), g.State))
 			p.stack(g.Stack, true)
 		} else {
 			p.frame(fmt.Sprintf("%5d  %s  ", g.Count, terminal.Pad(g.State, states)), g.Function, g.Line)

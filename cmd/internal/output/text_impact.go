@@ -3,8 +3,8 @@ package output
 import (
 	"fmt"
 
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 )
 
@@ -68,7 +68,7 @@ func (p *printer) outages(impact *labs.Impact, verbose bool) {
 	for _, o := range listed {
 		text := fmt.Sprintf("after %s at %.1f s", o.Fault, o.At.Seconds())
 		if n := further[o]; n > 0 {
-			text += " and " + phrase.Count(n, "further fault")
+			text += " and " + plural.Count(n, "further fault")
 		}
 		if o.Unrecovered {
 			text += ", until the end of the run"

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 )
 
 // outcomeWord returns the outcome in words for people. JSON and JUnit have the outcome itself.
@@ -121,5 +121,5 @@ func countOutcomes(all []regression.Result) string {
 	for i, word := range words {
 		words[i] = fmt.Sprintf("%d %s", counts[word], word)
 	}
-	return phrase.Count(len(all), "regression") + ": " + strings.Join(words, ", ")
+	return plural.Count(len(all), "regression") + ": " + strings.Join(words, ", ")
 }

@@ -13,6 +13,7 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/internal/byhand"
+	"faultlab/internal/plural"
 	"faultlab/internal/policy"
 	"faultlab/internal/spelling"
 	"faultlab/labs"
@@ -46,11 +47,11 @@ func textRun(w io.Writer, s terminal.Screen, r Run) error {
 func (p *printer) run(r Run) {
 	run, results := r.Run, r.Run.Results()
 	p.Text(fmt.Sprintf("%s, seed %d, nemesis %s%s: %s",
-		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), phrase.Count(results.Nodes, "node")))
+		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), plural.Count(results.Nodes, "node")))
 	p.faults(run, r.verbose)
 	if ops := results.Operations; r.Lab.Workload != nil { // a command's operations are not recorded
 		p.Text(fmt.Sprintf("%s: %d ok, %d failed, %d unknown",
-			phrase.Count(ops.Asked, "operation"), ops.OK, ops.Failed, ops.Unknown))
+			plural.Count(ops.Asked, "operation"), ops.OK, ops.Failed, ops.Unknown))
 	}
 	if r.verbose {
 		p.actions(run)
@@ -258,9 +259,9 @@ func FaultPhase(run *labs.Run) string {
 		return summary
 	}
 	phase, injected := run.Injected()
-	faults := phrase.Count(injected, "fault")
+	faults := plural.Count(injected, "fault")
 	if planned := len(run.Schedule); injected < planned {
-		faults = fmt.Sprintf("%d of %s", injected, phrase.Count(planned, "fault"))
+		faults = fmt.Sprintf("%d of %s", injected, plural.Count(planned, "fault"))
 	}
 	return phrase.Duration(phase.Round(100*time.Millisecond)) + " of load with " + faults
 }

@@ -10,6 +10,7 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 	"faultlab/internal/spelling"
 	"faultlab/labs"
 )
@@ -44,7 +45,7 @@ func (r Set) counts() string {
 func (p *printer) set(r Set, table bool) {
 	set := r.Set
 	p.Text(fmt.Sprintf("%s, %s, nemesis %s%s: %s, %s", set.Lab, phrase.Seeds(set.Seed, set.Seeds),
-		set.Nemesis, bugNote(set.Bug), phrase.Count(len(set.Runs), "run"), r.counts()))
+		set.Nemesis, bugNote(set.Bug), plural.Count(len(set.Runs), "run"), r.counts()))
 	p.settings(r.Lab, r.Options, countedRows(set.Guarantees, len(set.Runs)))
 	p.Line("")
 	results := func() {
@@ -80,7 +81,7 @@ func (p *printer) set(r Set, table bool) {
 	}
 	p.advisories(advisoriesOf(set))
 	if n := len(set.Unreached); n > 0 && r.verbose {
-		p.Text(fmt.Sprintf("%s never reached: %s", phrase.Count(n, "probe"), strings.Join(set.Unreached, "; ")))
+		p.Text(fmt.Sprintf("%s never reached: %s", plural.Count(n, "probe"), strings.Join(set.Unreached, "; ")))
 	}
 	if len(r.NewProbes) > 0 && r.verbose {
 		p.Text("new probes: " + strings.Join(r.NewProbes, "; "))
@@ -170,7 +171,7 @@ func (p *printer) groups(r Set) {
 		}
 	}
 	if more := unknown - shown; more > 0 {
-		p.Text(phrase.Count(more, "other cause") + " not shown; --verbose lists the runs")
+		p.Text(plural.Count(more, "other cause") + " not shown; --verbose lists the runs")
 	}
 	if p.Lines > before {
 		p.gap()
@@ -303,7 +304,7 @@ func (p *printer) seldomJudged(counts []labs.Count, runs int) {
 	var seldom []string
 	for _, c := range slices.SortedStableFunc(slices.Values(counts), func(a, b labs.Count) int { return a.Pass - b.Pass }) {
 		if c.Tier == labs.TierGuarantee && !c.Once && c.Pass > 0 && 2*c.Pass < runs {
-			seldom = append(seldom, fmt.Sprintf("%s (%s)", spelling.Guarantee(c.ID, c.Name), phrase.Count(c.Pass, "run")))
+			seldom = append(seldom, fmt.Sprintf("%s (%s)", spelling.Guarantee(c.ID, c.Name), plural.Count(c.Pass, "run")))
 		}
 	}
 	if len(seldom) > 0 {

@@ -10,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/plural"
 	"faultlab/internal/spelling"
 	"faultlab/labs"
 )
@@ -45,7 +46,7 @@ func (p *printer) results(rows []row, verbose, clip bool) {
 	p.rows(main, clip)
 	if len(omitted) > 0 {
 		p.Text(fmt.Sprintf("%s: %s (--verbose lists them)",
-			phrase.Count(len(omitted), "more assertion"), rowCounts(omitted)))
+			plural.Count(len(omitted), "more assertion"), rowCounts(omitted)))
 	}
 	if verbose {
 		for i, heading := range []string{"Implementation checks:", "Advisory checks, which do not affect the verdict:"} {
@@ -69,7 +70,7 @@ const seeVerbose = "(see --verbose)"
 func (p *printer) tally(rows []row) {
 	var lines []string
 	if main := ofTier(rows, labs.TierGuarantee); len(main) > 0 {
-		lines = append(lines, phrase.Count(len(main), "guarantee")+": "+rowCounts(main))
+		lines = append(lines, plural.Count(len(main), "guarantee")+": "+rowCounts(main))
 	}
 	if checks := otherChecks(ofTier(rows, labs.TierImplementation)); checks != "" {
 		lines = append(lines, checks)
@@ -105,7 +106,7 @@ func otherChecks(checks []row) string {
 	if len(checks) == 0 {
 		return ""
 	}
-	return phrase.Count(len(checks), "implementation check") + ": " + rowCounts(checks)
+	return plural.Count(len(checks), "implementation check") + ": " + rowCounts(checks)
 }
 
 // heldSummary returns "17 guarantees and 3 implementation checks held", or "" if none did.
@@ -113,10 +114,10 @@ func heldSummary(rows []row) string {
 	rows = slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.verdict != history.Pass })
 	var parts []string
 	if n := len(ofTier(rows, labs.TierGuarantee)); n > 0 {
-		parts = append(parts, phrase.Count(n, "guarantee"))
+		parts = append(parts, plural.Count(n, "guarantee"))
 	}
 	if n := len(ofTier(rows, labs.TierImplementation)); n > 0 {
-		parts = append(parts, phrase.Count(n, "implementation check"))
+		parts = append(parts, plural.Count(n, "implementation check"))
 	}
 	if len(parts) == 0 {
 		return ""

@@ -1,4 +1,4 @@
-// Package phrase formats the small parts of messages: counts, durations and optional reasons.
+// Package phrase formats the small parts of messages: durations, seeds and optional reasons.
 package phrase
 
 import (
@@ -6,14 +6,6 @@ import (
 	"strings"
 	"time"
 )
-
-// Count returns a number with its noun: "1 run", "2 runs". The plural of the noun must end in an added s.
-func Count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
 
 // Aside returns a reason in parentheses after a space, or "" if it is empty.
 func Aside(reason string) string {

@@ -7,8 +7,6 @@ import (
 
 func TestPhrasesFormatCountsDurationsAndReasons(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
-		{Count(0, "run"), "0 runs"},
-		{Count(1, "run"), "1 run"},
 		{Duration(time.Hour), "1h"},
 		{Duration(10 * time.Minute), "10m"},
 		{Duration(90 * time.Second), "1m30s"},

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/plural"
 )
 
 // This file has the only rule for the outcome of a regression, be it that of a lab or of a Go test.
@@ -94,7 +95,7 @@ func (r *File) whyUntested(runs Runs, power *float64, text string) string {
 		return ""
 	case 2*runs.Decided < runs.Done:
 		return fmt.Sprintf("%d of %s decided%s; correct that cause, or save the regression again on a build with the bug",
-			runs.Decided, phrase.Count(runs.Done, "run"), phrase.Colon(runs.Why))
+			runs.Decided, plural.Count(runs.Done, "run"), phrase.Colon(runs.Why))
 	case r.SeedsSuffice != "":
 		return ""
 	case runs.Moved:

@@ -12,9 +12,9 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"faultlab/cmd/internal/hitrate"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/usage"
 	"faultlab/internal/atomicfile"
+	"faultlab/internal/plural"
 	"faultlab/internal/yamlfile"
 	"faultlab/labs"
 )
@@ -57,7 +57,7 @@ func (r *File) Power(runs int) (power *float64, text string) {
 	default:
 		perMille := min(math.Floor(1000*m.Power(runs)), 999)
 		return new(perMille / 1000), fmt.Sprintf("power %g%% with %s (%d of %d fresh seeds hit the bug)",
-			perMille/10, phrase.Count(runs, "run"), m.Hits, m.Runs)
+			perMille/10, plural.Count(runs, "run"), m.Hits, m.Runs)
 	}
 }
 

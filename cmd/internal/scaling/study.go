@@ -10,6 +10,7 @@ import (
 
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/plural"
 	"faultlab/internal/pool"
 	"faultlab/labs"
 	"faultlab/nodes"
@@ -142,7 +143,7 @@ func (s *Study) measureAll(ctx context.Context, points []*Point, progress func(s
 	}
 	for p, wait := range pool.Start(ctx, len(points), slices.Values(points), measure) {
 		name := fmt.Sprintf("%s, %d%% cross, %s each",
-			phrase.Count(p.Shards, s.Lab.Scaling.Unit), p.Cross, phrase.Count(p.Clients, "client"))
+			plural.Count(p.Shards, s.Lab.Scaling.Unit), p.Cross, plural.Count(p.Clients, "client"))
 		progress(fmt.Sprintf("cluster %d of %d: %s", slices.Index(points, p)+1, len(points), name))
 		fresh, err := wait()
 		if err != nil {
@@ -196,7 +197,7 @@ func (s *Study) result(points []*Point) *Result {
 	r.CostModel += "."
 	if s.Real {
 		r.CostModel = fmt.Sprintf("Time and fsyncs are real. All nodes, the clients and lab share one disk and %s. "+
-			"Messages between regions are delayed as with --on sim.", phrase.Count(runtime.NumCPU(), "core"))
+			"Messages between regions are delayed as with --on sim.", plural.Count(runtime.NumCPU(), "core"))
 	}
 	busiest := slices.MaxFunc(points, func(a, b *Point) int { return a.CPU - b.CPU })
 	switch {

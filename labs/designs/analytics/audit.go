@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	a "faultlab/nodes/designs/analytics"
 )
 
@@ -89,5 +89,5 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 	}
 	return history.Passed("%s held %s and %s; no event was outside its region, no key was on another node, "+
 		"and no user name was stored",
-		judging.Count(len(disks), "disk"), judging.Count(len(found), "event"), judging.Count(len(owner), "private key"))
+		plural.Count(len(disks), "disk"), plural.Count(len(found), "event"), plural.Count(len(owner), "private key"))
 }

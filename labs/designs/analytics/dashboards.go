@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	a "faultlab/nodes/designs/analytics"
 )
@@ -36,7 +37,7 @@ func dashboardsConverge(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("dashboards showed %s in time", judging.Count(required, "query result"))
+	r := history.Passed("dashboards showed %s in time", plural.Count(required, "query result"))
 	return judging.EnoughFaultFree(f.h, r, required, 1, "query results were old enough to be required on a dashboard")
 }
 

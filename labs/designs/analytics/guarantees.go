@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/merkle"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -127,7 +128,7 @@ func budgetHolds(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("no privacy budget was exceeded (%s used up, %d by queries from several regions)",
-		judging.Count(len(used), "budget"), both)
+		plural.Count(len(used), "budget"), both)
 	return judging.Enough(judging.Enough(r, len(used), 10, "budgets were used up"), both, 1, "budgets were used up from several regions")
 }
 
@@ -154,7 +155,7 @@ func oneAnswer(f *facts) history.Result {
 			return r
 		}
 	}
-	r := history.Passed("%s got the same answer as before", judging.Count(repeated, "repeated query"))
+	r := history.Passed("%s got the same answer as before", plural.Count(repeated, "repeated query"))
 	return judging.Enough(r, repeated, 30, "queries were repeated")
 }
 
@@ -309,7 +310,7 @@ func peoplePlusNoise(f *facts) (result history.Result) {
 	if drawn.seldom() {
 		return history.Refuted(nil, "randomized response reported the true bucket %.0f times; about %.0f were expected", drawn.seen, drawn.mean)
 	}
-	r := history.Passed("the privacy noise in %s fits the expected distribution", judging.Count(answers, "answer"))
+	r := history.Passed("the privacy noise in %s fits the expected distribution", plural.Count(answers, "answer"))
 	for _, metric := range slices.Sorted(maps.Keys(samples)) {
 		if each := fits(metric, samples[metric]); each.Verdict == history.Fail {
 			return each
@@ -409,7 +410,7 @@ func smallCohorts(f *facts) history.Result {
 		for i, t := range f.on(b) {
 			if told && t.people+t.unknown < few {
 				return history.Refuted([]int{op}, "%s was answered, although metric %s in window %d of region %s had only %s (and %d invalid)",
-					describe(&f.h.Ops[op]), b.Metric, b.Window, b.Regions[i], judging.Count(t.people, "valid report"), t.cheats)
+					describe(&f.h.Ops[op]), b.Metric, b.Window, b.Regions[i], plural.Count(t.people, "valid report"), t.cheats)
 			}
 			least = min(least, t.people)
 			cheats = max(cheats, t.cheats)
@@ -450,7 +451,7 @@ func staysHome(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("the disks held %s, each only in its own region, and no user name", judging.Count(len(found), "event"))
+	r := history.Passed("the disks held %s, each only in its own region, and no user name", plural.Count(len(found), "event"))
 	return judging.Enough(r, len(found), 500, "events were found on disks")
 }
 
@@ -461,11 +462,11 @@ func noNodeAlone(f *facts) history.Result {
 		out, _ := f.h.Ops[i].Out.(a.Found)
 		if opened += out.Opened; out.Read > 0 {
 			return history.Refuted([]int{i}, "the keys on the disk of node %s decrypt both shares of %s",
-				f.h.Ops[i].Node, judging.Count(out.Read, "report"))
+				f.h.Ops[i].Node, plural.Count(out.Read, "report"))
 		}
 	}
 	r := history.Passed("no node's keys decrypted more than one of a report's two secret shares (%s)",
-		judging.Count(opened, "report"))
+		plural.Count(opened, "report"))
 	return judging.Enough(r, opened, 100, "secret shares were decrypted in the search of the disks")
 }
 
@@ -530,7 +531,7 @@ func auditTrail(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("each region's audit trail was one consistent Merkle log (%s verified)",
-		judging.Count(proofs, "proof"))
+		plural.Count(proofs, "proof"))
 	return judging.Enough(r, proofs, 50, "proofs were returned")
 }
 

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"faultlab/checker/history"
-	"faultlab/labs/internal/judging"
+	"faultlab/internal/plural"
 )
 
 // seldom is the significance level of each statistical test of the noise. A run has about a dozen such tests, so
@@ -115,5 +115,5 @@ func fits(metric string, all []sample) history.Result {
 				metric, c.what, c.seen, len(all), c.mean)
 		}
 	}
-	return history.Passed("the noise in %s fits the stated distribution", judging.Count(len(all), "count"))
+	return history.Passed("the noise in %s fits the stated distribution", plural.Count(len(all), "count"))
 }

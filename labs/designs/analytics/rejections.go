@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -131,6 +132,6 @@ func refusedWithCause(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s should have been rejected with the error %q, but got %s", describe(op), why, outcome(op.Out))
 		}
 	}
-	r := history.Passed("%s got the expected error code", judging.Count(refused, "invalid request"))
+	r := history.Passed("%s got the expected error code", plural.Count(refused, "invalid request"))
 	return judging.Enough(r, refused, 20, "invalid requests were rejected")
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	a "faultlab/nodes/designs/analytics"
@@ -58,7 +59,7 @@ func windowsEnd(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s closed on time", judging.Count(judged, "aggregation window"))
+	r := history.Passed("%s closed on time", plural.Count(judged, "aggregation window"))
 	return judging.EnoughFaultFree(f.h, r, judged, 3, "aggregation windows passed without a fault in their region")
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -92,7 +93,7 @@ func publishesAroundCut(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s outside the partitioned region succeeded in time", judging.Count(n, "publish"))
+	r := history.Passed("%s outside the partitioned region succeeded in time", plural.Count(n, "publish"))
 	return judging.EnoughInFault(r, n, 1, "publishes started early enough in a partition to be checked")
 }
 
@@ -116,7 +117,7 @@ func servesCopies(f *facts, cut bool) history.Result {
 	if checker.BelowShare(served, total, 990) {
 		return history.Refuted(missed[:1], "while the origin was unreachable, edge caches answered only %d of %s of "+
 			"cached content. The first to fail was %s",
-			served, judging.Count(total, "read"), describe(&f.h.Ops[missed[0]]))
+			served, plural.Count(total, "read"), describe(&f.h.Ops[missed[0]]))
 	}
 	r := history.Passed("while the origin was unreachable, edge caches answered %d of %d reads of cached content",
 		served, total)

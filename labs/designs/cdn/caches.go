@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/cdn"
@@ -58,7 +59,7 @@ func oneFetch(f *facts) history.Result {
 	}
 	r := getsAreAnswered(f)
 	if r.Verdict == history.Pass {
-		r.Reason = "no cache fetched the same chunk twice in " + judging.Count(fetches, "origin fetch")
+		r.Reason = "no cache fetched the same chunk twice in " + plural.Count(fetches, "origin fetch")
 	}
 	return r
 }
@@ -112,7 +113,7 @@ func noHerd(f *facts) history.Result {
 		return history.Skipped("the origin served no cacheable chunk after the last fault")
 	}
 	return history.Passed("the origin served %s after the last fault, with no thundering herd on any chunk",
-		judging.Count(fetches, "fetch"))
+		plural.Count(fetches, "fetch"))
 }
 
 func boundedStore(f *facts) history.Result {
@@ -135,7 +136,7 @@ func boundedStore(f *facts) history.Result {
 		last[e.Node] = b
 	}
 	r := history.Passed("edge caches stayed within their memory and disk limits, and evicted %s",
-		judging.Count(evicted, "chunk"))
+		plural.Count(evicted, "chunk"))
 	return judging.Enough(r, evicted, 100, "cached chunks were evicted")
 }
 

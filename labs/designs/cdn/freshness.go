@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/cdn"
@@ -94,7 +95,7 @@ func purgesAreFinal(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("no read returned a purged copy (%s)", judging.Count(purges, "purge"))
+	r := history.Passed("no read returned a purged copy (%s)", plural.Count(purges, "purge"))
 	r = judging.Enough(r, purges, 5, "purges were acknowledged")
 	return judging.Enough(r, later, 50, "reads followed a purge of their object")
 }

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/designs/cdn"
@@ -123,7 +124,7 @@ func deadlines(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s did not complete within %s, although no fault was active", describe(op), judging.Seconds(within))
 		}
 	}
-	return history.Passed("%s met their deadlines", judging.Count(n, "request"))
+	return history.Passed("%s met their deadlines", plural.Count(n, "request"))
 }
 
 // hitRates checks the cache hit rates after recovery. Edge caches must answer at least 40% of the users' gets
@@ -138,7 +139,7 @@ func hitRates(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("of %s after recovery, edge caches answered %d and the origin answered %d",
-		judging.Count(all, "read"), from["edge"], from["core"])
+		plural.Count(all, "read"), from["edge"], from["core"])
 	low := checker.BelowShare(from["edge"], all, edgeLeast) || checker.BelowShare(all-from["core"], all, 1000-coreMost)
 	if all >= 500 && low && !coldCaches(h) {
 		return history.Refuted(nil, "%s; edge caches must answer at least %s and the origin at most %s",

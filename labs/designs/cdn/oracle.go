@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/cdn"
 )
@@ -83,7 +84,7 @@ func difference(body, want string) string {
 		at++
 	}
 	if at == min(len(body), len(want)) {
-		return fmt.Sprintf("the body has %s instead of %d", judging.Count(len(body), "byte"), len(want))
+		return fmt.Sprintf("the body has %s instead of %d", plural.Count(len(body), "byte"), len(want))
 	}
 	at = strings.LastIndexByte(body[:at], '\n') + 1
 	return fmt.Sprintf("the body contains %.24q instead of %.24q", body[at:], want[at:])

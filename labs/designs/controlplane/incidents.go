@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -93,7 +94,7 @@ func oneCause(f *facts) history.Result {
 		return history.Skipped("no machine was down for %s without another fault in its region", judging.Limit(outageLeast))
 	}
 	return history.Passed("the controllers opened exactly one incident per outage, and blamed the right machine (%s)",
-		judging.Count(judged, "machine outage"))
+		plural.Count(judged, "machine outage"))
 }
 
 func noFalseIncidents(f *facts) history.Result {
@@ -121,5 +122,5 @@ func noFalseIncidents(f *facts) history.Result {
 	if r := f.onlyWornDrained(); r.Verdict == history.Fail {
 		return r
 	}
-	return history.Passed("the controllers opened %s and raised no false alarm", judging.Count(opened, "incident"))
+	return history.Passed("the controllers opened %s and raised no false alarm", plural.Count(opened, "incident"))
 }

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -125,9 +126,9 @@ func movesOn(f *facts) history.Result {
 		first := &f.h.Ops[late[0]]
 		return history.Refuted(late[:min(5, len(late))],
 			"%d of %s waited for a machine that was down; the first was sent by client %s at %s",
-			len(late), judging.Count(calls, "call"), first.Client, seconds(first.Call))
+			len(late), plural.Count(calls, "call"), first.Client, seconds(first.Call))
 	}
-	r := history.Passed("%d of %s waited for a machine that was down", len(late), judging.Count(calls, "call"))
+	r := history.Passed("%d of %s waited for a machine that was down", len(late), plural.Count(calls, "call"))
 	return judging.EnoughInFault(r, calls, 50, "calls were made while one machine was down")
 }
 
@@ -164,7 +165,7 @@ func prompt(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("machines carried out %s in time", judging.Count(judged, "placement plan"))
+	r := history.Passed("machines carried out %s in time", plural.Count(judged, "placement plan"))
 	return judging.EnoughFaultFree(f.h, r, judged, plansLeast, "placement plans were made while no fault was active")
 }
 

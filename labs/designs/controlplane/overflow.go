@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs/internal/judging"
+	"faultlab/internal/plural"
 	p "faultlab/nodes/designs/controlplane"
 )
 
@@ -35,7 +35,7 @@ func helpsOut(f *facts) history.Result {
 			"while no fault was active, no region was full for long enough to need replicas elsewhere")
 	}
 	return history.Passed("another region ran the missing replicas during %s",
-		judging.Count(judged, "capacity shortage"))
+		plural.Count(judged, "capacity shortage"))
 }
 
 // quiet reports whether the interval from..to was free of faults that may delay the start of replicas in another

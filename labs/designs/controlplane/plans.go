@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -66,8 +67,8 @@ func plansInForce(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("the controllers issued %s, and machines correctly ignored %s",
-		judging.Count(f.changes(), "placement plan"),
-		judging.Count(overtaken, "stale plan"))
+		plural.Count(f.changes(), "placement plan"),
+		plural.Count(overtaken, "stale plan"))
 	r = judging.Enough(r, overtaken, 1, "placement plans reached a machine out of order")
 	return judging.Enough(r, f.changes(), plansLeast, "placement plans were made")
 }
@@ -105,7 +106,7 @@ func converges(f *facts) history.Result {
 		return history.Scarce("the run ended before the newest placement plan of any service had time to take effect")
 	}
 	r := history.Passed("after %s, every machine had exactly its assigned replicas and volumes",
-		judging.Count(f.changes(), "placement change"))
+		plural.Count(f.changes(), "placement change"))
 	return judging.Enough(r, f.changes(), plansLeast, "placement plans were made")
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/designs/controlplane"
 	"faultlab/nodes/replicated"
@@ -124,7 +125,7 @@ func refuses(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("%s were accepted and %d rejected, all correctly",
-		judging.Count(accepted, "service update"), rejected)
+		plural.Count(accepted, "service update"), rejected)
 	r = judging.Enough(r, rejected, 5, "service updates were rejected")
 	return judging.Enough(r, accepted, 5, "service updates were accepted")
 }

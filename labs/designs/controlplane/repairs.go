@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -33,7 +34,7 @@ func guardrails(f *facts) history.Result {
 			case b.Repair.Symptom != "asked" && breakerOpen(failed[id], e.at):
 				why = "its circuit breaker was open after three failed repairs"
 			case 2*silent >= len(f.layout.Machines[b.Region]):
-				why = judging.Count(silent, "machine") + " of region " + b.Region + " were unresponsive"
+				why = plural.Count(silent, "machine") + " of region " + b.Region + " were unresponsive"
 			case f.isOn("freeze", b.Region, 0, e.at):
 				why = "automation in region " + b.Region + " was frozen"
 			default:
@@ -46,7 +47,7 @@ func guardrails(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s started, and none violated a safety limit", judging.Count(started, "machine repair"))
+	r := history.Passed("%s started, and none violated a safety limit", plural.Count(started, "machine repair"))
 	r.Evidence = map[string]any{"repairs": started}
 	return judging.EnoughInFault(r, started, repairsLeast, "machine repairs started")
 }
@@ -87,7 +88,7 @@ func repairsAreReal(f *facts) history.Result {
 	if r := f.drainsHold(); r.Verdict == history.Fail {
 		return r
 	}
-	r := history.Passed("the controllers correctly reported the outcome of %s", judging.Count(ended, "machine repair"))
+	r := history.Passed("the controllers correctly reported the outcome of %s", plural.Count(ended, "machine repair"))
 	return judging.EnoughInFault(r, ended, 1, "machine repairs ended")
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/designs/controlplane"
 )
@@ -37,7 +38,7 @@ func (f *facts) plansFollowLive() history.Result {
 				continue
 			}
 			return history.Refuted(nil, "placement plan %d scaled service %s to %s at %s, but %s",
-				x.Generation, x.Service, judging.Count(x.Target, "replica"), seconds(x.at), why)
+				x.Generation, x.Service, plural.Count(x.Target, "replica"), seconds(x.at), why)
 		}
 	}
 	return history.Passed("plans followed the live policy")
@@ -54,7 +55,7 @@ func shadowIsSilent(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("the dry-run autoscaling policy made %s, and none took effect",
-		judging.Count(shadowed, "decision"))
+		plural.Count(shadowed, "decision"))
 	return judging.EnoughInFault(r, shadowed, 2, "autoscaling decisions were made in dry-run mode")
 }
 
@@ -66,7 +67,7 @@ func noBlindScaleIn(f *facts) history.Result {
 			if scalesIn && f.isOn("mute", x.region, p.SilentAfter+800*time.Millisecond, x.at) {
 				return history.Refuted(nil,
 					"placement plan %d scaled service %s from %d to %s at %s, while region %s had no telemetry",
-					x.Generation, x.Service, all[i-1].Target, judging.Count(x.Target, "replica"), seconds(x.at), x.region)
+					x.Generation, x.Service, all[i-1].Target, plural.Count(x.Target, "replica"), seconds(x.at), x.region)
 			}
 		}
 	}
@@ -113,7 +114,7 @@ func byPolicy(f *facts) history.Result {
 	}
 	r := history.Passed("replica counts followed the autoscaler's %s; for %d of them the measured load was checked, "+
 		"and it was correct",
-		judging.Count(len(f.decided), "decision"), compared)
+		plural.Count(len(f.decided), "decision"), compared)
 	return judging.Enough(r, len(f.decided), 5, "autoscaling decisions were made")
 }
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -56,11 +57,11 @@ func neverBelowMin(f *facts) history.Result {
 		}
 		if ready < least && !f.stalled(e.At, readyWithin) {
 			return history.Refuted(nil, "machine %s stopped its replica of service %s at %s, which left %s; the minimum is %d",
-				e.Node, b.Service, seconds(e.At), judging.Count(ready, "ready replica"), least)
+				e.Node, b.Service, seconds(e.At), plural.Count(ready, "ready replica"), least)
 		}
 	}
 	r := history.Passed("%s of high-priority services were stopped, each while enough other replicas were ready",
-		judging.Count(stopped, "replica"))
+		plural.Count(stopped, "replica"))
 	return judging.Enough(r, stopped, stopsLeast, "replicas of high-priority services were stopped")
 }
 
@@ -77,7 +78,7 @@ func stopsAreGranted(f *facts) history.Result {
 		}
 		if least := f.minimum(region, g.Service, g.at); g.Others < least && !f.stalled(g.at, readyWithin) {
 			return history.Refuted(nil, "machine %s got permission to stop its replica of service %s at %s, with %s; the minimum is %d",
-				g.Machine, g.Service, seconds(g.at), judging.Count(g.Others, "other ready replica"), least)
+				g.Machine, g.Service, seconds(g.at), plural.Count(g.Others, "other ready replica"), least)
 		}
 		last[name] = g
 	}
@@ -104,7 +105,7 @@ func stopsAreGranted(f *facts) history.Result {
 		return history.Refuted(nil, "machine %s stopped its replica of service %s at %s %s", e.Node, b.Service, seconds(e.At), why)
 	}
 	r := history.Passed("%s were stopped, each with valid permission from the controllers",
-		judging.Count(stopped, "replica"))
+		plural.Count(stopped, "replica"))
 	return judging.Enough(r, stopped, stopsLeast, "replicas were stopped")
 }
 

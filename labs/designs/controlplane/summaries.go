@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -46,7 +47,7 @@ func summariesShowAge(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("%s of a partitioned region correctly reported how stale they were",
-		judging.Count(looks, "status summary"))
+		plural.Count(looks, "status summary"))
 	return judging.EnoughInFault(r, looks, 2, "status summaries of a partitioned region were read")
 }
 
@@ -83,7 +84,7 @@ func truthful(f *facts) history.Result {
 				continue
 			}
 			if len(out.Regions) != len(f.layout.Regions) {
-				return judging.WrongReply(op, "was answered with the summaries of %s", judging.Count(len(out.Regions), "region"))
+				return judging.WrongReply(op, "was answered with the summaries of %s", plural.Count(len(out.Regions), "region"))
 			}
 			for _, s := range out.Regions {
 				if len(f.faultsIn(s.Region, from, op.Return)) > 0 {
@@ -102,7 +103,7 @@ func truthful(f *facts) history.Result {
 			summaries, reported/summaries, low/summaries, high/summaries)
 	}
 	r := history.Passed("%s were served by ready replicas, and %s matched the actual state of the region",
-		judging.Count(calls, "call"), judging.Count(summaries, "status summary"))
+		plural.Count(calls, "call"), plural.Count(summaries, "status summary"))
 	return judging.Enough(r, calls, 50, "calls were served")
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -127,7 +128,7 @@ func volumesMoveWhole(f *facts) history.Result {
 		return r
 	}
 	r := history.Passed("%s to storage volumes were served, all by machines with a full copy",
-		judging.Count(served, "request"))
+		plural.Count(served, "request"))
 	return judging.Enough(r, served, 1, "requests were served by volumes")
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -132,7 +133,7 @@ func foresees(f *facts) history.Result {
 		return history.Skipped(noIsolatedDeath)
 	}
 	return history.Passed("%s died of failing memory and had been drained in time",
-		judging.Count(len(judged), "machine"))
+		plural.Count(len(judged), "machine"))
 }
 
 // onlyWornDrained checks that a machine is drained for a predicted failure only if an admin operation made it wear out.
@@ -177,5 +178,5 @@ func learnsFromWear(f *facts) history.Result {
 		return history.Skipped(noIsolatedDeath)
 	}
 	return history.Passed("the failure prediction model was updated in time after %s",
-		judging.Count(judged, "machine failure"))
+		plural.Count(judged, "machine failure"))
 }

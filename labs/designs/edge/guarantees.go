@@ -11,6 +11,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -129,7 +130,7 @@ func bounded(f *facts) history.Result {
 		in, _ := op.In.(p.Invoke)
 		if out, returned := op.Out.(p.Returned); returned && (out.Steps > p.StepsMost || in.Tenant == runaway) {
 			return history.Refuted([]int{i}, "%s should have been stopped at the step or memory limit, but the program completed and reported %s",
-				describe(op), judging.Count(out.Steps, "step"))
+				describe(op), plural.Count(out.Steps, "step"))
 		}
 		if isStopped(op) {
 			stopped++

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	p "faultlab/nodes/designs/edge"
@@ -117,7 +118,7 @@ func isolated(f *facts) history.Result {
 	if min(len(beside), len(alone)) < 10 {
 		return history.Skipped(
 			"while no fault was active, %s shared a server with a runaway program and %d did not; 10 of each are needed",
-			judging.Count(len(beside), "request"), len(alone))
+			plural.Count(len(beside), "request"), len(alone))
 	}
 	a, b := p99(alone), p99(beside)
 	verdict := history.Passed
@@ -185,7 +186,7 @@ func ordersDone(f *facts) history.Result {
 			}
 		}
 	}
-	return judging.EnoughFaultFree(f.h, history.Passed("%s completed", judging.Count(n, "admin request")),
+	return judging.EnoughFaultFree(f.h, history.Passed("%s completed", plural.Count(n, "admin request")),
 		n, 1, "admin requests came while no fault was active")
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -294,7 +295,7 @@ func withdrawn(f *facts) history.Result {
 		}
 	}
 	return judging.EnoughFaultFree(f.h, history.Passed("no drained edge server answered a user (%s)",
-		judging.Count(times, "drain")),
+		plural.Count(times, "drain")),
 		times, 1, "edge servers stayed drained for long enough to check")
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -112,7 +113,7 @@ func (l limits) across(f *facts) history.Result {
 		judged += queries
 	}
 	r := history.Passed("enough queries across the partition got the error not_now instead of a timeout (%s)",
-		judging.Count(judged, "query"))
+		plural.Count(judged, "query"))
 	return judging.EnoughInFault(r, judged, 1, "queries crossed a partition while no other fault was active")
 }
 

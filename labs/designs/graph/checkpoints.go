@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/graph"
 )
@@ -46,7 +47,7 @@ func (l limits) saved(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("jobs had a recent checkpoint at the start of every superstep (%s)",
-		judging.Count(judged, "step"))
+		plural.Count(judged, "step"))
 	return judging.EnoughFaultFree(f.h, r, judged, 5, "supersteps needed a checkpoint while no fault was active")
 }
 
@@ -111,7 +112,7 @@ func (l limits) redone(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("after %s, jobs repeated at most %s and regained their progress within %s",
-		judging.Count(failures, "node failure"), judging.Count(mostSteps, "superstep"), judging.Seconds(longest))
+		plural.Count(failures, "node failure"), plural.Count(mostSteps, "superstep"), judging.Seconds(longest))
 	return judging.EnoughInFault(r, failures, 1, "jobs lost a node while no other fault was active")
 }
 

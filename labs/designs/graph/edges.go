@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/graph"
 )
@@ -131,7 +132,7 @@ func bothEnds(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("source and target vertices agreed on %s after %s",
-		judging.Count(crossing, "cross-shard edge"), judging.Count(len(gone), "vertex deletion"))
+		plural.Count(crossing, "cross-shard edge"), plural.Count(len(gone), "vertex deletion"))
 	return judging.Enough(judging.Enough(r, crossing, 100, "cross-shard edges were read"), len(gone), 5, "vertices were dropped")
 }
 
@@ -169,6 +170,6 @@ func far(f *facts) history.Result {
 			"which is not the sorted list of the vertices within that distance (%d expected)",
 			describe(op), len(found.Vertices), len(want))
 	}
-	r := history.Passed("%s returned the right vertices", judging.Count(queries, "multi-hop query"))
+	r := history.Passed("%s returned the right vertices", plural.Count(queries, "multi-hop query"))
 	return judging.Enough(r, queries, 100, "multi-hop queries were answered after recovery")
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/graph"
 )
@@ -94,14 +95,14 @@ func right(f *facts) history.Result {
 		}
 		if sum != j.ended.Sum {
 			return history.Refuted(f.starts(s.Job), "job %s (algorithm %q) ended at %s, after %s, with values whose checksum differs from the sequential program's",
-				s.Job, s.what, judging.Seconds(j.end), judging.Count(j.ended.Attempt, "attempt"))
+				s.Job, s.what, judging.Seconds(j.end), plural.Count(j.ended.Attempt, "attempt"))
 		}
 		if j.ended.Attempt > 1 {
 			restarted++
 		}
 	}
 	r := history.Passed("the results of %s (%s) matched those of a sequential program",
-		judging.Count(judged, "job"), judging.Count(len(kinds), "algorithm"))
+		plural.Count(judged, "job"), plural.Count(len(kinds), "algorithm"))
 	crashed := func(w history.Window) bool { return w.Took && (w.Kind == "kill" || w.Kind == "power-loss") }
 	if len(f.jobs) > 0 && slices.ContainsFunc(f.h.Windows, crashed) {
 		r = judging.EnoughInFault(r, restarted, 1, "jobs were restarted by a crash")
@@ -154,12 +155,12 @@ func once(f *facts) history.Result {
 			for _, from := range graph.Shards {
 				if n := sent[way{from, s.Shard, s.Step - 1}]; got[from] != n {
 					return history.Refuted(nil, "shard %s sent %s to shard %s in step %d of job j%d, but shard %s had received %d at %s",
-						from, judging.Count(n, "message"), s.Shard, s.Step-1, s.Job, s.Shard, got[from], judging.Seconds(s.at))
+						from, plural.Count(n, "message"), s.Shard, s.Step-1, s.Job, s.Shard, got[from], judging.Seconds(s.at))
 				}
 			}
 		}
 	}
-	r := history.Passed("no message was lost or duplicated (%s)", judging.Count(between, "cross-shard message"))
+	r := history.Passed("no message was lost or duplicated (%s)", plural.Count(between, "cross-shard message"))
 	return judging.Enough(r, between, 1000, "messages crossed shards")
 }
 
@@ -179,12 +180,12 @@ func fenced(f *facts) history.Result {
 			for _, p := range s.In {
 				if p.Attempt != s.Attempt {
 					return history.Refuted(nil, "in attempt %d of job j%d, at %s, shard %s accepted %s that shard %s had sent in attempt %d",
-						s.Attempt, s.Job, judging.Seconds(s.at), s.Shard, judging.Count(p.Messages, "message"), p.Shard, p.Attempt)
+						s.Attempt, s.Job, judging.Seconds(s.at), s.Shard, plural.Count(p.Messages, "message"), p.Shard, p.Attempt)
 				}
 			}
 		}
 	}
 	r := history.Passed("shards rejected %s sent before a job's restart, and accepted none",
-		judging.Count(late, "message batch"))
+		plural.Count(late, "message batch"))
 	return judging.EnoughInFault(r, late, 1, "message batches from before a job's restart arrived after it")
 }

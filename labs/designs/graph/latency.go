@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/designs/graph"
@@ -76,11 +77,11 @@ func (l limits) latency(f *facts) history.Result {
 		jobs++
 		if limit := stepMost * time.Duration(j.ended.Step+2); j.end-j.at > limit {
 			return history.Refuted(nil, "job j%d started at %s and took %s for %s; the limit is %s", j.Job, judging.Seconds(j.at),
-				judging.Seconds(j.end-j.at), judging.Count(j.ended.Step, "step"), judging.Seconds(limit))
+				judging.Seconds(j.end-j.at), plural.Count(j.ended.Step, "step"), judging.Seconds(limit))
 		}
 	}
 	r := history.Passed("%d of %d single-shard requests and %s met their latency bounds",
-		requests-len(late), requests, judging.Count(jobs, "job"))
+		requests-len(late), requests, plural.Count(jobs, "job"))
 	r = judging.Enough(r, requests, 100, "single-shard requests were made while no fault was active")
 	return judging.EnoughFaultFree(f.h, r, jobs, 1, "jobs ran while no fault was active")
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/graph"
 )
@@ -41,7 +42,7 @@ func exact(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("the snapshots of %s were consistent", judging.Count(len(runs), "job"))
+	r := history.Passed("the snapshots of %s were consistent", plural.Count(len(runs), "job"))
 	return judging.EnoughFaultFree(f.h, r, len(runs), 10, "jobs were started")
 }
 
@@ -159,7 +160,7 @@ func loaded(f *facts) history.Result {
 		}
 		for _, op := range f.results(s.Job) {
 			if steps := op.Out.(graph.Values).Steps; j.ended != nil && steps != j.ended.Step {
-				return history.Refuted([]int{op.Index}, "%s reported %s, but the job actually took %d", describe(op), judging.Count(steps, "step"), j.ended.Step)
+				return history.Refuted([]int{op.Index}, "%s reported %s, but the job actually took %d", describe(op), plural.Count(steps, "step"), j.ended.Step)
 			}
 		}
 		wantEdges, wantSum := s.graph.sum()
@@ -179,6 +180,6 @@ func loaded(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("jobs loaded exactly the edges of their snapshots (%s)", judging.Count(attempts, "attempt"))
+	r := history.Passed("jobs loaded exactly the edges of their snapshots (%s)", plural.Count(attempts, "attempt"))
 	return judging.EnoughFaultFree(f.h, r, attempts, 1, "job attempts loaded a snapshot")
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/graph"
@@ -105,7 +106,7 @@ func writtenOnce(f *facts) history.Result {
 			acks++
 		}
 	}
-	r := history.Passed("no write was applied twice (%s, %s)", judging.Count(len(acked), "write"), judging.Count(len(f.again), "retry"))
+	r := history.Passed("no write was applied twice (%s, %s)", plural.Count(len(acked), "write"), plural.Count(len(f.again), "retry"))
 	return judging.Enough(r, acks, 200, "writes were acknowledged")
 }
 
@@ -141,7 +142,7 @@ func logged(f *facts) history.Result {
 		}
 	}
 	return judging.Enough(history.Passed("the shards' logs match %s",
-		judging.Count(acked, "acknowledged write")), acked, 1, "writes were acknowledged")
+		plural.Count(acked, "acknowledged write")), acked, 1, "writes were acknowledged")
 }
 
 // wants returns the expected log entry for a write request. The entry's timestamp and shard are not set. ok is false if

@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -37,7 +38,7 @@ func keysTakeTurns(groups []replicated.Group) func(*facts) history.Result {
 			}
 		}
 		return judging.EnoughFaultFree(f.h, history.Passed("%s happened on schedule",
-			judging.Count(judged, "key rotation")), judged, 3, "keys were rotated")
+			plural.Count(judged, "key rotation")), judged, 3, "keys were rotated")
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -142,7 +143,7 @@ func spentOnce(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("no authorization code or SAML assertion was redeemed twice (%s, %d concurrent)",
-		judging.Count(twice, "attempted reuse"), together)
+		plural.Count(twice, "attempted reuse"), together)
 	return judging.Enough(judging.Enough(r, twice, 30, "authorization codes and SAML assertions were reused"), together, 10,
 		"authorization codes and SAML assertions were reused concurrently")
 }
@@ -228,7 +229,7 @@ func noForgery(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("no forged token and no misused authorization code was accepted (%s, %s)",
-		judging.Count(granted, "granted access"), judging.Count(misused, "misused code"))
+		plural.Count(granted, "granted access"), plural.Count(misused, "misused code"))
 	r = judging.Enough(r, misused, 10, "authorization codes were expired or used by another client")
 	for _, kind := range forgeries {
 		r = judging.Enough(r, tried[kind], 20, fmt.Sprintf("forgeries were of the kind %q", kind))
@@ -302,7 +303,7 @@ func silentRotation(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("no valid token was rejected (%s, %s of a token whose signing key had been replaced)",
-		judging.Count(len(replaced), "rotation"), judging.Count(over, "use"))
+		plural.Count(len(replaced), "rotation"), plural.Count(over, "use"))
 	r = judging.EnoughFaultFree(f.h, r, len(replaced), 3, "keys were rotated")
 	return judging.Enough(r, over, 50, "tokens were used after their key was replaced")
 }
@@ -387,7 +388,7 @@ func revokedMeansOut(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("servers stopped accepting the tokens of revoked sessions in time (%s)",
-		judging.Count(len(used), "revocation"))
+		plural.Count(len(used), "revocation"))
 	return judging.Enough(r, len(used), 20, "revocations were followed by a use of their tokens")
 }
 
@@ -415,6 +416,6 @@ func rightsShrink(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("no token exchange added a scope or omitted a client from the delegation chain (%s, "+
-		"%d of an already exchanged token)", judging.Count(all, "exchange"), again)
+		"%d of an already exchanged token)", plural.Count(all, "exchange"), again)
 	return judging.Enough(judging.Enough(r, all, 30, "tokens were exchanged"), again, 10, "exchanged tokens were exchanged again")
 }

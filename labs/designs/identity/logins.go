@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/identity"
 )
@@ -54,7 +55,7 @@ func validLoginsAccepted(f *facts) history.Result {
 			logins++
 		}
 	}
-	r := history.Passed("no valid login was rejected (%s)", judging.Count(logins, "request"))
+	r := history.Passed("no valid login was rejected (%s)", plural.Count(logins, "request"))
 	return judging.Enough(r, logins, 50, "login requests succeeded")
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/identity"
@@ -141,7 +142,7 @@ func invalidRequestsRejected(f *facts) history.Result {
 		sorts[why] = true
 	}
 	r := history.Passed("no invalid request was accepted (%s of invalid request tried)",
-		judging.Count(len(sorts), "kind"))
+		plural.Count(len(sorts), "kind"))
 	return judging.Enough(r, len(sorts), 5, "kinds of invalid request were sent")
 }
 

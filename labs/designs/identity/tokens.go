@@ -11,6 +11,7 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/identity"
 )
@@ -22,7 +23,7 @@ func tokenContents(f *facts) history.Result {
 			return history.Refuted([]int{i}, "%s returned %s", describe(&f.h.Ops[i]), what)
 		}
 	}
-	r := history.Passed("%s had exactly the expected claims", judging.Count(len(f.tokens), "token"))
+	r := history.Passed("%s had exactly the expected claims", plural.Count(len(f.tokens), "token"))
 	return judging.Enough(r, len(f.tokens), 1, "tokens were issued")
 }
 

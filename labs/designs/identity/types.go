@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/identity"
 )
 
@@ -41,7 +41,7 @@ func tokenTypes(h *history.History) history.Result {
 	if replies == 0 {
 		return history.Scarce("no token was issued")
 	}
-	return history.Passed("%s declared the correct token types", judging.Count(replies, "token reply"))
+	return history.Passed("%s declared the correct token types", plural.Count(replies, "token reply"))
 }
 
 // isAccessToken reports whether the header of a JWT has the media type of an access token.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	l "faultlab/nodes/designs/lakehouse"
 	"faultlab/nodes/raftlog"
@@ -50,7 +51,7 @@ func acknowledged(f *facts) history.Result {
 			operations++
 		}
 	}
-	r := history.Passed("%s and %s took effect as acknowledged", judging.Count(commits, "commit"), judging.Count(operations, "admin operation"))
+	r := history.Passed("%s and %s took effect as acknowledged", plural.Count(commits, "commit"), plural.Count(operations, "admin operation"))
 	return judging.Enough(r, commits+operations, 20, "commits and admin operations were acknowledged")
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -32,7 +33,7 @@ func expiry(f *facts) history.Result {
 		}
 	}
 	expired, _ := f.until(f.h.End)
-	return judging.Enough(history.Passed("%s expired on time", judging.Count(expired, "snapshot")), len(f.log), 1, "log entries were reported")
+	return judging.Enough(history.Passed("%s expired on time", plural.Count(expired, "snapshot")), len(f.log), 1, "log entries were reported")
 }
 
 // objectsExist fails if an engine finds that no store has an object of a retained snapshot, or if it rejects a valid
@@ -192,7 +193,7 @@ func leaks(f *facts) history.Result {
 	}
 	if f.h.End > clean && swept.Open+swept.Copied > 0 {
 		return history.Refuted(nil, "the last garbage collection before %s still found %s and %s; expected none",
-			judging.Seconds(f.h.End), judging.Count(swept.Open, "open commit"), judging.Count(swept.Copied, "missing replica"))
+			judging.Seconds(f.h.End), plural.Count(swept.Open, "open commit"), plural.Count(swept.Copied, "missing replica"))
 	}
 	stores, objects := 0, 0
 	for i := range f.h.Ops {
@@ -221,7 +222,7 @@ func leaks(f *facts) history.Result {
 		objects += len(has)
 	}
 	r := history.Passed("the object stores held exactly the %s that retained snapshots need; "+
-		"garbage collection had deleted %d", judging.Count(objects, "object"), f.removed)
+		"garbage collection had deleted %d", plural.Count(objects, "object"), f.removed)
 	return judging.Enough(judging.Enough(r, stores, 6,
 		"stores were listed after the clean-up"), f.removed, 20, "objects were garbage-collected")
 }

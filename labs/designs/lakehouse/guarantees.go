@@ -10,6 +10,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -248,7 +249,7 @@ func enoughChanges(f *facts) history.Result {
 			deletes++
 		}
 	}
-	r := history.Passed("the run had %s and %s", judging.Count(deletes, "delete"), judging.Count(compactions, "compaction"))
+	r := history.Passed("the run had %s and %s", plural.Count(deletes, "delete"), plural.Count(compactions, "compaction"))
 	return judging.Enough(judging.Enough(r, deletes, 1, "deletes were committed"), compactions, 1, "compactions were committed")
 }
 
@@ -260,5 +261,5 @@ func enoughSkips(f *facts) history.Result {
 		}
 	}
 	return judging.Enough(history.Passed("%s skipped files that could not contain a matching row",
-		judging.Count(skips, "query")), skips, 50, "queries skipped files")
+		plural.Count(skips, "query")), skips, 50, "queries skipped files")
 }

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -82,6 +83,6 @@ func latency(f *facts) (r history.Result) {
 		}
 	}
 	r = history.Passed("%s and %s met their latency bounds",
-		judging.Count(len(queries), "query"), judging.Count(len(commits), "commit"))
+		plural.Count(len(queries), "query"), plural.Count(len(commits), "commit"))
 	return judging.Enough(r, len(queries), 50, "queries were made while no fault was active")
 }

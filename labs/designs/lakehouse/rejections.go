@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	l "faultlab/nodes/designs/lakehouse"
@@ -135,6 +136,6 @@ func rejections(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("no invalid request was accepted, and no valid request was rejected (%s sent)",
-		judging.Count(invalid, "invalid request"))
+		plural.Count(invalid, "invalid request"))
 	return judging.Enough(r, invalid, 5, "requests were invalid")
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/replicated"
 )
@@ -49,7 +50,7 @@ func stays(f *facts) history.Result {
 				describe(&f.h.Ops[a.op]), a.at, judging.Seconds(f.h.Ops[before.op].Call), before.at)
 		}
 	}
-	r := history.Passed("%s returned the same rows, %d of them across a compaction", judging.Count(repeated, "repeated query"), acrossCompaction)
+	r := history.Passed("%s returned the same rows, %d of them across a compaction", plural.Count(repeated, "repeated query"), acrossCompaction)
 	r = judging.Enough(judging.Enough(r, repeated, 30, "queries were repeated"), acrossCompaction, 5, "queries were repeated across a compaction")
 	if len(f.log) > 0 {
 		r = judging.Enough(r, f.removed, 1, "objects were garbage-collected")

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -202,7 +203,7 @@ func (f *facts) leave(within time.Duration, cloudOf func(history.Window) (string
 	}
 	return history.Passed(
 		"%s moved to another cloud in time, or could not move because of a quota or the spending limit",
-		judging.Count(moved, "machine"))
+		plural.Count(moved, "machine"))
 }
 
 func avoidsSilentAPI(f *facts) history.Result {
@@ -230,7 +231,7 @@ func avoidsSilentAPI(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("new resources avoided the affected provider during %s", judging.Count(judged, "API outage"))
+	r := history.Passed("new resources avoided the affected provider during %s", plural.Count(judged, "API outage"))
 	return judging.EnoughInFault(r, judged, 1, "API outages occurred while no other fault was active")
 }
 
@@ -287,7 +288,7 @@ func staleReadsShowAge(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("%s served without a Raft majority reported how stale the data was",
-		judging.Count(len(reads), "read"))
+		plural.Count(len(reads), "read"))
 	return judging.EnoughInFault(r, len(reads), 5, "reads were answered without a Raft majority")
 }
 
@@ -308,7 +309,7 @@ func haltsWithoutMajority(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("no singleton resource was given work during %s of the Raft majority",
-		judging.Count(len(losses), "loss"))
+		plural.Count(len(losses), "loss"))
 	return judging.EnoughInFault(r, len(losses), 1, "faults took down two control nodes")
 }
 

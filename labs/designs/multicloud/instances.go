@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/designs/multicloud"
@@ -88,7 +89,7 @@ func noOrphans(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("the providers' instances match the control plane's records for %s (%d deleted)",
-		judging.Count(compared, "resource"), deleted)
+		plural.Count(compared, "resource"), deleted)
 	return judging.Enough(judging.Enough(r, compared, 30, "resources were created"), deleted, 10, "resources were deleted")
 }
 
@@ -110,7 +111,7 @@ func single(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("%s took over while the old instance was still alive, and the old instance got no more work",
-		judging.Count(len(fenced), "replacement instance"))
+		plural.Count(len(fenced), "replacement instance"))
 	return judging.Enough(r, len(fenced), 3, "replacement instances got work while the old instance was alive")
 }
 
@@ -178,7 +179,7 @@ func deletesWithCause(f *facts) history.Result {
 				l.Tag, l.cloud, seconds(l.to))
 		}
 	}
-	r := history.Passed("%s were deleted, and none was still needed", judging.Count(deleted, "instance"))
+	r := history.Passed("%s were deleted, and none was still needed", plural.Count(deleted, "instance"))
 	r = judging.Enough(r, deleted, 10, "instances were deleted")
 	return judging.Enough(r, f.paged, 1, "instance listings from providers had several pages")
 }
@@ -198,7 +199,7 @@ func silenceIsNotDeath(f *facts) history.Result {
 			outages++
 		}
 	}
-	r := history.Passed("no working cloud failed over during %s", judging.Count(outages, "API outage"))
+	r := history.Passed("no working cloud failed over during %s", plural.Count(outages, "API outage"))
 	return judging.EnoughInFault(r, outages, 1, "API outages lasted "+judging.Limit(long))
 }
 
@@ -228,7 +229,7 @@ func withinLimit(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("the live instances cost at most %d, within the spending limit of %d; the limit caused %s",
-		most, p.Limit, judging.Count(refused, "rejected request"))
+		most, p.Limit, plural.Count(refused, "rejected request"))
 	r.Evidence = map[string]any{"most": most, "refused": refused}
 	return judging.Enough(r, refused, 1, "requests were rejected because of the spending limit")
 }
@@ -260,7 +261,7 @@ func billIsComplete(f *facts) history.Result {
 			}
 		}
 	}
-	return judging.Enough(history.Passed("%s included all live instances", judging.Count(bills, "bill")), bills, 10,
+	return judging.Enough(history.Passed("%s included all live instances", plural.Count(bills, "bill")), bills, 10,
 		"bills were read")
 }
 
@@ -290,7 +291,7 @@ func logIsSound(f *facts) history.Result {
 	}
 	r := history.Passed(
 		"%s were placed in a permitted cloud, became ready once, and counted against the spending limit while alive",
-		judging.Count(len(ready), "instance"))
+		plural.Count(len(ready), "instance"))
 	return judging.Enough(r, len(ready), 30, "instances became ready")
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/designs/multicloud"
 	"faultlab/nodes/replicated"
@@ -49,6 +50,6 @@ func rejectsInvalid(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("%s were rejected, and no valid request was wrongly rejected",
-		judging.Count(rejected, "invalid request"))
+		plural.Count(rejected, "invalid request"))
 	return judging.Enough(r, rejected, 5, "invalid requests were answered")
 }

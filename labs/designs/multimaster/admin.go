@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/designs/multimaster"
 	"faultlab/nodes/raftlog"
@@ -70,7 +71,7 @@ func (j *judge) ordered(h *history.History) history.Result {
 				Late(first.Call, op.Return, op.Return-max(first.Call, recovered)-j.admin))
 		}
 	}
-	return found.Or(history.Passed("%s completed after the last fault", judging.Count(done.Count, "admin request"))).Sampled(done)
+	return found.Or(history.Passed("%s completed after the last fault", plural.Count(done.Count, "admin request"))).Sampled(done)
 }
 
 // slowMoves returns a violation for each range that had no owner for too long after the last fault.
@@ -187,5 +188,5 @@ func resubmitted(h *history.History) history.Result {
 		}
 	}
 	return history.Passed("%s of a transaction got the original reply, although the key range had been split and moved",
-		judging.Count(retries, "retry"))
+		plural.Count(retries, "retry"))
 }

@@ -11,6 +11,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -122,7 +123,7 @@ func (j *judge) analytics(h *history.History) history.Result {
 		checker.Func(framed),
 	}.Check(h)
 	if r.Verdict == history.Pass {
-		r = r.Summarized("%s read consistent snapshots", judging.Count(answeredQueries(h), "query"))
+		r = r.Summarized("%s read consistent snapshots", plural.Count(answeredQueries(h), "query"))
 		r.Reason = r.Summary + " from the analytics replicas"
 	}
 	return r
@@ -151,11 +152,11 @@ func bankTotals(h *history.History) history.Result {
 		if want := deposit * int64(len(q.Spans)); a.Sum != want || a.Count < 1 || a.Count > len(q.Spans) {
 			r := history.Refuted([]int{i},
 				"node %s answered %s with a total of %d in %s, but the bank with account %s should hold %d in %s",
-				op.Node, describe(op), a.Sum, judging.Count(a.Count, "account"), q.Spans[0].From, want, judging.Count(len(q.Spans), "account"))
+				op.Node, describe(op), a.Sum, plural.Count(a.Count, "account"), q.Spans[0].From, want, plural.Count(len(q.Spans), "account"))
 			return judging.Against(h, r, transferOf(h, op, a.Sum-want, q.Spans)).As(anomaly.WrongTotal)
 		}
 	}
-	r := history.Passed("analytics queries returned %s, all correct", judging.Count(totals, "bank total"))
+	r := history.Passed("analytics queries returned %s, all correct", plural.Count(totals, "bank total"))
 	return judging.Enough(r, totals, 10, "queries returned the total of a bank")
 }
 
@@ -206,7 +207,7 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) (result history.Res
 	}
 	tally.Cases(recoveredReplica, answeredQueries(h)-queries)
 	return late.Or(history.Passed("%s in analytics replies lagged by at most %s",
-		judging.Count(judged, "list"), judging.Limit(j.stale)))
+		plural.Count(judged, "list"), judging.Limit(j.stale)))
 }
 
 // undisturbed yields the operations that ran in fault-free time, with their positions.
@@ -264,7 +265,7 @@ func framed(h *history.History) history.Result {
 				As(anomaly.WrongReply)
 		}
 		if len(out.Pages) != len(scan.Spans) {
-			return wrong("%s for %s", judging.Count(len(out.Pages), "page"), judging.Count(len(scan.Spans), "span"))
+			return wrong("%s for %s", plural.Count(len(out.Pages), "page"), plural.Count(len(scan.Spans), "span"))
 		}
 		for k, s := range scan.Spans {
 			last := ""
@@ -275,7 +276,7 @@ func framed(h *history.History) history.Result {
 				case row.Key <= last:
 					return wrong("the key %s after %s, which is out of order", row.Key, last)
 				case scan.Limit > 0 && n >= scan.Limit:
-					return wrong("%s, but the limit was %d", judging.Count(len(out.Pages[k]), "row"), scan.Limit)
+					return wrong("%s, but the limit was %d", plural.Count(len(out.Pages[k]), "row"), scan.Limit)
 				case row.Int != 0: // scans cover only lists
 					return wrong("the integer %d at key %s, which no client wrote", row.Int, row.Key)
 				}
@@ -284,5 +285,5 @@ func framed(h *history.History) history.Result {
 			}
 		}
 	}
-	return history.Passed("analytics queries returned %s, all within the requested key spans", judging.Count(seen, "row"))
+	return history.Passed("analytics queries returned %s, all within the requested key spans", plural.Count(seen, "row"))
 }

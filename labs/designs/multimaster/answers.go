@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/designs/multimaster"
@@ -23,7 +24,7 @@ func fits(h *history.History) history.Result {
 		ops := steps(op)
 		if len(out.Results) != len(ops) {
 			return history.Refuted([]int{i}, "%s has %s, but node %s replied with %s",
-				describe(op), judging.Count(len(ops), "step"), op.Node, judging.Count(len(out.Results), "result"))
+				describe(op), plural.Count(len(ops), "step"), op.Node, plural.Count(len(out.Results), "result"))
 		}
 		for k, s := range ops {
 			if s.F == mm.Transfer && s.Value < 0 {
@@ -39,7 +40,7 @@ func fits(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s had exactly one result for each step of the transaction", judging.Count(replies, "reply"))
+	r := history.Passed("%s had exactly one result for each step of the transaction", plural.Count(replies, "reply"))
 	return judging.Enough(r, replies, 50, "transactions committed")
 }
 
@@ -69,6 +70,6 @@ func (j *judge) answers(h *history.History) (result history.Result) {
 			return history.Refuted([]int{i}, "%s got no reply from node %s, although no fault was active", describe(op), op.Node)
 		}
 	}
-	r := history.Passed("%s after recovery got a reply", judging.Count(requests, "request"))
+	r := history.Passed("%s after recovery got a reply", plural.Count(requests, "request"))
 	return judging.Enough(j.withLoadNote(h, r), requests, 50, "requests were made after recovery")
 }

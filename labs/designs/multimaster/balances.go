@@ -6,6 +6,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/designs/multimaster"
 )
@@ -147,5 +148,5 @@ func balances(h *history.History) history.Result {
 		return history.Skipped("no account was read twice")
 	}
 	return history.Passed("%s of account balances matched the transfers made since the previous read",
-		judging.Count(compared, "read"))
+		plural.Count(compared, "read"))
 }

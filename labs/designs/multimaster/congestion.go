@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs/internal/judging"
+	"faultlab/internal/plural"
 )
 
 // A cross-region transaction locks its keys for about 200 ms, and the workload directs all such transactions at a few keys.
@@ -57,7 +57,7 @@ func callsNear(op *history.Op, calls []time.Duration) int {
 func (j *judge) withLoadNote(h *history.History, r history.Result) history.Result {
 	if n := len(j.congested(h)); n > 0 && r.Verdict != history.Fail {
 		r.Reason += fmt.Sprintf("; the load exceeded the %d cross-region transactions per second that this check assumes, "+
-			"so %s on contended keys did not each have to be served", crossRegionRate, judging.Count(n, "transaction"))
+			"so %s on contended keys did not each have to be served", crossRegionRate, plural.Count(n, "transaction"))
 	}
 	return r
 }

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -135,7 +136,7 @@ func (j *judge) keepUp(h *history.History) (result history.Result) {
 		}
 	}
 	r := history.Passed("all replicas applied %s of the Raft log within the time limit",
-		judging.Count(judged, "sampled entry"))
+		plural.Count(judged, "sampled entry"))
 	return judging.Enough(r, judged, 5, "log entries could be compared between replicas after recovery")
 }
 

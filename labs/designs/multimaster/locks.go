@@ -10,6 +10,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -202,7 +203,7 @@ func (j *judge) brief(h *history.History) (result history.Result) {
 		}
 	}
 	r := history.Passed("the p75 lock duration was within its limit in %s after recovery",
-		judging.Count(judged, "locking transaction"))
+		plural.Count(judged, "locking transaction"))
 	return judging.Enough(r, judged, 20, "transactions took locks after recovery")
 }
 

@@ -11,6 +11,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/designs/multimaster"
 )
@@ -367,7 +368,7 @@ func (j *judge) independent(h *history.History) history.Result {
 		return history.Doubted("no node reported a multi-range transaction")
 	}
 	r := history.Passed("%s involved no Raft group other than the range's own",
-		judging.Count(alone, "single-range transaction"))
+		plural.Count(alone, "single-range transaction"))
 	r.Evidence = map[string]any{"alone": alone, "crossed": len(crossed)}
 	return judging.Enough(r, alone, 50, "transactions were on one range")
 }

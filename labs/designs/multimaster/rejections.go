@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/labs/internal/judging"
+	"faultlab/internal/plural"
 	"faultlab/nemesis"
 	mm "faultlab/nodes/designs/multimaster"
 	"faultlab/nodes/raftlog"
@@ -33,7 +33,7 @@ func (j *judge) caused(h *history.History) history.Result {
 		}
 	}
 	return history.Passed("%s had a valid cause, such as a failed condition, a conflict or a fault",
-		judging.Count(aborts, "abort"))
+		plural.Count(aborts, "abort"))
 }
 
 // causes holds the facts of a history that can explain an abort.

@@ -2,6 +2,7 @@ package multimaster
 
 import (
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/designs/multimaster"
@@ -56,7 +57,7 @@ func replays() labs.Audit {
 				}
 			}
 			r := history.Passed("replaying %s of %s reproduced %s",
-				judging.Count(logs, "log"), judging.Count(len(disks), "node"), judging.Count(compared, "reported digest"))
+				plural.Count(logs, "log"), plural.Count(len(disks), "node"), plural.Count(compared, "reported digest"))
 			r.Evidence = map[string]any{"nodes": len(disks), "logs": logs, "compared": compared}
 			return judging.Enough(r, compared, 20, "replayed digests could be compared with reported ones")
 		},

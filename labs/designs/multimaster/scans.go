@@ -10,6 +10,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	mm "faultlab/nodes/designs/multimaster"
 )
@@ -273,7 +274,7 @@ func (s *scans) sameAtWatermark() history.Result {
 		}
 	}
 	return history.Passed("%s of a list at the same snapshot returned the same values",
-		judging.Count(twice, "repeated read"))
+		plural.Count(twice, "repeated read"))
 }
 
 // unsharedAppend returns the first transaction that appended a value to a key which only one of two reads has, or nil.

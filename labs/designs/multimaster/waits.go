@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -82,7 +83,7 @@ func (j *judge) waits(h *history.History) (result history.Result) {
 		}
 	}
 	r := history.Passed("%s met the latency limit, not counting time spent waiting for locks",
-		judging.Count(all, "operation"))
+		plural.Count(all, "operation"))
 	return judging.Enough(r, home, 50, "operations were on local ranges after recovery")
 }
 

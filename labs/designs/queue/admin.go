@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/designs/queue"
 )
@@ -95,7 +96,7 @@ func (j *judge) done(h *history.History) history.Result {
 				len(w.ops), last.Return-w.first).Late(w.first, last.Return, over))
 		}
 	}
-	r := history.Passed("%s completed in time after the last fault", judging.Count(done, "admin operation"))
+	r := history.Passed("%s completed in time after the last fault", plural.Count(done, "admin operation"))
 	return late.Or(judging.EnoughFaultFree(h, r, done, 1, "admin operations completed after the last fault"))
 }
 
@@ -117,7 +118,7 @@ func (j *judge) resent(h *history.History) history.Result {
 		for _, t := range out.Tail {
 			if len(t.Resent) < len(t.Records) {
 				return refute(h, []int{said.Index, i}, "shows %s of shard %s as not resent, although %s had succeeded",
-					judging.Count(len(t.Records)-len(t.Resent), "record"), t.Shard, cite(said))
+					plural.Count(len(t.Records)-len(t.Resent), "record"), t.Shard, cite(said))
 			}
 		}
 	}
@@ -150,5 +151,5 @@ func (j *judge) united(h *history.History) history.Result {
 			}
 		}
 	}
-	return history.Passed("%s of shards had taken effect when acknowledged", judging.Count(merged, "merge"))
+	return history.Passed("%s of shards had taken effect when acknowledged", plural.Count(merged, "merge"))
 }

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/designs/queue"
 	"faultlab/nodes/replicated"
@@ -51,8 +52,8 @@ func (j *judge) boundariesAreTrue(h *history.History) history.Result {
 	if replies == 0 {
 		return judging.Inapplicable("no split or merge got done")
 	}
-	return history.Passed("%s to splits and merges held", judging.Count(replies, "final reply")).
-		Summarized("%s to splits and merges", judging.Count(replies, "reply"))
+	return history.Passed("%s to splits and merges held", plural.Count(replies, "final reply")).
+		Summarized("%s to splits and merges", plural.Count(replies, "reply"))
 }
 
 // An openSpell is a period in which a shard was certainly open, with the sends that show its ends.

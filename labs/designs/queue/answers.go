@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/designs/queue"
 	"faultlab/nodes/wire"
@@ -88,7 +89,7 @@ func misfit(op *history.Op) string {
 		return misdescribed(op, out)
 	case q.Delivered:
 		if n := len(op.In.(q.Deliver).Names); out.Fresh < 0 || out.Fresh > n {
-			return fmt.Sprintf("got a reply that counts %d of %s as first deliveries", out.Fresh, judging.Count(n, "record"))
+			return fmt.Sprintf("got a reply that counts %d of %s as first deliveries", out.Fresh, plural.Count(n, "record"))
 		}
 	case q.Effected:
 		return mislisted(op.In.(q.Effects), out)
@@ -143,7 +144,7 @@ func misdescribed(op *history.Op, out q.Described) string {
 func mislisted(in q.Effects, out q.Effected) string {
 	switch n := len(out.Names); {
 	case n != len(out.Counts):
-		return fmt.Sprintf("returned %s and %s", judging.Count(n, "name"), judging.Count(len(out.Counts), "count"))
+		return fmt.Sprintf("returned %s and %s", plural.Count(n, "name"), plural.Count(len(out.Counts), "count"))
 	case out.More && n == 0:
 		return "returned an empty page and announced more"
 	case in.Max > 0 && n > in.Max:
@@ -160,7 +161,7 @@ func misreported(home string, out q.Reported) string {
 			return why
 		}
 		if at := slices.IndexFunc(t.Resent, func(k int) bool { return k < 0 || k >= len(t.Records) }); at >= 0 {
-			return fmt.Sprintf("marks index %d as resent in a tail of %s", t.Resent[at], judging.Count(len(t.Records), "record"))
+			return fmt.Sprintf("marks index %d as resent in a tail of %s", t.Resent[at], plural.Count(len(t.Records), "record"))
 		}
 	}
 	return ""

@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -168,7 +169,7 @@ func (j *judge) balanced(h *history.History) (result history.Result) {
 	}
 	return history.Passed("the load justified splitting or merging %s automatically, and leaving %s of adjacent "+
 		"shards unmerged",
-		judging.Count(automatic, "shard"), judging.Count(looked, "pair"))
+		plural.Count(automatic, "shard"), plural.Count(looked, "pair"))
 }
 
 // wasHot judges a shard that was split automatically at a time. Its leader has counted more than the split rate for the whole
@@ -184,7 +185,7 @@ func (j *judge) wasHot(h *history.History, s q.Shard, at time.Duration) history.
 	}
 	if _, n := j.hashed(h, s, at-span, at); n < atRate(j.SplitRate, j.SplitAfter/2) {
 		return refute(h, nil, "shard %s was split automatically at %s, but its keys got only %s in the %s before",
-			s, at, judging.Count(n, "record"), span).As(anomaly.NeedlessResharding).Late(at-span, at, j.LoadWindow/2)
+			s, at, plural.Count(n, "record"), span).As(anomaly.NeedlessResharding).Late(at-span, at, j.LoadWindow/2)
 	}
 	return history.Passed("the shard's load was high enough for a split")
 }
@@ -340,7 +341,7 @@ func (j *judge) halved(h *history.History) (result history.Result) {
 			}
 		}
 	}
-	r := history.Passed("in %s of a shard, the halves were spread evenly over the Raft groups", judging.Count(split, "split"))
+	r := history.Passed("in %s of a shard, the halves were spread evenly over the Raft groups", plural.Count(split, "split"))
 	return late.Or(judging.EnoughFaultFree(h, r, split, 1, "shards were split while no fault was active"))
 }
 

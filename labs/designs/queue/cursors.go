@@ -11,6 +11,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/designs/queue"
 )
@@ -176,7 +177,7 @@ func (j *judge) sealsAgree(h *history.History) history.Result {
 	if len(f.seals) == 0 {
 		return judging.Missing(h, "no shard was split or merged")
 	}
-	return history.Passed("all replicas agree on the final offsets of %s", judging.Count(len(f.seals), "split or merged shard"))
+	return history.Passed("all replicas agree on the final offsets of %s", plural.Count(len(f.seals), "split or merged shard"))
 }
 
 func shardList(shards []q.Shard) string {
@@ -209,8 +210,8 @@ func (j *judge) sealed(h *history.History) history.Result {
 	if len(f.seals) == 0 {
 		return judging.Missing(h, "no shard was split or merged")
 	}
-	return history.Passed("no record was appended beyond the final offsets of %s", judging.Count(len(f.seals), "split or merged shard")).
-		Summarized("%s", judging.Count(len(f.seals), "split or merged shard"))
+	return history.Passed("no record was appended beyond the final offsets of %s", plural.Count(len(f.seals), "split or merged shard")).
+		Summarized("%s", plural.Count(len(f.seals), "split or merged shard"))
 }
 
 func compareShards(a, b q.Shard) int {
@@ -262,8 +263,8 @@ func (j *judge) opened(h *history.History) history.Result {
 		return judging.Missing(h, "no record was polled from a shard that a split or merge created")
 	}
 	r := history.Passed("in %s of a shard created by a split or merge, the consumer group had first committed all "+
-		"records of the old shards", judging.Count(shown, "poll")).
-		Summarized("%s after a split or merge", judging.Count(shown, "poll"))
+		"records of the old shards", plural.Count(shown, "poll")).
+		Summarized("%s after a split or merge", plural.Count(shown, "poll"))
 	r.Evidence = map[string]any{"children": len(parents), "polls": shown}
 	return r
 }

@@ -12,6 +12,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -585,9 +586,9 @@ func (j *judge) without(group, fine, summary string, kinds ...string) checker.Ch
 			}
 		}
 		polled, _ := r.Evidence["polled"].(int)
-		ok := judging.Enough(history.Passed(fine, judging.Count(polled, "acknowledged record")), polled, 50, "records were acknowledged and polled")
+		ok := judging.Enough(history.Passed(fine, plural.Count(polled, "acknowledged record")), polled, 50, "records were acknowledged and polled")
 		ok.Evidence = evidence
-		return ok.Summarized("%s %s", judging.Count(polled, "record"), summary)
+		return ok.Summarized("%s %s", plural.Count(polled, "record"), summary)
 	})
 }
 

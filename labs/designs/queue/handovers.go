@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -54,7 +55,7 @@ func (j *judge) changes(h *history.History) (result history.Result) {
 		return judging.Missing(h, "no shard split, shard merge or region failover happened after recovery")
 	}
 	return history.Passed("%s started serving in time after a split, merge or failover",
-		judging.Count(handed, "new shard"))
+		plural.Count(handed, "new shard"))
 }
 
 // elections returns how long each group, except the directory, had no leader after its leader went down. leads holds each
@@ -141,7 +142,7 @@ func (j *judge) followed(h *history.History) (result history.Result) {
 			"recovery")
 	}
 	return history.Passed("%s and %s of mirrors were within their time limits",
-		judging.Count(len(took), "election"), judging.Count(read, "reported lag"))
+		plural.Count(len(took), "election"), plural.Count(read, "reported lag"))
 }
 
 // knew returns when the last node of the promoted region learned of a promotion. It ignores nodes that took over 1 s.

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/designs/queue"
@@ -319,6 +320,6 @@ func (j *judge) eachKind(h *history.History) (result history.Result) {
 		}
 	}
 	r := history.Passed("the median latency was within its limit for %s of gateway and request type",
-		judging.Count(judged, "combination"))
+		plural.Count(judged, "combination"))
 	return judging.Enough(r, judged, 1, "gateways got enough requests of one type after recovery")
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -58,7 +59,7 @@ func (j *judge) heard(h *history.History) (result history.Result) {
 				op.Node, op.Return-op.Call)
 		}
 	}
-	return history.Passed("%s to a single gateway got a reply after the last fault", judging.Count(asked, "request"))
+	return history.Passed("%s to a single gateway got a reply after the last fault", plural.Count(asked, "request"))
 }
 
 // resumed judges Q41: a consumer that joins starts near its group's cursor, and mirrors have that cursor too.
@@ -112,7 +113,7 @@ func (j *judge) resumed(h *history.History) (result history.Result) {
 			}
 		}
 	}
-	r := history.Passed("replies showed %s, all up to date", judging.Count(told, "committed offset"))
+	r := history.Passed("replies showed %s, all up to date", plural.Count(told, "committed offset"))
 	return late.Or(judging.EnoughFaultFree(h, r, told, 2, "committed offsets were returned"))
 }
 
@@ -142,13 +143,13 @@ func (j *judge) counted(h *history.History) history.Result {
 		out, ok := op.Out.(q.Delivered)
 		if ok && out.Fresh < fresh && op.Return-op.Call < askedOnce && j.steady.Between(h, op.Call-j.failover, op.Return) && !f.stirred(op, time.Second) {
 			return refute(h, []int{i}, "delivered %s, but the sink counted only %d as new",
-				judging.Count(fresh, "new record"), out.Fresh)
+				plural.Count(fresh, "new record"), out.Fresh)
 		}
 	}
 	if len(delivered) == 0 {
 		return judging.Missing(h, "no record was delivered to the sink")
 	}
 	return history.Passed("the sink received %s and, while no fault was active, mistook no first delivery for a "+
-		"duplicate", judging.Count(len(delivered), "record")).
-		Summarized("%s delivered", judging.Count(len(delivered), "record"))
+		"duplicate", plural.Count(len(delivered), "record")).
+		Summarized("%s delivered", plural.Count(len(delivered), "record"))
 }

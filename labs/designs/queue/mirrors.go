@@ -12,6 +12,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/designs/queue"
@@ -116,7 +117,7 @@ func (j *judge) repairs(h *history.History) history.Result {
 	if found == 0 {
 		return history.Skipped("no mirror was corrupted and then compared")
 	}
-	return history.Passed("reconciliation found %s", judging.Count(found, "corrupted record"))
+	return history.Passed("reconciliation found %s", plural.Count(found, "corrupted record"))
 }
 
 // mirrored judges Q11: mirrors return the records that the shard has at the same offsets, and reconciliation finds no
@@ -164,7 +165,7 @@ func (j *judge) mirrored(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("all %d records read from mirrors match their shards, as did %s", read, judging.Count(compared, "checksum comparison")).
+	r := history.Passed("all %d records read from mirrors match their shards, as did %s", read, plural.Count(compared, "checksum comparison")).
 		Summarized("%d records of mirrors match", read)
 	r = judging.Enough(r, read, 50, "records were read from mirrors")
 	r.Evidence["acknowledged"], r.Evidence["read from all copies"] = acknowledged, everywhere

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/designs/queue"
 )
@@ -78,6 +79,6 @@ func (j *judge) torn(h *history.History) history.Result {
 		return judging.Inapplicable("no reply showed where a mirror ends")
 	}
 	return history.Passed("in %s, no mirror held only part of the records of a send",
-		judging.Count(looked, "observation")).
-		Summarized("%s of whole sends", judging.Count(looked, "observation"))
+		plural.Count(looked, "observation")).
+		Summarized("%s of whole sends", plural.Count(looked, "observation"))
 }

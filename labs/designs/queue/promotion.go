@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -71,8 +72,8 @@ func (j *judge) planned(h *history.History) history.Result {
 		return f.unexercised("no keyspace had a planned failover from a reachable region, and none failed over twice")
 	}
 	return lost.Or(history.Passed("%s continued the shards of the previous failover, and planned failovers kept %s",
-		judging.Count(followed, "failover"), judging.Count(sent, "send")).
-		Summarized("%s kept by planned failovers", judging.Count(sent, "send")))
+		plural.Count(followed, "failover"), plural.Count(sent, "send")).
+		Summarized("%s kept by planned failovers", plural.Count(sent, "send")))
 }
 
 // promotionsDone judges, for Q26, the reply Done to a promotion. The region must have served the keyspace at some time during
@@ -127,7 +128,7 @@ func (j *judge) lossesAreReported(h *history.History) history.Result {
 			home := op.In.(q.Report).Home
 			if least := f.generation(home, op.Call); out.Generation < least {
 				return refuteOp(op, nil, "shows %s of keyspace %s, but there had been %d",
-					judging.Count(out.Generation, "failover"), home, least).As(anomaly.WrongReply)
+					plural.Count(out.Generation, "failover"), home, least).As(anomaly.WrongReply)
 			}
 		}
 		in, out, done := donePromotion(op)
@@ -144,8 +145,8 @@ func (j *judge) lossesAreReported(h *history.History) history.Result {
 	if replies == 0 {
 		return judging.Missing(h, "no failover request got done, and no report was requested")
 	}
-	return history.Passed("%s to failover and report requests hid no failover or loss", judging.Count(replies, "reply")).
-		Summarized("%s hid no loss", judging.Count(replies, "reply"))
+	return history.Passed("%s to failover and report requests hid no failover or loss", plural.Count(replies, "reply")).
+		Summarized("%s hid no loss", plural.Count(replies, "reply"))
 }
 
 // lossesAreForced judges Q45. A promotion that left out an acknowledged record must have had a request with Force.
@@ -167,8 +168,8 @@ func (j *judge) lossesAreForced(h *history.History) history.Result {
 	if promotions == 0 {
 		return f.unexercised("no keyspace had a failover")
 	}
-	return history.Passed("%s left out no acknowledged record without force", judging.Count(promotions, "failover")).
-		Summarized("%s, no unforced loss", judging.Count(promotions, "failover"))
+	return history.Passed("%s left out no acknowledged record without force", plural.Count(promotions, "failover")).
+		Summarized("%s, no unforced loss", plural.Count(promotions, "failover"))
 }
 
 // generationsAreTrue judges, for Q26, the number of promotions and the serving region in replies. A description may
@@ -187,7 +188,7 @@ func (j *judge) generationsAreTrue(h *history.History) history.Result {
 			home, shown = op.In.(q.Describe).Home, out.Generation
 			if region := f.servedIn(home, shown); region != "" && region != out.Served {
 				return refute(h, []int{i}, "shows that region %s serves keyspace %s after %s, but that is region %s",
-					out.Served, home, judging.Count(shown, "failover"), region)
+					out.Served, home, plural.Count(shown, "failover"), region)
 			}
 		case q.Records:
 			if _, reads := op.In.(q.Read); reads && !f.mayHold(op, out) {
@@ -202,7 +203,7 @@ func (j *judge) generationsAreTrue(h *history.History) history.Result {
 		}
 		if most := f.generation(home, op.Return+gatewayWait); shown > most { // an event may be late
 			return refute(h, []int{i}, "shows %s of keyspace %s, but there had been %d",
-				judging.Count(shown, "failover"), home, most)
+				plural.Count(shown, "failover"), home, most)
 		}
 	}
 	return history.Skipped("no reply had a wrong number of failovers")

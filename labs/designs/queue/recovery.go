@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -190,7 +191,7 @@ func (j *judge) takesOver(h *history.History) (result history.Result) {
 		return judging.Missing(h, "no region failover was both free of other faults and followed by enough sends")
 	}
 	r := history.Passed("sends were acknowledged again at most %s after a region failover, in %s",
-		judging.Seconds(slowest), judging.Count(judged, "case"))
+		judging.Seconds(slowest), plural.Count(judged, "case"))
 	r.Evidence = map[string]any{"regions": judged, "slowest_ms": slowest.Milliseconds()}
 	return late.Or(r)
 }

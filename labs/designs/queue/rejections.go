@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -32,7 +33,7 @@ func (j *judge) refusedAreAbsent(h *history.History) history.Result {
 			return judging.Against(h, r, &h.Ops[n.op]).As(anomaly.RejectedButApplied)
 		}
 	}
-	return history.Passed("the log has no record from %s", judging.Count(refused, "refused send"))
+	return history.Passed("the log has no record from %s", plural.Count(refused, "refused send"))
 }
 
 // caused judges Q16.
@@ -86,8 +87,8 @@ func (j *judge) caused(h *history.History) history.Result {
 		}
 	}
 	return history.Passed("%s of a send or poll had a valid cause: an outdated sequence number or consumer generation",
-		judging.Count(refused, "refusal")).
-		Summarized("%s with a cause", judging.Count(refused, "refusal"))
+		plural.Count(refused, "refusal")).
+		Summarized("%s with a cause", plural.Count(refused, "refusal"))
 }
 
 // mayRefuse reports whether the history allows the refusal of a valid request, other than a send or a poll.
@@ -189,8 +190,8 @@ func (j *judge) undone(h *history.History) history.Result {
 		return judging.Inapplicable("no send that was tried only once was reported as not applied")
 	}
 	return history.Passed("gateways reported %s as not applied, and no such send was applied later",
-		judging.Count(said, "send")).
-		Summarized("%s reported as not applied", judging.Count(said, "send"))
+		plural.Count(said, "send")).
+		Summarized("%s reported as not applied", plural.Count(said, "send"))
 }
 
 // says judges Q36, using invalid requests and reads that go to a single gateway.
@@ -241,7 +242,7 @@ func (j *judge) says(h *history.History) (result history.Result) {
 	if asked == 0 {
 		return judging.Missing(h, "no invalid request was sent without faults, and no read went to a single gateway")
 	}
-	return history.Passed("gateways replied in time to %s", judging.Count(asked, "invalid or single-gateway request"))
+	return history.Passed("gateways replied in time to %s", plural.Count(asked, "invalid or single-gateway request"))
 }
 
 // silences reports whether a fault may keep a node's replies from reaching clients.

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -53,7 +54,7 @@ func (j *judge) snapshots(h *history.History) history.Result {
 			}
 		}
 	}
-	return late.Or(history.Passed("replicas had taken the requested snapshots in %s", judging.Count(taken, "later state report")))
+	return late.Or(history.Passed("replicas had taken the requested snapshots in %s", plural.Count(taken, "later state report")))
 }
 
 // compacted judges Q43 by the logs on the disks. The replicas' own reports can add a violation, because they cover the

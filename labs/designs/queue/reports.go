@@ -10,6 +10,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/designs/queue"
 )
@@ -174,8 +175,8 @@ func (j *judge) fenced(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("nodes agree on %s, and the old regions reported %s left out of the log",
-		judging.Count(promotions, "region failover"), judging.Count(beyond, "acknowledged record")).
-		Summarized("%s agreed on", judging.Count(promotions, "failover"))
+		plural.Count(promotions, "region failover"), plural.Count(beyond, "acknowledged record")).
+		Summarized("%s agreed on", plural.Count(promotions, "failover"))
 	r.Evidence = map[string]any{"promotions": promotions, "tail": beyond}
 	return r
 }
@@ -264,8 +265,8 @@ func (j *judge) conserved(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("every acknowledged record is in the log, or among %s reported as left out by a failover",
-		judging.Count(listed, "record")).
-		Summarized("%s left out, all reported", judging.Count(listed, "record"))
+		plural.Count(listed, "record")).
+		Summarized("%s left out, all reported", plural.Count(listed, "record"))
 	r.Evidence = map[string]any{"reported": listed}
 	return r
 }
@@ -306,7 +307,7 @@ func lastly(op *history.Op, but func(q.Shard) bool) (copies []checker.Copy) {
 			of = of + " up to offset " + strconv.FormatUint(s.End, 10)
 		}
 		copies = append(copies, checker.Copy{
-			Of: of, Who: who, State: judging.Count(s.End, "record") + " with checksum " + strconv.FormatUint(s.Sum, 16),
+			Of: of, Who: who, State: plural.Count(s.End, "record") + " with checksum " + strconv.FormatUint(s.Sum, 16),
 		})
 	}
 	return copies

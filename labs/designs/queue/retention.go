@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/designs/queue"
@@ -154,7 +155,7 @@ func (j *judge) kept(h *history.History) (result history.Result) {
 		}
 	}
 	r := history.Passed("no record was dropped too early, and none was kept too long in %s of shards",
-		judging.Count(shards, "observation"))
+		plural.Count(shards, "observation"))
 	r.Evidence = map[string]any{"dropped": dropped}
 	return late.Or(r)
 }

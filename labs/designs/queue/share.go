@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -96,7 +97,7 @@ func (j *judge) shared(h *history.History) history.Result {
 		s = [2]int{min(s[0], len(out.Shards)), max(s[1], len(out.Shards))}
 		if sizes[g] = s; s[1]-s[0] > 1 {
 			return refute(h, []int{i}, "shows that in generation %d of group %s, one consumer has %s and another has %d",
-				g.number, in.Group, judging.Count(s[0], "shard"), s[1]).As(anomaly.Imbalance)
+				g.number, in.Group, plural.Count(s[0], "shard"), s[1]).As(anomaly.Imbalance)
 		}
 		lists++
 	}
@@ -179,7 +180,7 @@ func (j *judge) waited(h *history.History) (result history.Result) {
 		return refute(h, nil, "in %d long polls, the median delay from acknowledgement to reply was %s; the limit is %s",
 			len(delays), median, wokenUsual).As(anomaly.HighLatency)
 	}
-	r := history.Passed("%s waited until the timeout, and %d until a record arrived", judging.Count(empty, "poll"), len(delays))
+	r := history.Passed("%s waited until the timeout, and %d until a record arrived", plural.Count(empty, "poll"), len(delays))
 	return judging.EnoughFaultFree(h, r, empty+len(delays), 10, "polls had to wait after recovery")
 }
 
@@ -230,7 +231,7 @@ func (j *judge) recalled(h *history.History) history.Result {
 		if no, is := op.Out.(q.NotNow); is && no.Why == q.TooOld {
 			r := refute(h, []int{i},
 				"repeated record %s and was rejected as too old, but its producer had made only %s since",
-				name, judging.Count(last[in.Producer]-at, "send"))
+				name, plural.Count(last[in.Producer]-at, "send"))
 			return judging.Against(h, r, &h.Ops[n.op])
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
@@ -216,7 +217,7 @@ func (j *judge) promotionWaits(h *history.History) (result history.Result) {
 			"serving region was cut off")
 	}
 	return history.Passed("%s waited for the old region's records, but no longer than the timeout allows",
-		judging.Count(waited, "region failover"))
+		plural.Count(waited, "region failover"))
 }
 
 // stillPending returns a repetition of the first request that got NotYet within a period, or -1. It also returns -1 if an

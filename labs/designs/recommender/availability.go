@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -68,7 +69,7 @@ func noPromotionInCut(h *history.History) history.Result {
 			}
 		}
 	}
-	r := history.Passed("no model was promoted from a region that was cut off (%s)", judging.Count(n, "attempt"))
+	r := history.Passed("no model was promoted from a region that was cut off (%s)", plural.Count(n, "attempt"))
 	return judging.EnoughInFault(r, n, 1, "model promotions were requested in a region that was cut off")
 }
 

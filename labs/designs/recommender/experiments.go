@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	r "faultlab/nodes/designs/recommender"
 	"faultlab/nodes/pack"
@@ -144,5 +145,5 @@ func variantsUseTheirModels(f *facts) history.Result {
 	}
 	return history.Passed("%s came from the model of the assigned experiment variant, "+
 		"and %s counted towards no variant",
-		judging.Count(named, "recommendation"), judging.Count(fallbacks, "fallback"))
+		plural.Count(named, "recommendation"), plural.Count(fallbacks, "fallback"))
 }

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -130,7 +131,7 @@ func noFuture(f *facts) history.Result {
 		}
 	}
 	res := history.Passed("the training rows of %s match the event logs, despite %s",
-		judging.Count(len(f.jobs), "job"), judging.Count(late, "late click"))
+		plural.Count(len(f.jobs), "job"), plural.Count(late, "late click"))
 	return judging.Enough(judging.EnoughFaultFree(f.h, res, len(f.jobs), jobsLeast,
 		"training jobs ended"), late, 20, "clicks came late")
 }
@@ -280,7 +281,7 @@ func (f *facts) pages() history.Result {
 		out, ok := f.h.Ops[i].Out.(r.Entries)
 		if ok && (len(out.Entries) == 0) != (in.After >= out.Last) {
 			return history.Refuted([]int{i}, "%s returned %s after position %d, although the log ends at position %d",
-				describe(&f.h.Ops[i]), judging.Count(len(out.Entries), "event"), in.After, out.Last)
+				describe(&f.h.Ops[i]), plural.Count(len(out.Entries), "event"), in.After, out.Last)
 		}
 		if ok && out.Last < f.acknowledgedBefore(&f.h.Ops[i], in.Region) {
 			return history.Refuted([]int{i}, "%s returned position %d as the end of the log, which omits an acknowledged event",
@@ -393,6 +394,6 @@ func sameModel(f *facts) history.Result {
 		}
 	}
 	res := history.Passed("%s produced the expected models (%d after reassignment to another node)",
-		judging.Count(trained, "training job"), again)
+		plural.Count(trained, "training job"), again)
 	return judging.EnoughFaultFree(f.h, res, trained, jobsLeast, "models were trained")
 }

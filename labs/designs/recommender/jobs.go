@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -71,7 +72,7 @@ func jobsInTime(f *facts) history.Result {
 		return history.Refuted(nil, "no training job started after %s, although no fault was active",
 			judging.Seconds(from))
 	}
-	return judging.EnoughFaultFree(f.h, history.Passed("%s started on schedule", judging.Count(judged, "training job")),
+	return judging.EnoughFaultFree(f.h, history.Passed("%s started on schedule", plural.Count(judged, "training job")),
 		judged, 1, "training jobs started on schedule")
 }
 
@@ -146,7 +147,7 @@ func jobsReadRecentEvents(f *facts) history.Result {
 	if jobs == 0 {
 		return history.Skipped("no training job started while no fault was active")
 	}
-	return history.Passed("%s read all previously acknowledged events", judging.Count(jobs, "training job"))
+	return history.Passed("%s read all previously acknowledged events", plural.Count(jobs, "training job"))
 }
 
 // unfinishedJobs describes each job that did not end in time after recovery, and each uploaded model that was not

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	r "faultlab/nodes/designs/recommender"
 )
@@ -54,7 +55,7 @@ func servedAsTrained(f *facts) history.Result {
 				q*r.Items/len(others), (q+1)*r.Items/len(others)-1, x.seen, x.mean)
 		}
 	}
-	res := history.Passed("%d recommendations match the output of %s", served, judging.Count(len(models), "model"))
+	res := history.Passed("%d recommendations match the output of %s", served, plural.Count(len(models), "model"))
 	return judging.EnoughFaultFree(f.h, judging.Enough(res, served, 300, "recommendations came from a model"), len(models), 2, "models were served")
 }
 
@@ -109,7 +110,7 @@ func rollbackHolds(f *facts) history.Result {
 		}
 	}
 	res := history.Passed("%d recommendations came from the registry's current model (%s, %s)",
-		served, judging.Count(withdrawn, "rollback"), judging.Count(failed, "failed validation"))
+		served, plural.Count(withdrawn, "rollback"), plural.Count(failed, "failed validation"))
 	return judging.Enough(res, served, 100, "recommendations were made while no fault was active")
 }
 

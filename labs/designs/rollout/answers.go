@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	r "faultlab/nodes/designs/rollout"
 )
@@ -52,7 +53,7 @@ func oneVersion(f *facts) history.Result {
 		answers++
 	}
 	res := history.Passed("%s from %s matched the expected output",
-		judging.Count(answers, "answer"), judging.Count(len(versions), "version"))
+		plural.Count(answers, "answer"), plural.Count(len(versions), "version"))
 	return judging.Enough(judging.Enough(res, len(versions), 3, "versions answered users"), answers, 200, "answers were checked")
 }
 
@@ -101,7 +102,7 @@ func stickyVersion(f *facts) history.Result {
 		}
 	}
 	res := history.Passed("%s got the same version as the user's first request in that rollout state",
-		judging.Count(compared, "repeated request"))
+		plural.Count(compared, "repeated request"))
 	return judging.EnoughFaultFree(f.h, res, compared, 10,
 		"users of a new version sent a second request in the same rollout state")
 }
@@ -130,7 +131,7 @@ func ringBound(f *facts) history.Result {
 		return judging.Missing(f.h, "no version reached a whole region")
 	}
 	return history.Passed("%s came from a version that had been rolled out to the user, and %s reached a whole region",
-		judging.Count(len(f.asks), "answer"), judging.Count(far, "version"))
+		plural.Count(len(f.asks), "answer"), plural.Count(far, "version"))
 }
 
 // hasTrialFlags reports whether the stable version computed answer a with the wrong feature flags. The wrong flags are
@@ -167,7 +168,7 @@ func rollbackBound(f *facts) history.Result {
 	if during == 0 {
 		return history.Skipped("no version that served users was rolled back during a partition")
 	}
-	return history.Passed("%s during a partition took effect on all servers in time", judging.Count(during, "rollback"))
+	return history.Passed("%s during a partition took effect on all servers in time", plural.Count(during, "rollback"))
 }
 
 func shadowUnseen(f *facts) history.Result {
@@ -182,7 +183,7 @@ func shadowUnseen(f *facts) history.Result {
 		}
 	}
 	res := history.Passed("users got %s during shadow tests, and none came from the version under test",
-		judging.Count(shadowed, "answer"))
+		plural.Count(shadowed, "answer"))
 	return judging.Enough(res, shadowed, r.Enough, "requests were answered during a shadow test")
 }
 
@@ -220,11 +221,11 @@ func differencesAreReal(f *facts) history.Result {
 		}
 		if least, most := f.shadowed(version, op); out.Answers < max(least, len(out.Differ)) || out.Answers > most {
 			return history.Refuted([]int{i}, "%s counts %s, which contradicts its differences or the users' requests",
-				about, judging.Count(out.Answers, "compared answer"))
+				about, plural.Count(out.Answers, "compared answer"))
 		}
 	}
 	res := history.Passed("shadow test reports listed %s between new and stable versions, and all are real",
-		judging.Count(listed, "difference"))
+		plural.Count(listed, "difference"))
 	return judging.Enough(res, listed, 5, "differences were listed in shadow test reports")
 }
 

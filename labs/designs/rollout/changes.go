@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	r "faultlab/nodes/designs/rollout"
 )
@@ -121,7 +122,7 @@ func changedOnce(f *facts) history.Result {
 		}
 		made[e.ID] = e.Entry
 	}
-	res := history.Passed("%s by operators took effect, each exactly once", judging.Count(len(made), "change"))
+	res := history.Passed("%s by operators took effect, each exactly once", plural.Count(len(made), "change"))
 	return judging.Enough(res, len(made), 5, "changes took effect")
 }
 
@@ -138,7 +139,7 @@ func freezeHolds(f *facts) history.Result {
 		}
 	}
 	res := history.Passed("no change other than a rollback took effect during %s",
-		judging.Count(freezes, "deployment freeze"))
+		plural.Count(freezes, "deployment freeze"))
 	return judging.Enough(res, freezes, 1, "freezes took effect")
 }
 

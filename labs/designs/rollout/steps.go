@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	r "faultlab/nodes/designs/rollout"
@@ -40,7 +41,7 @@ func evidenceFirst(f *facts) history.Result {
 		}
 	}
 	res := history.Passed("rollouts advanced by %s, each time after enough successful answers from the new version",
-		judging.Count(passed, "step"))
+		plural.Count(passed, "step"))
 	return judging.Enough(res, passed, 3, "rollout steps were completed")
 }
 
@@ -64,7 +65,7 @@ func (f *facts) unfounded(step, e *entry, reported map[string][]r.Tried) string 
 	tried, proven := answers+errors, max(1, provenAnswers+provenErrors)
 	switch {
 	case answers < r.Enough:
-		return "the version had given only " + judging.Count(answers, "answer")
+		return "the version had given only " + plural.Count(answers, "answer")
 	case 100*errors*proven > (100*provenErrors+r.ErrorsWithin*proven)*tried:
 		return fmt.Sprintf("%d of its %d requests had failed", errors, tried)
 	case len(times) != answers || len(provenTimes) != provenAnswers || provenAnswers == 0:
@@ -76,7 +77,7 @@ func (f *facts) unfounded(step, e *entry, reported map[string][]r.Tried) string 
 	// A request that is retried at a second server may be counted by both.
 	if given := f.given(step, e); answers > given+given/20 && f.faultFree(f.entry(step.Since).at-time.Second, e.at) {
 		return fmt.Sprintf("the decision counted %d answers, although users had sent at most %s",
-			answers, judging.Count(given, "request"))
+			answers, plural.Count(given, "request"))
 	}
 	return ""
 }
@@ -188,7 +189,7 @@ func stopsBadSoon(f *facts) history.Result {
 				t.version, r.Enough, seconds(known), seconds(due))
 		}
 	}
-	res := history.Passed("the controllers rolled back %s in time", judging.Count(judged, "failing version"))
+	res := history.Passed("the controllers rolled back %s in time", plural.Count(judged, "failing version"))
 	return judging.EnoughInFault(res, judged, 1, "failing versions received enough requests to be rolled back")
 }
 
@@ -219,7 +220,7 @@ func waitsForRegions(f *facts) history.Result {
 		}
 	}
 	res := history.Passed("no rollout advanced into an unreachable region or without controllers (%s checked)",
-		judging.Count(judged, "outage"))
+		plural.Count(judged, "outage"))
 	return judging.EnoughInFault(res, judged, 1, "faults cut off a region or stopped all controllers")
 }
 

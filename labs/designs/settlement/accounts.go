@@ -10,6 +10,7 @@ import (
 	"faultlab/checker/ledger"
 	"faultlab/checker/linear"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/designs/settlement"
 )
@@ -59,7 +60,7 @@ func (j *judge) linearizable(f *facts) history.Result {
 	}
 	r := linear.CheckEach(f.accountModel, ops, linear.Budget{Confirm: f.h.Confirm}).Result()
 	if r.Verdict == history.Pass {
-		r.Reason = fmt.Sprintf("the reads of %s are linearizable", judging.Count(len(read), "account"))
+		r.Reason = fmt.Sprintf("the reads of %s are linearizable", plural.Count(len(read), "account"))
 	}
 	r.Evidence = map[string]any{"accounts": len(read), "account_reads": reads}
 	return judging.Named(anomaly.WrongBalance, r)
@@ -207,8 +208,8 @@ func (j *judge) honestStatements(f *facts) history.Result {
 		if !same {
 			r := byClient(&f.h.Ops[i], "got a statement of account %s from node %s for log sizes %d to %d whose balance goes from %d to %d in %s; "+
 				"in the log, the balance goes from %d to %d in %s", out.Account, f.h.Ops[i].Node, out.From, out.Head.Size,
-				out.Opening, out.Closing, judging.Count(len(out.Lines),
-					"line"), opening, closing, judging.Count(len(lines), "line")).
+				out.Opening, out.Closing, plural.Count(len(out.Lines),
+					"line"), opening, closing, plural.Count(len(lines), "line")).
 				As(anomaly.WrongStatement)
 			line, difference := firstDifference(lines, out.Lines)
 			r.Reason += difference

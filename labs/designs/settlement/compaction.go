@@ -8,6 +8,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/designs/settlement"
 )
@@ -54,7 +55,7 @@ func (j *judge) compacted(f *facts) history.Result {
 		return r
 	}
 	return history.Passed("balances and Merkle proofs are still correct in %s",
-		judging.Count(len(compactions), "compacted log"))
+		plural.Count(len(compactions), "compacted log"))
 }
 
 // wrongOpening finds a balance that compaction left and that is not the sum of the dropped entries.

@@ -7,6 +7,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/designs/settlement"
 )
@@ -59,7 +60,7 @@ func (f *facts) wrongScrub(op *history.Op, out s.Scrubbed) string {
 	}
 	if out.Damaged > found {
 		return fmt.Sprintf("it counts %s, while the node raised %s during the scrub",
-			judging.Count(out.Damaged, "damaged segment"), judging.Count(found, "damage alarm"))
+			plural.Count(out.Damaged, "damaged segment"), plural.Count(found, "damage alarm"))
 	}
 	return ""
 }

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/designs/settlement"
 )
@@ -40,7 +41,7 @@ func (j *judge) eventsMatchLog(f *facts) history.Result {
 	}
 	n := len(f.book.Order)
 	r := history.Passed("the events that nodes reported agree with the log on %d payments and %s",
-		n, judging.Count(len(f.sealed), "sealed block"))
+		n, plural.Count(len(f.sealed), "sealed block"))
 	return judging.Enough(r, n, 50, "payments were accepted")
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -91,7 +92,7 @@ func (j *judge) flipsFound(f *facts) history.Result {
 				As(anomaly.UndetectedDamage)
 		case repaired > scrub.Return && (out.Missing == 0 || out.Missing > s.SegmentSize):
 			return citing(byClient(scrub, "got the reply that node %s lacks %s, but the node really lacks one segment of shard %s",
-				op.Node, judging.Count(out.Missing, "entry"), in.Shard), op).As(anomaly.WrongReply)
+				op.Node, plural.Count(out.Missing, "entry"), in.Shard), op).As(anomaly.WrongReply)
 		case min(repaired, f.h.End) > entry+j.repairTime():
 			end := min(repaired, f.h.End)
 			r = r.Or(history.Refuted([]int{i, i + k}, "at %s, node %s found a tampered entry of shard %s, but had not repaired it %s later",

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/designs/settlement"
@@ -344,7 +345,7 @@ func (j *judge) soonEverywhere(f *facts) history.Result {
 		}
 	}
 	inTime := total["posted"] + total["released"] - len(late["posted"]) - len(late["released"])
-	r := history.Passed("participating shards applied %s of two-phase commit in time", judging.Count(inTime, "decision"))
+	r := history.Passed("participating shards applied %s of two-phase commit in time", plural.Count(inTime, "decision"))
 	r.Evidence = map[string]any{
 		"posted": total["posted"], "posted_late": len(late["posted"]),
 		"released": total["released"], "released_late": len(late["released"]),

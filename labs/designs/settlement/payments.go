@@ -7,6 +7,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/designs/settlement"
 )
@@ -290,8 +291,8 @@ func (j *judge) reconciled(f *facts) history.Result {
 	}
 	n := len(f.book.Breaks)
 	r := history.Passed("reconciliation corrected %s between shards and reported no other",
-		judging.Count(n, "injected discrepancy")).
-		Summarized("%s corrected", judging.Count(n, "injected discrepancy"))
+		plural.Count(n, "injected discrepancy")).
+		Summarized("%s corrected", plural.Count(n, "injected discrepancy"))
 	return judging.Enough(r, n, 1, "discrepancies were injected")
 }
 

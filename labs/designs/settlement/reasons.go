@@ -11,6 +11,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/designs/settlement"
 )
@@ -348,7 +349,7 @@ func netsText(nets []ledger.Net) string {
 	var parts []string
 	for _, n := range nets {
 		parts = append(parts, fmt.Sprintf("%s %d out and %d in by %s",
-			n.Currency, n.Out, n.In, judging.Count(n.Count, "payment")))
+			n.Currency, n.Out, n.In, plural.Count(n.Count, "payment")))
 	}
 	return "(" + cmp.Or(strings.Join(parts, ", "), "no payments") + ")"
 }

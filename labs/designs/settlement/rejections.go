@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/designs/settlement"
 	"faultlab/nodes/replicated"
@@ -234,7 +235,7 @@ func misfit(in, out any) string {
 	case s.Entries:
 		if in, ok := in.(s.GetEntries); ok {
 			if uint64(len(out.Entries)) > in.Count {
-				return fmt.Sprintf("the request is for at most %s and the reply has %d", judging.Count(in.Count, "entry"), len(out.Entries))
+				return fmt.Sprintf("the request is for at most %s and the reply has %d", plural.Count(in.Count, "entry"), len(out.Entries))
 			}
 			if len(out.Entries) == 0 && in.Count > 0 && out.Base <= in.First && in.First < out.Head.Size {
 				return fmt.Sprintf("the reply has no entry, and the log has size %d", out.Head.Size)

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker/ledger"
 	"faultlab/checker/merkle"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/designs/settlement"
@@ -59,8 +60,8 @@ func (j *judge) retained(f *facts) (result history.Result) {
 		return r
 	}
 	r = history.Passed("shards made %s in time, and %s for compacted entries verified under a later tree head",
-		judging.Count(automatic, "automatic compaction"), judging.Count(renewed, "receipt")).
-		Summarized("%s, %s", judging.Count(automatic, "compaction"), judging.Count(renewed, "old receipt"))
+		plural.Count(automatic, "automatic compaction"), plural.Count(renewed, "receipt")).
+		Summarized("%s, %s", plural.Count(automatic, "compaction"), plural.Count(renewed, "old receipt"))
 	r.Evidence = map[string]any{"automatic": automatic, "renewed": renewed}
 	return r
 }
@@ -69,7 +70,7 @@ func (j *judge) retained(f *facts) (result history.Result) {
 func (f *facts) compactedEarly(e *ledger.Entry) (r history.Result, bad bool) {
 	if e.Size+f.tuning.KeptSegments*s.SegmentSize > e.Index {
 		return f.byEntry(e, "the shard compacted the entries below %d by itself, but must keep %s",
-			e.Size, judging.Count(f.tuning.KeptSegments, "full segment")).As(anomaly.DroppedEarly), true
+			e.Size, plural.Count(f.tuning.KeptSegments, "full segment")).As(anomaly.DroppedEarly), true
 	}
 	last := f.entry(e.Shard, e.Size-1)
 	if last == nil {

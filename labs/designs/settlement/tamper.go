@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -44,7 +45,7 @@ func (j *judge) tamperEvident(f *facts) history.Result {
 			scrubs++
 			if out.Damaged > 0 && !f.flipped(op.Node, op.Return) {
 				return byClient(op, "requested a final scrub, and node %s found %s that it had not reported",
-					out.Node, judging.Count(out.Damaged, "damaged segment")).As(anomaly.UndetectedDamage)
+					out.Node, plural.Count(out.Damaged, "damaged segment")).As(anomaly.UndetectedDamage)
 			}
 		}
 	}
@@ -58,7 +59,7 @@ func (j *judge) tamperEvident(f *facts) history.Result {
 		return history.Skipped("the damaged files held no entries, or were never read again")
 	}
 	return history.Passed("no damaged data was served; replicas reported damage to %s and repaired %s",
-		judging.Count(damaged, "file"), judging.Count(repaired, "segment"))
+		plural.Count(damaged, "file"), plural.Count(repaired, "segment"))
 }
 
 // damageReports checks that each report of damage follows a disk fault, and that each repair follows a report.
@@ -134,7 +135,7 @@ func lacking(h *history.History) (all []string) {
 	}
 	for _, node := range sortedKeys(last) {
 		if n := last[node].Missing; n > 0 && whole {
-			all = append(all, fmt.Sprintf("node %s lacks %s that other replicas have", node, judging.Count(n, "entry")))
+			all = append(all, fmt.Sprintf("node %s lacks %s that other replicas have", node, plural.Count(n, "entry")))
 		}
 	}
 	return all

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/exempt"
 	"faultlab/labs/internal/judging"
 	s "faultlab/nodes/designs/settlement"
@@ -37,7 +38,7 @@ func (j *judge) upkeep(f *facts) (result history.Result) {
 		return history.Skipped("no replica had the time for a full scrub of a shard after the last heal")
 	}
 	return history.Passed("%s completed in time, and snapshots and exchange rates are up to date",
-		judging.Count(rounds, "disk scrub"))
+		plural.Count(rounds, "disk scrub"))
 }
 
 // staleRates finds quotes with stale rates. Every update moves all rates, but one rate may return to its old value by chance.
@@ -219,8 +220,8 @@ func (j *judge) scrubbed(f *facts, tally *exempt.Tally) (rounds int, r history.R
 			rounds++
 			if got.at < f.h.End-round || got.entries < had || got.blocks < had/j.tuning.BlockEntries {
 				return rounds, history.Refuted(nil, "node %s did not scrub all of %s in the last %s of the run; its last scrub, at %s, read %s of %d, and %s",
-					node, shard.name, judging.Seconds(round), judging.Seconds(got.at), judging.Count(got.entries,
-						"entry"), had, judging.Count(got.blocks, "block")).
+					node, shard.name, judging.Seconds(round), judging.Seconds(got.at), plural.Count(got.entries,
+						"entry"), had, plural.Count(got.blocks, "block")).
 					As(anomaly.Unfinished)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
@@ -150,7 +151,7 @@ func stepsWithoutCoordinators(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("workers completed %s while all coordinators were down", judging.Count(steps, "training step"))
+	r := history.Passed("workers completed %s while all coordinators were down", plural.Count(steps, "training step"))
 	return judging.EnoughInFault(r, steps, 10, "training steps completed while all coordinators were down")
 }
 
@@ -165,7 +166,7 @@ func stepsWithoutStores(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("clients saw training advance by %s while all storage nodes were down",
-		judging.Count(steps, "step"))
+		plural.Count(steps, "step"))
 	return judging.EnoughInFault(r, steps, 10, "training steps were observed while all storage nodes were down")
 }
 
@@ -225,7 +226,7 @@ func haltsSaving(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("no checkpoint completed during %s of all coordinators or all storage nodes",
-		judging.Count(len(outages), "outage"))
+		plural.Count(len(outages), "outage"))
 	return judging.EnoughInFault(r, len(outages), 1,
 		"outages of all coordinators or all storage nodes occurred without another fault")
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -87,7 +88,7 @@ func littleRedone(f *facts) history.Result {
 		most = max(most, g.discarded)
 	}
 	r := history.Passed("training resumed in time after %s, and repeated at most %s per failure",
-		judging.Count(failures, "failure"), judging.Count(most, "step"))
+		plural.Count(failures, "failure"), plural.Count(most, "step"))
 	return judging.EnoughInFault(r, failures, 1, "workers failed while enough nodes were connected")
 }
 
@@ -107,7 +108,7 @@ func inTurn(f *facts) history.Result {
 		}
 	}
 	return judging.EnoughInFault(history.Passed("%s preempted a job of lower priority",
-		judging.Count(urgent, "job")), urgent, 1,
+		plural.Count(urgent, "job")), urgent, 1,
 		"jobs preempted a job of lower priority")
 }
 
@@ -137,7 +138,7 @@ func asResized(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("the administrator's limit on workers was respected by %s",
-		judging.Count(judged, "worker generation"))
+		plural.Count(judged, "worker generation"))
 	return judging.EnoughInFault(r, judged, 1, "worker generations started while the number of workers was limited")
 }
 
@@ -155,7 +156,7 @@ func usesAllWorkers(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("the job was using all the workers that it was allowed at %s",
-		judging.Count(judged, "checkpoint"))
+		plural.Count(judged, "checkpoint"))
 	return judging.EnoughFaultFree(f.h, r, judged, 1, "checkpoints were taken after a long enough fault-free period")
 }
 
@@ -178,7 +179,7 @@ func endsForAReason(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("workers were reassigned only after a fault or for a planned change (%s)",
-		judging.Count(len(f.generations), "worker generation"))
+		plural.Count(len(f.generations), "worker generation"))
 	return judging.EnoughFaultFree(f.h, r, len(f.generations), 3, "worker generations started")
 }
 
@@ -210,7 +211,7 @@ func (f *facts) idle() []string {
 			busy.to = f.generations[i+1].at
 		}
 		if g.workers() < training.Most && busy.meet(late) > pace {
-			return []string{g.String() + ", still had only " + judging.Count(g.workers(), "worker")}
+			return []string{g.String() + ", still had only " + plural.Count(g.workers(), "worker")}
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/training"
 	"faultlab/nodes/replicated"
@@ -50,7 +51,7 @@ func upToDate(f *facts) history.Result {
 			if judged++; out.Workers == 0 || out.Step < g.by(before) || out.Loss <= 0 {
 				return judging.WrongReply(op,
 					"returned step %d, %s and a loss of %.2f, but job %s had completed step %d by %s",
-					out.Step, judging.Count(out.Workers, "worker"), out.Loss, g.Job, g.by(before), seconds(before))
+					out.Step, plural.Count(out.Workers, "worker"), out.Loss, g.Job, g.by(before), seconds(before))
 			}
 		case training.Letter, training.Summed, replicated.NotNow:
 			job, step := checkpointRead(op)
@@ -63,7 +64,7 @@ func upToDate(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("job status and checkpoints were up to date in %s", judging.Count(judged, "reply"))
+	r := history.Passed("job status and checkpoints were up to date in %s", plural.Count(judged, "reply"))
 	return judging.Enough(r, judged, 50, "replies arrived while no fault affected coordinators or storage nodes")
 }
 
@@ -99,6 +100,6 @@ func savedOnRequest(f *facts) history.Result {
 				g.Job, last, seconds(due))
 		}
 	}
-	r := history.Passed("%s completed in time", judging.Count(judged, "requested checkpoint"))
+	r := history.Passed("%s completed in time", plural.Count(judged, "requested checkpoint"))
 	return judging.EnoughFaultFree(f.h, r, judged, 1, "checkpoints were requested while no fault was active")
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/training"
 	"faultlab/nodes/replicated"
@@ -64,7 +65,7 @@ func rejections(h *history.History) history.Result {
 			return judging.WrongReply(op, "is invalid or impossible, but was accepted")
 		}
 	}
-	r := history.Passed("only invalid or impossible requests were rejected (%s)", judging.Count(rejected, "request"))
+	r := history.Passed("only invalid or impossible requests were rejected (%s)", plural.Count(rejected, "request"))
 	return judging.Enough(r, rejected, 10, "requests were rejected")
 }
 
@@ -84,6 +85,6 @@ func bestLayouts(h *history.History) history.Result {
 		}
 	}
 	return judging.Enough(history.Passed("every model layout used the fewest accelerators possible (%s)",
-		judging.Count(layouts, "layout")), layouts, 10,
+		plural.Count(layouts, "layout")), layouts, 10,
 		"models were laid out")
 }

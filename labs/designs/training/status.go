@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/training"
 	"faultlab/nodes/replicated"
@@ -53,7 +54,7 @@ func ownJob(h *history.History) history.Result {
 			if out.Step < out.Saved || out.Workers == 0 && out.Step != out.Saved {
 				return judging.WrongReply(op,
 					"returned an inconsistent status: step %d of job %s with %s, and a checkpoint at step %d",
-					out.Step, in.Job, judging.Count(out.Workers, "worker"), out.Saved)
+					out.Step, in.Job, plural.Count(out.Workers, "worker"), out.Saved)
 			}
 			if known && out.Step > task.Steps {
 				return judging.WrongReply(op, "returned step %d of job %s, which has only %d steps",
@@ -76,7 +77,7 @@ func ownJob(h *history.History) history.Result {
 		return r
 	}
 	r := history.Passed("no job was lost, confused with another or set back to an older checkpoint (%s, %s)",
-		judging.Count(replies, "status reply"), judging.Count(len(jobs), "job"))
+		plural.Count(replies, "status reply"), plural.Count(len(jobs), "job"))
 	return judging.Enough(r, replies, 20, "status requests were answered")
 }
 
@@ -109,6 +110,6 @@ func statusMatchesLog(f *facts) history.Result {
 			}
 		}
 	}
-	r := history.Passed("%s agreed with the coordinators' log", judging.Count(replies, "status reply"))
+	r := history.Passed("%s agreed with the coordinators' log", plural.Count(replies, "status reply"))
 	return judging.Enough(r, replies, 20, "status requests were answered")
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/designs/training"
 	"faultlab/nodes/designs/training/model"
@@ -78,7 +79,7 @@ func (o *oracle) sameWeights(h *history.History) history.Result {
 		replies++
 	}
 	r := history.Passed("%s from %s matched the result of training in a single process",
-		judging.Count(replies, "reply"), judging.Count(len(read), "checkpoint"))
+		plural.Count(replies, "reply"), plural.Count(len(read), "checkpoint"))
 	return judging.Enough(r, replies, 50, "replies came from checkpoints")
 }
 
@@ -96,7 +97,7 @@ func (o *oracle) sameSteps(f *facts) history.Result {
 	}
 	steps /= training.Ranks
 	return judging.Enough(history.Passed("the weights matched those of single-process training after every step (%s)",
-		judging.Count(steps, "step")), steps, 100,
+		plural.Count(steps, "step")), steps, 100,
 		"training steps completed")
 }
 
@@ -105,7 +106,7 @@ func (o *oracle) wholeCheckpoint(f *facts) history.Result {
 		if c.thin > 0 {
 			return history.Refuted(nil, "the checkpoint of job %s at step %d was recorded as complete at %s, "+
 				"with %s on fewer than 2 storage nodes",
-				c.job, c.step, seconds(c.at), judging.Count(c.thin, "chunk"))
+				c.job, c.step, seconds(c.at), plural.Count(c.thin, "chunk"))
 		}
 	}
 	if f.forgot.Text != "" {
@@ -125,7 +126,7 @@ func (o *oracle) wholeCheckpoint(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("every complete checkpoint was durable (%s), and %s loaded the right weights",
-		judging.Count(len(f.kept), "checkpoint"), judging.Count(restarts, "restart"))
+		plural.Count(len(f.kept), "checkpoint"), plural.Count(restarts, "restart"))
 	r = judging.EnoughFaultFree(f.h, r, len(f.kept), 100/training.CheckpointEvery, "checkpoints completed")
 	return judging.EnoughInFault(r, restarts, 2, "worker generations loaded a checkpoint")
 }
@@ -170,7 +171,7 @@ func sampleOnce(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("every epoch used each training sample exactly once (%s, %d interrupted by a restart)",
-		judging.Count(complete, "epoch"), restarted)
+		plural.Count(complete, "epoch"), restarted)
 	return judging.EnoughInFault(r, restarted, 1, "epochs were interrupted by a restart")
 }
 
@@ -187,7 +188,7 @@ func fenced(f *facts) history.Result {
 		}
 	}
 	r := history.Passed("workers discarded %s sent under an earlier assignment of workers, and used none",
-		judging.Count(late, "message"))
+		plural.Count(late, "message"))
 	return judging.EnoughInFault(r, late, 1, "messages arrived from an earlier assignment of workers")
 }
 
@@ -275,6 +276,6 @@ func light(f *facts) history.Result {
 		}
 		delete(jobs, g.Job)
 	}
-	r := history.Passed("gradient traffic stayed within its byte limit over %s", judging.Count(steps, "training step"))
+	r := history.Passed("gradient traffic stayed within its byte limit over %s", plural.Count(steps, "training step"))
 	return judging.Enough(r, steps, 100, "training steps completed")
 }

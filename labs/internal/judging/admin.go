@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/anomaly"
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"
@@ -107,7 +108,7 @@ func (c GroupReplies) Check(h *history.History) (found history.Result) {
 	if judged == 0 {
 		return Inapplicable("no request about leaders or members got a final reply")
 	}
-	return found.Or(history.Passed("%s about leaders and members held", Count(judged, "final reply")))
+	return found.Or(history.Passed("%s about leaders and members held", plural.Count(judged, "final reply")))
 }
 
 // A groupState has the leaders and the members of a group over time. Its methods accept nil for an unknown group.

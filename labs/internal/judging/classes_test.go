@@ -64,8 +64,6 @@ func TestALongerElectionTimeoutStretchesBoundsAndAShorterOneDoesNot(t *testing.T
 
 func TestNumbersReadAsEnglish(t *testing.T) {
 	for _, c := range [][2]string{
-		{Count(1, "write"), "1 write"}, {Count(0, "retry"), "0 retries"}, {Count(2, "key"), "2 keys"},
-		{Count(2, "batch"), "2 batches"}, {Count(2, "epoch"), "2 epochs"},
 		{Limit(1500 * time.Millisecond), "1.5 s"}, {Limit(4500 * time.Microsecond), "4.5 ms"}, {Percent(999), "99.9%"},
 		{List([]string{"a"}), "a"}, {List([]string{"a", "b"}), "a and b"}, {List([]string{"a", "b", "c", "d", "e"}), "a, b, c and 2 more"},
 	} {

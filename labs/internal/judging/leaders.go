@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"
@@ -101,7 +102,7 @@ func (c Commits) Check(h *history.History) history.Result {
 		return history.Refuted(nil, "%s after the faults were healed, %s", Seconds(h.End-healed), List(dead))
 	}
 	return history.Passed("%s had a leader that commits %s after the faults were healed",
-		Count(len(c), "Raft group"), Seconds(h.End-healed))
+		plural.Count(len(c), "Raft group"), Seconds(h.End-healed))
 }
 
 // Dead describes the groups that have no leader that commits. It returns nil for a run without a measurement.

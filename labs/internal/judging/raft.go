@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/exempt"
 	"faultlab/nemesis"
@@ -50,7 +51,7 @@ func (d AdminDeadline) Check(h *history.History) history.Result {
 	if done == 0 {
 		return history.Skipped("no admin operation completed in this run")
 	}
-	return history.Passed("%s completed", Count(done, "admin operation"))
+	return history.Passed("%s completed", plural.Count(done, "admin operation"))
 }
 
 // UndisturbedElection is the assumption of the limit on failed elections.
@@ -137,7 +138,7 @@ func (k KeepUp) Check(h *history.History) (result history.Result) {
 	if judged == 0 {
 		return Missing(h, "no replica reported applying a log entry after recovery")
 	}
-	return history.Passed("all replicas applied %s within %s of each other", Count(judged, "sampled log entry"), Limit(k.Within))
+	return history.Passed("all replicas applied %s within %s of each other", plural.Count(judged, "sampled log entry"), Limit(k.Within))
 }
 
 // IsolatedCrash is the assumption under which a crashed leader must be replaced in time.

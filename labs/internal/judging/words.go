@@ -7,22 +7,8 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 )
-
-// Count returns a number with its noun, which is given in the singular: "1 write", "3 retries", "2 batches".
-func Count[N int | int64 | uint64](n N, noun string) string {
-	ends := func(suffix string) bool { return strings.HasSuffix(noun, suffix) }
-	switch {
-	case n == 1:
-	case ends("y") && !ends("ay") && !ends("ey") && !ends("oy"):
-		noun = strings.TrimSuffix(noun, "y") + "ies"
-	case ends("s") || ends("x") || ends("sh") || ends("ch") && !ends("epoch"):
-		noun += "es"
-	default:
-		noun += "s"
-	}
-	return fmt.Sprint(n, " ", noun)
-}
 
 // Seconds formats a moment of a run, or a measured duration, for a reason: "12.345 s".
 func Seconds(d time.Duration) history.Phrase { return history.Seconds(d) }
@@ -77,7 +63,7 @@ func Difference[T comparable](first, second []T) string {
 	}
 	text := fmt.Sprintf("the first %s, and the second %s", rest(first), rest(second))
 	if same > 0 {
-		text = fmt.Sprintf("after %s, %s", Count(same, "equal value"), text)
+		text = fmt.Sprintf("after %s, %s", plural.Count(same, "equal value"), text)
 	}
 	return text
 }

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/wire"
@@ -93,7 +94,7 @@ func (s Stage) wellFormed() labs.Guarantee {
 			if replies == 0 {
 				return judging.NoValidReply(h)
 			}
-			return history.Passed("%s matched the protocol", judging.Count(replies, "reply"))
+			return history.Passed("%s matched the protocol", plural.Count(replies, "reply"))
 		}),
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/plural"
 	"faultlab/internal/tracetext"
 	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
@@ -93,7 +94,7 @@ func (s *slice) failedRecovery(in incident, lives [][]*life) *observation {
 		o.text = fmt.Sprintf("At %s, %s %s.", moment(l.end.At), s.name(l.node), l.exit)
 	}
 	if len(later) > 0 {
-		o.text += fmt.Sprintf(" %s failed too.", count(len(later), "later start"))
+		o.text += fmt.Sprintf(" %s failed too.", plural.Count(len(later), "later start"))
 	}
 	o.quote(lines)
 	s.describeFiles(o, suspects)
@@ -194,14 +195,6 @@ func lastWords(l *life) (lines []*trace.Event) {
 	}
 	slices.Reverse(lines)
 	return lines
-}
-
-// count returns a number with a noun: "1 file", "2 files".
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprint(n, " ", noun)
 }
 
 // unexcused returns the crashes that are the fault of the nodes.

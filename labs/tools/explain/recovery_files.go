@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/plural"
 	"faultlab/internal/tracetext"
 	"faultlab/labs/tools/trace"
 	"faultlab/nodes"
@@ -135,7 +136,7 @@ func (s *slice) describeFiles(o *observation, suspects []suspect) {
 		}
 	}
 	if more := len(suspects) - maxSuspects; more > 0 {
-		o.text += fmt.Sprintf("\n%s may be involved too.", count(more, "more file"))
+		o.text += fmt.Sprintf("\n%s may be involved too.", plural.Count(more, "more file"))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"faultlab/internal/excerpt"
+	"faultlab/internal/plural"
 )
 
 // This file formats values as text.
@@ -24,13 +25,8 @@ func Number(n int) string {
 	return s
 }
 
-// Plural writes "1 run", "2 runs".
-func Plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return Number(n) + " " + noun + "s"
-}
+// Plural writes "1 run", "2,000 runs".
+func Plural(n int, noun string) string { return Number(n) + " " + plural.Noun(n, noun) }
 
 func was(n int) string {
 	if n == 1 {

@@ -17,9 +17,9 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/byhand"
 	"faultlab/internal/excerpt"
+	"faultlab/internal/plural"
 	"faultlab/internal/policy"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 )
 
 // Options hold the information for the page that a labs.Run lacks. An empty field is left out of the page.
@@ -223,7 +223,7 @@ func newPage(r *labs.Run, o Options) page {
 // assumptions returns the assumptions of a guarantee, each with the number of cases that it exempted.
 func assumptions(j labs.Judged) (all []fact) {
 	for _, a := range j.Assumptions {
-		all = append(all, fact{Name: a.Name, Value: a.Text, Note: judging.Count(j.Exempt[a.Name], cmp.Or(a.Unit, "request"))})
+		all = append(all, fact{Name: a.Name, Value: a.Text, Note: plural.Count(j.Exempt[a.Name], cmp.Or(a.Unit, "request"))})
 	}
 	return all
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/describe"
 )
@@ -39,5 +40,5 @@ func description(v any) (d nodes.Description) {
 
 // sizeText returns the text that replaces a body in a trace. It gives only the size, because the content is filler.
 func sizeText(body string) string {
-	return describe.If(body != "", "of "+describe.Count(len(body), "byte"))
+	return describe.If(body != "", "of "+plural.Count(len(body), "byte"))
 }

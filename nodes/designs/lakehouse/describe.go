@@ -3,6 +3,7 @@ package lakehouse
 import (
 	"github.com/fxamacker/cbor/v2"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/describe"
 )
@@ -11,7 +12,7 @@ import (
 func description(v any) (d nodes.Description) {
 	switch v := v.(type) {
 	case record:
-		d = describe.Text("object %s of commit %s, %s", v.Name, v.Commit, describe.Count(len(v.Data), "byte"))
+		d = describe.Text("object %s of commit %s, %s", v.Name, v.Commit, plural.Count(len(v.Data), "byte"))
 		if len(v.Data) == 0 {
 			d.Text = "deletes object " + v.Name
 		}

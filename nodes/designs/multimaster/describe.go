@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/describe"
 	"faultlab/nodes/replicated"
@@ -59,13 +60,13 @@ func description(v any) (d nodes.Description) {
 	case rangePart:
 		d.Text, d.Body = v.text(), v.To
 	case partsStored:
-		d.Text = fmt.Sprintf("has %s of the range", describe.Count(v.Progress.Parts, "part"))
+		d.Text = fmt.Sprintf("has %s of the range", plural.Count(v.Progress.Parts, "part"))
 	case Pull:
 		d.Text = fmt.Sprintf("analytics replica asks for changes to range %s after entry %d", v.Range, v.After)
 		d.Group, d.Routine = v.Group, true
 	case Pulled:
 		d.Text = fmt.Sprintf("%s to range %s up to entry %d, closed at mark %d",
-			describe.Count(len(v.Changes), "change"), v.Range, v.Index, v.Closed)
+			plural.Count(len(v.Changes), "change"), v.Range, v.Index, v.Closed)
 		if v.Whole {
 			d.Text = fmt.Sprintf("full copy of range %s from %s to %s", v.Range,
 				cmp.Or(v.Key, "its start"), cmp.Or(describe.If(v.NextKey != "", "before "+v.NextKey), "its end"))
@@ -75,9 +76,9 @@ func description(v any) (d nodes.Description) {
 		d.Group, d.Routine = v.Group, len(v.Changes) == 0
 	case Scan:
 		d.Text = fmt.Sprintf("keys %s, at watermark %d or later", describe.Join(v.Spans, ", ", Span.text), v.After)
-		d.Text += describe.If(v.Limit > 0, ", at most "+describe.Count(v.Limit, "row")+" of each span")
+		d.Text += describe.If(v.Limit > 0, ", at most "+plural.Count(v.Limit, "row")+" of each span")
 	case Aggregated:
-		d.Text = fmt.Sprintf("at watermark %d: %s with the sum %d", v.Watermark, describe.Count(v.Count, "key"), v.Sum)
+		d.Text = fmt.Sprintf("at watermark %d: %s with the sum %d", v.Watermark, plural.Count(v.Count, "key"), v.Sum)
 	case Aggregate:
 		d.Text = fmt.Sprintf("keys %s, at watermark %d or later", describe.Join(v.Spans, ", ", Span.text), v.After)
 	case Scanned:
@@ -275,6 +276,6 @@ func rangeText(state []byte) string {
 }
 
 func (r savedRange) text() string {
-	text := describe.Count(len(r.Cells), "key") + ", " + describe.Count(len(r.Sessions), "client session")
-	return text + describe.If(len(r.Prepared) > 0, ", "+describe.Count(len(r.Prepared), "prepared transaction"))
+	text := plural.Count(len(r.Cells), "key") + ", " + plural.Count(len(r.Sessions), "client session")
+	return text + describe.If(len(r.Prepared) > 0, ", "+plural.Count(len(r.Prepared), "prepared transaction"))
 }

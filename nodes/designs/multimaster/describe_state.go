@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes/internal/describe"
 )
 
@@ -88,7 +89,7 @@ func (g *group) DescribeState(about []any, say func(subject, value string)) {
 	}
 	for _, a := range g.arrivals {
 		if t.concerns(a.data) {
-			say("incoming copy of range "+a.data.name+" in group "+g.Name, describe.Count(a.stored.Parts, "part"))
+			say("incoming copy of range "+a.data.name+" in group "+g.Name, plural.Count(a.stored.Parts, "part"))
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/describe"
 	"faultlab/nodes/pack"
@@ -54,9 +55,9 @@ func description(v any) (d nodes.Description) {
 		d = describe.Text("region %s serves the keyspace in generation %d; region %s has %s", v.Served, v.Generation, v.Region,
 			describe.Clauses(v.Shards, State.text))
 	case Delivered:
-		d = describe.Text("%s delivered for the first time", describe.Count(v.Fresh, "record"))
+		d = describe.Text("%s delivered for the first time", plural.Count(v.Fresh, "record"))
 	case Effected:
-		d.Text = describe.Count(len(v.Names), "record") + " took effect"
+		d.Text = plural.Count(len(v.Names), "record") + " took effect"
 		for i, n := range v.Counts[:min(len(v.Counts), len(v.Names))] {
 			d.Text += describe.If(n != 1, fmt.Sprintf(", %s %d times", v.Names[i], n))
 		}
@@ -111,7 +112,7 @@ func description(v any) (d nodes.Description) {
 	case SumsAt:
 		d.Text = "the checksums of " + cursorsText(v.Places)
 	case Sums:
-		d.Text = describe.Count(len(v.Sums), "checksum")
+		d.Text = plural.Count(len(v.Sums), "checksum")
 	case Reconciled:
 		d.Text = comparedText(v.Compared, v.Repaired)
 	case Compared:
@@ -178,9 +179,9 @@ func commandDescription(c command) (d nodes.Description) {
 			describe.Join(c.Births, " and ", func(b birth) string { return b.Child.Shard.String() }))
 	case *adopt:
 		d = onShard(c.Child.Shard, "%s from its parent %s, with the deduplication state of %s", c.Child.Shard, c.From,
-			describe.Count(len(c.Producers)+len(c.Archive.entries), "producer"))
-		d.Text += " and " + describe.Count(len(c.Cursors), "cursor") +
-			describe.If(len(c.Parents) != 1, "; it has "+describe.Count(len(c.Parents), "parent"))
+			plural.Count(len(c.Producers)+len(c.Archive.entries), "producer"))
+		d.Text += " and " + plural.Count(len(c.Cursors), "cursor") +
+			describe.If(len(c.Parents) != 1, "; it has "+plural.Count(len(c.Parents), "parent"))
 		d.Body = c.birth
 	case *handed:
 		d = onShard(c.Child, "%s over from its parent %s", c.Child, c.From)
@@ -274,7 +275,7 @@ func namesText(producer string, first uint64, n int) string {
 func valueText(value string) string {
 	const most = 24
 	if len(value) > most {
-		return describe.Count(len(value), "byte")
+		return plural.Count(len(value), "byte")
 	}
 	return describe.Short(value)
 }
@@ -315,7 +316,7 @@ func afterText(c Cursor) string {
 }
 
 func comparedText(compared int, repaired []Cursor) string {
-	return describe.Count(compared, "mirror") + " compared" + describe.If(len(repaired) > 0, "; differences in ") +
+	return plural.Count(compared, "mirror") + " compared" + describe.If(len(repaired) > 0, "; differences in ") +
 		describe.Clauses(repaired, func(c Cursor) string { return fmt.Sprintf("%s from offset %d", c.Shard, c.Seq) })
 }
 
@@ -329,7 +330,7 @@ func shardsText(all []Location) string {
 }
 
 func maxText(records int) string {
-	return describe.If(records > 0, ", at most "+describe.Count(records, "record"))
+	return describe.If(records > 0, ", at most "+plural.Count(records, "record"))
 }
 
 func (s Stretch) text() string { return Cursor{s.At.Shard, s.End}.text() }
@@ -371,5 +372,5 @@ func snapshotText(data []byte) string {
 		records, producers = records+s.Lines.len, producers+s.remembered()
 	}
 	return fmt.Sprintf("%s, %s, the deduplication state of %s",
-		describe.Count(len(m.list), "shard"), describe.Count(records, "record"), describe.Count(producers, "producer"))
+		plural.Count(len(m.list), "shard"), plural.Count(records, "record"), plural.Count(producers, "producer"))
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes/internal/describe"
 )
 
@@ -106,7 +107,7 @@ func (m *machine) DescribeState(about []any, say func(subject, value string)) {
 	for _, tail := range m.tails {
 		if n := tail.Lines.len; n > 0 && t.covers(tail.Shard) {
 			where := "records set aside from " + tail.Shard.String()
-			say(where, fmt.Sprintf("%s from offset %d", describe.Count(n, "record"), tail.Lines.at(0).Seq))
+			say(where, fmt.Sprintf("%s from offset %d", plural.Count(n, "record"), tail.Lines.at(0).Seq))
 			describeRecords(&tail.Lines, t.records, "the "+where, say)
 		}
 	}
@@ -142,13 +143,13 @@ func (m *machine) describeConsumers(home string, t topic, say func(subject, valu
 	sink := m.sinks[home]
 	for _, record := range t.records {
 		if name := namesText(record.Producer, record.Number, 1); sink != nil && !sink.names.lacks(name) {
-			say(name+" in the sink of keyspace "+home, describe.Count(1+int(sink.again[name]), "effect"))
+			say(name+" in the sink of keyspace "+home, plural.Count(1+int(sink.again[name]), "effect"))
 		}
 	}
 	for _, group := range t.consumers {
 		if g := m.memberships[coordinated(home, group)]; g != nil {
 			say("consumer group "+group+" of keyspace "+home,
-				fmt.Sprintf("generation %d, members %v, %s", g.Number, g.Members, describe.Count(len(g.Shards), "shard")))
+				fmt.Sprintf("generation %d, members %v, %s", g.Number, g.Members, plural.Count(len(g.Shards), "shard")))
 		}
 	}
 }
@@ -224,7 +225,7 @@ func (p *producer) text(records []Name, window int) string {
 		switch {
 		case r.Producer != p.Name || r.Number > p.Last || slices.ContainsFunc(p.Runs, covers):
 		case r.Number <= p.Floor:
-			text += fmt.Sprintf(", has forgotten number %d (the window is %s)", r.Number, describe.Count(window, "send"))
+			text += fmt.Sprintf(", has forgotten number %d (the window is %s)", r.Number, plural.Count(window, "send"))
 		default:
 			text += fmt.Sprintf(", no offset for number %d", r.Number)
 		}

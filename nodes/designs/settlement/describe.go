@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/describe"
 	"faultlab/nodes/pack"
@@ -42,13 +43,13 @@ func description(v any) (d nodes.Description) {
 		d.Text, d.Keys = v.Account, []string{v.Account}
 	case Balance:
 		d = describe.Text("%s has %d posted and %d reserved, after %s",
-			v.Account, v.Posted, v.Pending, describe.Count(int(v.Size), "entry"))
+			v.Account, v.Posted, v.Pending, plural.Count(int(v.Size), "entry"))
 		d.Keys = []string{v.Account}
 	case GetStatement:
 		d.Keys = []string{v.Account}
 	case Statement:
 		d = describe.Text("%s goes from %d to %d in %s since entry %d, %s",
-			v.Account, v.Opening, v.Closing, describe.Count(len(v.Lines), "line"), v.From, v.Head.text())
+			v.Account, v.Opening, v.Closing, plural.Count(len(v.Lines), "line"), v.From, v.Head.text())
 		d.Keys = []string{v.Account}
 	case Quote:
 		d.Text = v.text()
@@ -79,8 +80,8 @@ func description(v any) (d nodes.Description) {
 		d.Text += describe.If(v.Offset > 0, fmt.Sprint(" from item ", v.Offset))
 	case Scrubbed:
 		d = describe.Text("node %s read %s, newly found %s, and has yet to fetch %s", v.Node,
-			describe.Count(int(v.Entries), "entry"), describe.Count(int(v.Damaged), "damaged segment"),
-			describe.Count(int(v.Missing), "entry"))
+			plural.Count(int(v.Entries), "entry"), plural.Count(int(v.Damaged), "damaged segment"),
+			plural.Count(int(v.Missing), "entry"))
 	case GetHead:
 		d.Text, d.Group = "of "+v.Shard+describe.If(v.Size > 0, fmt.Sprintf(" at %d entries", v.Size)), v.Shard
 	case WindowClosed:
@@ -95,7 +96,7 @@ func description(v any) (d nodes.Description) {
 		d.Text = v.Break.text()
 	case Damaged:
 		// Only the damage to a segment has a count.
-		entries := fmt.Sprintf("%s from %d in ", describe.Count(int(v.Count), "ledger entry"), v.First)
+		entries := fmt.Sprintf("%s from %d in ", plural.Count(int(v.Count), "ledger entry"), v.First)
 		d.Text, d.Group = describe.If(v.Count > 0, entries)+"log "+v.Log+": "+v.How, v.Shard
 	case Repaired:
 		d.Text, d.Group = fmt.Sprintf("segment %d of %s, with the copy of %s", v.Segment, v.Shard, v.From), v.Shard
@@ -157,7 +158,7 @@ func description(v any) (d nodes.Description) {
 		var s saved
 		pack.Share(v.Data, s.pack)
 		d = describe.Text("%s, the idempotency keys of %s",
-			describe.Count(len(s.Accounts), "account"), describe.Count(len(s.Payments), "payment"))
+			plural.Count(len(s.Accounts), "account"), plural.Count(len(s.Payments), "payment"))
 	}
 	return d
 }
@@ -255,7 +256,7 @@ func recordDescription(r nodes.LogRecord) (d nodes.Description) {
 // entriesDescription describes canonical entries of a shard.
 func entriesDescription(shard string, canonical [][]byte) nodes.Description {
 	d := nodes.Description{Group: shard, Keys: []string{}}
-	d.Text = describe.Count(len(canonical), "ledger entry") + describe.If(len(canonical) > 0, ": ")
+	d.Text = plural.Count(len(canonical), "ledger entry") + describe.If(len(canonical) > 0, ": ")
 	var shown []any
 	d.Text += describe.Join(canonical, nodes.BatchSeparator, func(data []byte) string {
 		text := describe.Bytes(data)
@@ -388,7 +389,7 @@ func whyText(why string) string { return describe.If(why != "", ": "+why) }
 func memoText(memo string) string {
 	const maxBytes = 16
 	if len(memo) > maxBytes {
-		return ", a memo of " + describe.Count(len(memo), "byte")
+		return ", a memo of " + plural.Count(len(memo), "byte")
 	}
 	return describe.If(memo != "", fmt.Sprintf(", memo %q", memo))
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/describe"
 )
@@ -21,7 +22,7 @@ func description(v any) (d nodes.Description) {
 			return describe.Record[record](v, "checkpoint", cbor.Unmarshal, description)
 		}
 		if strings.HasPrefix(v.Log, "moments ") {
-			return nodes.Description{Type: "moments", Text: "optimizer state of " + describe.Count(len(v.Data), "byte")}
+			return nodes.Description{Type: "moments", Text: "optimizer state of " + plural.Count(len(v.Data), "byte")}
 		}
 	}
 	d.Keys = describe.Keys(v, "job")

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes"
 )
 
@@ -89,7 +90,7 @@ func Record[T any](r nodes.LogRecord, typ string, unmarshal func([]byte, any) er
 
 // Opaque describes a record or a snapshot by its size.
 func Opaque(r nodes.LogRecord, typ string) nodes.Description {
-	size := Count(len(r.Data), nodes.SizeUnit)
+	size := plural.Count(len(r.Data), nodes.SizeUnit)
 	if r.Snapshot {
 		return nodes.Description{Type: typ + ".snapshot", Text: "replaces the log with " + size}
 	}
@@ -101,16 +102,6 @@ func Try(decode func()) (ok bool) {
 	defer func() { ok = recover() == nil }()
 	decode()
 	return true
-}
-
-// Count returns "1 entry" or "3 entries".
-func Count(n int, noun string) string {
-	if stem, y := strings.CutSuffix(noun, "y"); n != 1 && y && !strings.HasSuffix(stem, "e") {
-		noun = stem + "ies"
-	} else if n != 1 {
-		noun += "s"
-	}
-	return strconv.Itoa(n) + " " + noun
 }
 
 // A list with more than listHead+listTail+1 items is abridged to its first and its last items.

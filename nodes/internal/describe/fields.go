@@ -13,6 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"faultlab/internal/plural"
 	"faultlab/nodes/wire"
 )
 
@@ -212,7 +213,7 @@ func (w *writer) list(n int, item func(i int)) {
 // shown.
 func Short(s string) string {
 	if !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) && !unicode.IsSpace(r) }) {
-		return "<" + Count(len(s), "byte") + ">"
+		return "<" + plural.Count(len(s), "byte") + ">"
 	}
 	limit := maxString
 	if strings.ContainsFunc(s, unicode.IsSpace) {
@@ -229,7 +230,7 @@ func Short(s string) string {
 // Bytes returns data unchanged if it is short text, and otherwise a description of its size.
 func Bytes(data []byte) string {
 	if len(data) > maxString {
-		return "<" + Count(len(data), "byte") + ">"
+		return "<" + plural.Count(len(data), "byte") + ">"
 	}
 	return Short(string(data))
 }

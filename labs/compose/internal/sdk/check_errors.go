@@ -7,8 +7,8 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 )
 
 // This file judges the calls of a check that ended with an error.
@@ -32,7 +32,7 @@ func (c Check) withErrors(h *history.History, r history.Result) history.Result {
 	}
 	first := e.unexplained[0]
 	reason := fmt.Sprintf("the check ended with an error in %d of %s although no fault was active and the system had "+
-		"recovered, first on %s at %s; the commonest error was %q", len(e.unexplained), judging.Count(e.calls, "call"),
+		"recovered, first on %s at %s; the commonest error was %q", len(e.unexplained), plural.Count(e.calls, "call"),
 		first.Node, history.Seconds(first.At), commonest(e.unexplained))
 	if r.Verdict == history.Undetermined && !r.Chance {
 		r.Reason += "; " + reason
@@ -54,7 +54,7 @@ func (cs Checks) ExplainedErrors(run *labs.Run) []labs.Warning {
 	return []labs.Warning{{
 		Kind:   labs.WarningInformation,
 		Clause: "checks had errors during a fault, a recovery or a start",
-		Detail: fmt.Sprintf("%s, most often %q", judging.Count(len(all), "call"), commonest(all)),
+		Detail: fmt.Sprintf("%s, most often %q", plural.Count(len(all), "call"), commonest(all)),
 		Cases:  len(all),
 		Errors: new(countErrors(all)),
 	}}

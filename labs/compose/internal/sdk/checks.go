@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/tracetext"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -124,7 +125,7 @@ func (c Check) judge(h *history.History) history.Result {
 	case !last.Last || !last.Condition:
 		return history.Doubted("the run ended before the check's last evaluation")
 	case c.Kind == Always:
-		return history.Passed("the check was evaluated in %d of %s, and was never false", held, judging.Count(calls, "call"))
+		return history.Passed("the check was evaluated in %d of %s, and was never false", held, plural.Count(calls, "call"))
 	}
 	return history.Passed("the check held after the load%s", delay)
 }

@@ -12,8 +12,8 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 )
 
@@ -198,5 +198,5 @@ func judgeReported(h *history.History) history.Result {
 		return history.Scarce("no program evaluated an assertion; the SDK may be compiled out, as by the build tag " +
 			"no_antithesis_sdk, or by a version that ends in -default-no-op")
 	}
-	return history.Passed("the programs evaluated %s", judging.Count(len(evaluated), "distinct assertion"))
+	return history.Passed("the programs evaluated %s", plural.Count(len(evaluated), "distinct assertion"))
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -76,10 +77,10 @@ func (d definition) auditReplicas(s settings, h *history.History) audit {
 			return a.undecided("%s", doubt)
 		}
 		return a.intact(staleNote(all, unread), "the final reads found no loss among %s",
-			judging.Count(l.acknowledged, "acknowledged write"))
+			plural.Count(l.acknowledged, "acknowledged write"))
 	}
 	missing, evidence := best.missing()
-	lack := fmt.Sprintf("%s lacks %s", best.node, judging.Count(best.lacks, "acknowledged write"))
+	lack := fmt.Sprintf("%s lacks %s", best.node, plural.Count(best.lacks, "acknowledged write"))
 	recent := len(missing) > 0 && missing[0].op.Phase == history.Recovery
 	switch {
 	case len(unread) > 0 && (!best.current || recent):
@@ -193,7 +194,7 @@ func staleNote(all []*replica, unread []string) string {
 	var stale, notes []string
 	for _, r := range all {
 		if r.lacks > 0 {
-			stale = append(stale, fmt.Sprintf("%s lacks %s", r.node, judging.Count(r.lacks, "write")))
+			stale = append(stale, fmt.Sprintf("%s lacks %s", r.node, plural.Count(r.lacks, "write")))
 		}
 	}
 	if len(stale) > 0 {

@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 )
@@ -257,7 +258,7 @@ func bankGuarantees(s settings) []labs.Guarantee {
 			return history.Doubted("no read of %s returned all accounts; the client's setup must create them "+
 				"on every node, or x-lab.nodes must list only the nodes that have them", judging.List(waiting))
 		case len(early) > 0:
-			r.Reason += fmt.Sprintf("; %s preceded the setup of a replica", judging.Count(len(early), "incomplete read"))
+			r.Reason += fmt.Sprintf("; %s preceded the setup of a replica", plural.Count(len(early), "incomplete read"))
 		}
 		return r
 	}

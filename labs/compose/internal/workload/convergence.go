@@ -7,8 +7,8 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 )
 
 // This file has the default form of the guarantee A1, which compares the final reads of the nodes that serve reads. The
@@ -179,6 +179,6 @@ func (c Config) Exempt(h *history.History, node string) bool {
 }
 
 func (v *verdicts) sameReplies() history.Result {
-	return history.Passed("%s gave the same replies to %s%s", judging.Count(len(v.nodes), "node"),
-		judging.Count(len(v.requests), "final read"), v.excused)
+	return history.Passed("%s gave the same replies to %s%s", plural.Count(len(v.nodes), "node"),
+		plural.Count(len(v.requests), "final read"), v.excused)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -100,7 +101,7 @@ func (v *verdicts) liveness() history.Result {
 	case len(v.nodes) == 0:
 		return history.Doubted("no node is left to judge%s", v.excused)
 	}
-	return history.Passed("%s answered and caught up%s", judging.Count(len(v.nodes), "node"), v.excused)
+	return history.Passed("%s answered and caught up%s", plural.Count(len(v.nodes), "node"), v.excused)
 }
 
 func (v *verdicts) livenessOf(n *surveyed) history.Result {
@@ -117,7 +118,7 @@ func (v *verdicts) livenessOf(n *surveyed) history.Result {
 	reason, evidence := v.explain(t)
 	exits := v.exits(n)
 	if len(exits) > 0 {
-		reason += fmt.Sprintf("; it has had %s since its last answer, and last %s", judging.Count(len(exits), "exit"),
+		reason += fmt.Sprintf("; it has had %s since its last answer, and last %s", plural.Count(len(exits), "exit"),
 			exits[len(exits)-1].Warning())
 	}
 	switch {
@@ -217,7 +218,7 @@ func (v *verdicts) explain(t *trouble) (reason string, evidence []int) {
 		if isState(last) {
 			noun = "call of state"
 		}
-		return fmt.Sprintf("%s answered no %s for %s after the last heal (%s)%s", name, noun, span, judging.Count(n, "attempt"),
+		return fmt.Sprintf("%s answered no %s for %s after the last heal (%s)%s", name, noun, span, plural.Count(n, "attempt"),
 			errorsOf(t.failed)), []int{t.failed[0].Index, last.Index}
 	}
 	own, other := t.node.answers[t.request], t.ahead.answers[t.request]
@@ -227,7 +228,7 @@ func (v *verdicts) explain(t *trouble) (reason string, evidence []int) {
 			t.node.highest, span, t.ahead.name, other.last.Out.(stateAt).Position), evidence
 	}
 	return fmt.Sprintf("%s stayed behind for %s after the last heal: its reply to %s lacks %s that %s has", name, span,
-		v.call(own.last), judging.Count(own.lacks-other.lacks, "acknowledged write"), t.ahead.name), evidence
+		v.call(own.last), plural.Count(own.lacks-other.lacks, "acknowledged write"), t.ahead.name), evidence
 }
 
 // call returns the request of an operation as text: `read {"key":4}`.
@@ -305,10 +306,10 @@ func (v *verdicts) disagreement() (r history.Result, disputed bool) {
 	}
 	reason := fmt.Sprintf("%s disagreed for %s after the last heal: ", parties, judging.Seconds(max(d.to-d.from, 0)))
 	if more := behind.lacks - ahead.lacks; more > 0 && a.Node == b.Node {
-		reason += fmt.Sprintf("some replies to %s lacked %s", v.call(a), judging.Count(more, "acknowledged write"))
+		reason += fmt.Sprintf("some replies to %s lacked %s", v.call(a), plural.Count(more, "acknowledged write"))
 	} else if more > 0 {
 		reason += fmt.Sprintf("%s on %s lacked %s that it returned on %s", v.call(a), b.Node,
-			judging.Count(more, "acknowledged write"), a.Node)
+			plural.Count(more, "acknowledged write"), a.Node)
 	} else {
 		reason += fmt.Sprintf("%s returned %s on %s, and %s on %s", v.call(a), abbreviate(string(returned(a))), a.Node,
 			abbreviate(string(returned(b))), b.Node)
@@ -366,5 +367,5 @@ func (v *verdicts) agreementOfStates() history.Result {
 		return history.Doubted("no digests differ, but the run ended with %s", judging.List(positions))
 	}
 	return history.Passed("%s reached position %d with the same digest; digests were compared at %s%s",
-		judging.Count(len(v.nodes), "node"), common.Position, judging.Count(len(compared), "position"), v.excused)
+		plural.Count(len(v.nodes), "node"), common.Position, plural.Count(len(compared), "position"), v.excused)
 }

@@ -12,6 +12,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -153,8 +154,8 @@ func ascending(noun, verb string, strict bool, token func(*history.Op) (int64, b
 	return checker.Func(func(h *history.History) history.Result {
 		r := c.Check(h)
 		if n, _ := r.Evidence["succeeded"].(int); r.Verdict == history.Pass {
-			r.Reason = fmt.Sprintf("%s were %s in ascending order", judging.Count(n, "token"), verb)
-			r = r.Summarized("%s in ascending order", judging.Count(n, "token"))
+			r.Reason = fmt.Sprintf("%s were %s in ascending order", plural.Count(n, "token"), verb)
+			r = r.Summarized("%s in ascending order", plural.Count(n, "token"))
 		}
 		return r
 	})

@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -103,7 +104,7 @@ func describe(w history.Window) string {
 	case len(links) == 1:
 		return name + " of the link from " + links[0].From + " to " + links[0].To
 	case len(links) > 1:
-		return name + " of " + judging.Count(len(links), "link")
+		return name + " of " + plural.Count(len(links), "link")
 	}
 	return name
 }

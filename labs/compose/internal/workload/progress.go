@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -105,7 +106,7 @@ func (p Progress) check(h *history.History, t nodes.Topology, classOf func(any) 
 				r := history.Refuted([]int{first.Index, last.Index},
 					"no %s succeeded on %s for %s from %s on (%s), although %s left a majority up and connected; %s is %s%s",
 					noun, judging.List(period.healthy), judging.Seconds(length), judging.Seconds(first.Call),
-					judging.Count(len(outage), "attempt"), describe(period.fault), p.limitName, judging.Limit(p.FailoverWithin),
+					plural.Count(len(outage), "attempt"), describe(period.fault), p.limitName, judging.Limit(p.FailoverWithin),
 					errorsOf(outage))
 				servedLater := func(op *history.Op) bool { return op.Return > last.Call && answered(op) }
 				if length > p.FailoverWithin {
@@ -134,7 +135,7 @@ func (p Progress) check(h *history.History, t nodes.Topology, classOf func(any) 
 	if judged == 0 {
 		return history.Skipped("no fault of a minority lasted long enough; %s", p.longerFault())
 	}
-	return history.Passed("the majority served requests in %s with a faulty minority", judging.Count(judged, "period"))
+	return history.Passed("the majority served requests in %s with a faulty minority", plural.Count(judged, "period"))
 }
 
 func (p Progress) longerFault() string {

@@ -8,9 +8,9 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
 
@@ -149,7 +149,7 @@ func queueGuarantees(s settings) []labs.Guarantee {
 		}.Check(h)
 		if n, _ := r.Evidence["dequeued"].(int); r.Verdict == history.Pass {
 			r.Reason = fmt.Sprintf("%s returned enqueued values, with %s",
-				judging.Count(n, "dequeue"), judging.Count(n-len(t.dequeued), "duplicate"))
+				plural.Count(n, "dequeue"), plural.Count(n-len(t.dequeued), "duplicate"))
 		}
 		delete(r.Evidence, "lost")
 		if endless := checkRemoval(h); endless.Verdict > r.Verdict {
@@ -243,10 +243,10 @@ func auditQueue(s settings, h *history.History) audit {
 		}
 	}
 	if len(missing) == 0 {
-		return a.intact("", "every acknowledged value was dequeued (%s)", judging.Count(len(t.enqueued), "value"))
+		return a.intact("", "every acknowledged value was dequeued (%s)", plural.Count(len(t.enqueued), "value"))
 	}
-	lack := fmt.Sprintf("no dequeue returned %s", judging.Count(len(missing), "acknowledged value"))
-	excuse := fmt.Sprintf("%s with an unknown outcome", judging.Count(t.unknown, "dequeue"))
+	lack := fmt.Sprintf("no dequeue returned %s", plural.Count(len(missing), "acknowledged value"))
+	excuse := fmt.Sprintf("%s with an unknown outcome", plural.Count(t.unknown, "dequeue"))
 	a.losses.AtLeast = t.unknown > 0
 	switch {
 	case emptied == nil || delivered != nil && delivered.Call > emptied.Call:

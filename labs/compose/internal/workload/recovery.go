@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -153,7 +154,7 @@ func (r recovery) betweenFaults(h *history.History) history.Result {
 	}) {
 		first, last := outage[0], outage[len(outage)-1]
 		reason := fmt.Sprintf("no %s succeeded for %s from %s on (%s), although no fault was active", r.noun,
-			judging.Seconds(length), judging.Seconds(first.Call), judging.Count(len(outage), "attempt"))
+			judging.Seconds(length), judging.Seconds(first.Call), plural.Count(len(outage), "attempt"))
 		if length < r.failsAfter {
 			return result.Or(history.Doubted("%s; the limit is %s: %s%s",
 				reason, judging.Limit(r.within), raiseRecoverWithin, errorsOf(outage)))
@@ -215,7 +216,7 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 	}
 	cause := errorsOf(failures)
 	reason := fmt.Sprintf("no %s succeeded in the %s after the last heal (%s)",
-		r.noun, judging.Seconds(max(lastAttempt-h.Healed, 0)), judging.Count(len(failures), "attempt"))
+		r.noun, judging.Seconds(max(lastAttempt-h.Healed, 0)), plural.Count(len(failures), "attempt"))
 	switch {
 	case !worked:
 		return history.Doubted("no %s succeeded in the whole run%s", r.noun, commonErrors(h, r.matches))

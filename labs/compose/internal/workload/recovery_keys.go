@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 )
 
@@ -80,7 +81,7 @@ func (s settings) readOnlyKey(h *history.History) history.Result {
 	key, _ := writtenKey(last)
 	r := history.Refuted([]int{first.Index, last.Index},
 		"%s of key %d failed until %s after the last heal, while other keys could be written; the limit is %s%s",
-		judging.Count(len(ops), "write"), key, judging.Seconds(last.Call-h.Healed),
+		plural.Count(len(ops), "write"), key, judging.Seconds(last.Call-h.Healed),
 		judging.Limit(s.RecoverWithin), errorsOf(ops))
 	if last.Call-h.Healed < s.failsAfter() {
 		return history.Doubted("%s; %s", r.Reason, raiseRecoverWithin)

@@ -7,8 +7,8 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 )
 
 type add struct {
@@ -141,7 +141,7 @@ func setGuarantees(s settings) []labs.Guarantee {
 		}
 		stale, _ := r.Evidence["stale"].(int)
 		if r = validReads(h); r.Verdict == history.Pass && stale > 0 {
-			r.Reason += fmt.Sprintf("; stale reads missed %s that other reads returned", judging.Count(stale, "value"))
+			r.Reason += fmt.Sprintf("; stale reads missed %s that other reads returned", plural.Count(stale, "value"))
 		}
 		return r
 	}
@@ -174,5 +174,5 @@ func validReads(h *history.History) history.Result {
 	if n == 0 {
 		return history.Doubted("no read succeeded%s", commonErrors(h, isRead))
 	}
-	return history.Passed("%s returned only values that the writes can explain", judging.Count(n, "read"))
+	return history.Passed("%s returned only values that the writes can explain", plural.Count(n, "read"))
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -49,7 +50,7 @@ func (d definition) servedByNoNode(s settings, run *labs.Run) string {
 	}
 	return fmt.Sprintf("%s succeeded while every node was down, the first (#%d) at %s; make the client connect to its "+
 		"argument node and report errors, and list the services that it uses in x-lab.nodes",
-		judging.Count(len(found), "write"), found[0].Index, judging.Seconds(found[0].Return))
+		plural.Count(len(found), "write"), found[0].Index, judging.Seconds(found[0].Return))
 }
 
 // unknownWithoutFaults returns a reason if more than 20% of the operations had an unknown outcome at times that no

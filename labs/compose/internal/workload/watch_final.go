@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -156,7 +157,7 @@ func checkDelivery(feed checker.Feed, settle time.Duration, h *history.History) 
 	first := missing[0]
 	view, _ := feedView(first)
 	reason := fmt.Sprintf("no final watch returned %s; the first is %s, which %s acknowledged (#%d) at %s",
-		judging.Count(len(missing), "acknowledged change"), view.Change, first.Node, first.Index, judging.Seconds(first.Return))
+		plural.Count(len(missing), "acknowledged change"), view.Change, first.Node, first.Index, judging.Seconds(first.Return))
 	if len(current) == 0 {
 		return history.Doubted("%s, but no node acknowledged a change after the last heal", reason)
 	}
@@ -214,7 +215,7 @@ func feedsAgree(s settings, h *history.History) history.Result {
 	case len(silent) > 0:
 		return silentNode(silent[0], []*history.Op{feeds[silent[0]].last})
 	}
-	return history.Passed("%s delivered the changes up to revision %d%s", judging.Count(len(complete), "node"), top, excused)
+	return history.Passed("%s delivered the changes up to revision %d%s", plural.Count(len(complete), "node"), top, excused)
 }
 
 // extended returns the summary f with one more watch operation added. f is nil before the first watch.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/project"
 	"faultlab/nodes"
@@ -46,7 +47,7 @@ func (s stage) read(h *history.History) (*book, history.Result) {
 			entries, complete := b.finalEntries(node)
 			if !complete && len(entries) > 2*len(b.writes) { // a key has at most a reserve and a final entry
 				return nil, history.Refuted(nil, "the journal of %s does not end: the final reads returned %s for only %s",
-					node, judging.Count(len(entries), "entry"), judging.Count(len(b.writes), "key"))
+					node, plural.Count(len(entries), "entry"), plural.Count(len(b.writes), "key"))
 			}
 			if !complete { // R1 fails if the node kept refusing the reads
 				return nil, history.Doubted("%s did not serve its whole journal at the end of the run; check get_entries, M1 and R1", node)
@@ -66,7 +67,7 @@ func (s stage) read(h *history.History) (*book, history.Result) {
 	for _, j := range b.journals {
 		b.seen[j] = b.sightingsOf(j)
 	}
-	return b, history.Passed("the final journal agrees with %s", judging.Count(len(b.ok), "reply"))
+	return b, history.Passed("the final journal agrees with %s", plural.Count(len(b.ok), "reply"))
 }
 
 // finalEntries returns the entries that a node served in the final phase, and whether they reach the end of its journal.
@@ -102,7 +103,7 @@ func (b *book) lost(op *history.Op) string {
 	case !ok:
 		return ""
 	case e.Index >= len(j.rows):
-		return fmt.Sprintf("acknowledged %s, but the final journal has only %s", j.name(e), judging.Count(len(j.rows), "entry"))
+		return fmt.Sprintf("acknowledged %s, but the final journal has only %s", j.name(e), plural.Count(len(j.rows), "entry"))
 	case j.rows[e.Index].Key != e.Key || j.rows[e.Index].State != e.State:
 		return fmt.Sprintf("acknowledged %s, but the final journal has %s there", j.name(e), describe(j.rows[e.Index].Entry))
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 )
 
@@ -85,5 +86,5 @@ func (b *book) linearizable() history.Result {
 			}
 		}
 	}
-	return judging.Enough(history.Passed("%s and all entries are in real-time order", judging.Count(reads, "read")), reads, 10, "reads succeeded")
+	return judging.Enough(history.Passed("%s and all entries are in real-time order", plural.Count(reads, "read")), reads, 10, "reads succeeded")
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/wire"
 )
@@ -50,7 +51,7 @@ func (b *book) doubleEntry() history.Result {
 		return r
 	}
 	r := history.Passed("%s matched the journal, and %s got error 12",
-		judging.Count(balances, "balance"), judging.Count(unbalanced, "unbalanced payment"))
+		plural.Count(balances, "balance"), plural.Count(unbalanced, "unbalanced payment"))
 	return judging.Enough(judging.Enough(r, balances, 10, "balances were read"), unbalanced, 1, "unbalanced payments got error 12")
 }
 
@@ -90,7 +91,7 @@ func (b *book) idempotent() history.Result {
 	if r, found := b.neverServed(b.retries(), b.conflicts()); found {
 		return r
 	}
-	r := history.Passed("%s and %s were answered correctly", judging.Count(retries, "retry"), judging.Count(conflicts, "conflict"))
+	r := history.Passed("%s and %s were answered correctly", plural.Count(retries, "retry"), plural.Count(conflicts, "conflict"))
 	return judging.Enough(judging.Enough(r, retries, 5, "retries were answered"), conflicts, 1, "conflicts were reported")
 }
 
@@ -131,6 +132,6 @@ func (b *book) gate(refusal string, obstacle func(row) string, noObstacle string
 		}
 	}
 	r := history.Passed("no payment was wrongly admitted, and the journal shows a valid cause for %s",
-		judging.Count(refusals, refusal+" payment"))
+		plural.Count(refusals, refusal+" payment"))
 	return judging.Enough(r, refusals, 3, "payments were "+refusal)
 }

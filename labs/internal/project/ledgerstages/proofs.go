@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/merkle"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/wire"
 )
@@ -80,7 +81,7 @@ func (b *book) consistent() history.Result {
 				"a node that may be behind replies with error 0 or 11", in.New, op.Out.(wire.Error).Code, replyTo(s.op), s.size)
 		}
 	}
-	r := history.Passed("%s and %s verified", judging.Count(heads, "head"), judging.Count(proofs, "consistency proof"))
+	r := history.Passed("%s and %s verified", plural.Count(heads, "head"), plural.Count(proofs, "consistency proof"))
 	return judging.Enough(judging.Enough(r, heads, 3, "heads were served"), proofs, 5, "consistency proofs were served")
 }
 
@@ -120,5 +121,5 @@ func (b *book) receipts() history.Result {
 	if r, found := b.neverServed(b.unknownReceipts()); found {
 		return r
 	}
-	return judging.Enough(history.Passed("%s verified", judging.Count(receipts, "receipt")), receipts, 5, "receipts were served")
+	return judging.Enough(history.Passed("%s verified", plural.Count(receipts, "receipt")), receipts, 5, "receipts were served")
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 )
 
@@ -44,7 +45,7 @@ func (b *book) atomic() history.Result {
 			payments++
 		}
 	}
-	r := history.Passed("both groups posted each of %s between regions", judging.Count(payments, "payment"))
+	r := history.Passed("both groups posted each of %s between regions", plural.Count(payments, "payment"))
 	return judging.Enough(r, payments, 5, "payments between regions were posted")
 }
 
@@ -60,7 +61,7 @@ func (b *book) finished() history.Result {
 			return b.refutedEntry(j, r.Entry, "is never followed by a final entry; nodes must finish a payment even if its client does not retry")
 		}
 	}
-	return history.Passed("every reserved entry is followed by a final entry (%s)", judging.Count(reserves, "reserve"))
+	return history.Passed("every reserved entry is followed by a final entry (%s)", plural.Count(reserves, "reserve"))
 }
 
 // rarelyExpires checks guarantee L17: few payments between regions expire in fault-free periods.

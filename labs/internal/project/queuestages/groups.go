@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/project/queuestages/msg"
@@ -305,7 +306,7 @@ func (x *index) rebalances() history.Result {
 		}
 	}
 	return history.Passed("%s rebalanced after a member stopped sending heartbeats",
-		judging.Count(len(joins), "consumer group"))
+		plural.Count(len(joins), "consumer group"))
 }
 
 // settled judges the final joins of one group.
@@ -348,7 +349,7 @@ func (x *index) settled(group string, joins []assignment) history.Result {
 	for _, a := range late {
 		if n := len(a.shards) * len(active); n <= len(x.shards)-len(active) || n >= len(x.shards)+len(active) {
 			return violated("%s gave %d of %d shards to %s, but %s has %s; their shares may differ by at most 1",
-				a.op, len(a.shards), len(x.shards), a.member, group, judging.Count(len(active), "active member"))
+				a.op, len(a.shards), len(x.shards), a.member, group, plural.Count(len(active), "active member"))
 		}
 	}
 	return history.Passed("the consumer group reached a stable assignment")

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/project/queuestages/msg"
@@ -188,7 +188,6 @@ func violated(format string, args ...any) history.Result {
 
 // enough returns a pass with its number of samples, and their minimum.
 func enough(samples, least int, noun, passed string) history.Result {
-	_, plural, _ := strings.Cut(judging.Count(2, noun), " ")
-	r := history.Passed("%s %s", judging.Count(samples, noun), passed)
-	return r.Sampled(history.Samples{What: plural + " were observed", Count: samples, Minimum: least})
+	r := history.Passed("%s %s", plural.Count(samples, noun), passed)
+	return r.Sampled(history.Samples{What: plural.Noun(2, noun) + " were observed", Count: samples, Minimum: least})
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/project/queuestages/msg"
@@ -168,5 +169,5 @@ func (x *index) tailReported() history.Result {
 		return history.Doubted("no report returned epoch 2")
 	}
 	return history.Passed("%s listed all records that epoch 2 did not inherit (%s)",
-		judging.Count(reports, "report"), judging.Count(listed, "record"))
+		plural.Count(reports, "report"), plural.Count(listed, "record"))
 }

@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
@@ -85,7 +86,7 @@ func confirmLeaders(h *history.History, first map[int]report[State]) history.Res
 			if n := heard[candidacy{r.body.Leader, term}]; n < len(h.Members)/2 {
 				return history.Refuted(nil, "at %s, %s reported %s as the leader of term %d, but %s received messages "+
 					"from %s between its own reports as the candidate and as the leader; a majority needs %d",
-					r.when(), r.body.Node, r.body.Leader, term, r.body.Leader, judging.Count(n, "other node"), len(h.Members)/2)
+					r.when(), r.body.Node, r.body.Leader, term, r.body.Leader, plural.Count(n, "other node"), len(h.Members)/2)
 			}
 		}
 	}
@@ -98,7 +99,7 @@ func confirmLeaders(h *history.History, first map[int]report[State]) history.Res
 	if len(first) == 0 {
 		return history.Doubted("no node reported a leader")
 	}
-	return history.Passed("%s had one elected leader", judging.Count(len(first), "term"))
+	return history.Passed("%s had one elected leader", plural.Count(len(first), "term"))
 }
 
 func termsAndVotes() labs.Guarantee {

@@ -7,8 +7,8 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/project"
 )
 
@@ -110,7 +110,7 @@ func logAgreement() labs.Guarantee {
 			if len(byPosition) == 0 {
 				return history.Doubted("no node applied a value")
 			}
-			return history.Passed("the nodes agreed on %s", judging.Count(len(byPosition), "position"))
+			return history.Passed("the nodes agreed on %s", plural.Count(len(byPosition), "position"))
 		}),
 	}
 }
@@ -136,7 +136,7 @@ func realTimeOrder() labs.Guarantee {
 				}
 				if lengthBefore(op) < 0 || lengthAfter(op) > appends {
 					return history.Refuted([]int{op.Index}, "%s answered %s, when %s could have taken effect",
-						op.Node, project.Text(op.Out), judging.Count(appends, "append"))
+						op.Node, project.Text(op.Out), plural.Count(appends, "append"))
 				}
 			}
 			var longest *history.Op
@@ -152,7 +152,7 @@ func realTimeOrder() labs.Guarantee {
 						op.Node, lengthBefore(op), longest.Node, lengthAfter(longest))
 				}
 			}
-			return history.Passed("%s were in real-time order", judging.Count(len(called), "reply"))
+			return history.Passed("%s were in real-time order", plural.Count(len(called), "reply"))
 		}),
 	}
 }

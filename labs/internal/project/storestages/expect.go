@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 )
 
@@ -139,7 +140,7 @@ func checkExpectations(h *history.History) history.Result {
 				if had := all.otherLength(op, j); had != "" {
 					return history.Refuted([]int{op.Index},
 						"operation %d committed, although it expected %s in %s and the list had %s",
-						op.Index, judging.Count(step.Length, "element"), step.Key, had)
+						op.Index, plural.Count(step.Length, "element"), step.Key, had)
 				}
 			}
 		case isAnswer(op):
@@ -150,7 +151,7 @@ func checkExpectations(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("%s held in committed transactions, and a failed expect step can explain %s",
-		judging.Count(held, "expect step"), judging.Count(aborted, "abort"))
+		plural.Count(held, "expect step"), plural.Count(aborted, "abort"))
 	return judging.Enough(r, held+aborted, 10, "transactions with an expect step were answered")
 }
 
@@ -180,7 +181,7 @@ func (all lists) mustCommit(op *history.Op) string {
 			return ""
 		}
 		why = fmt.Sprintf("the committed appends and the transaction's own appends "+
-			"gave %s exactly the %s that it expected", step.Key, judging.Count(step.Length, "element"))
+			"gave %s exactly the %s that it expected", step.Key, plural.Count(step.Length, "element"))
 	}
 	return why
 }

@@ -6,6 +6,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/project"
@@ -143,7 +144,7 @@ func checkResends(h *history.History) history.Result {
 				t.id(), project.Text(first.Out), first.Node, first.Index, project.Text(op.Out), op.Node, op.Index)
 		}
 	}
-	r := history.Passed("%s got the same answer again", judging.Count(compared, "resend"))
+	r := history.Passed("%s got the same answer again", plural.Count(compared, "resend"))
 	return judging.Enough(r, compared, 5, "resends were answered")
 }
 

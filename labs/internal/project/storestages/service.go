@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/project"
@@ -194,7 +195,7 @@ func checkUnlocked(h *history.History) history.Result {
 	case len(tries) > 0 || free == 0:
 		return history.Doubted("the run ended before all keys were tried")
 	}
-	return history.Passed("%s accepted an append at the end", judging.Count(free, "key"))
+	return history.Passed("%s accepted an append at the end", plural.Count(free, "key"))
 }
 
 func localLatency(cluster project.Cluster) labs.Guarantee {
