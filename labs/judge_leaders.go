@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -64,7 +65,7 @@ func Vacant(h *history.History, voters func(group string) []nodes.ID) (vacant []
 		}
 		if len(gone) > 0 {
 			vacant = append(vacant, fmt.Sprintf("group %s has only %s and is missing %s",
-				group, judging.Count(len(now), "voter"), judging.List(gone)))
+				group, plural.Count(len(now), "voter"), judging.List(gone)))
 		}
 	}
 	return vacant
