@@ -35,15 +35,15 @@ type file struct {
 
 func newSource(t *testing.T, tree fs.FS) *source {
 	s := &source{t: t, fset: token.NewFileSet()}
-	names, err := fs.Glob(tree, "nodes/*/*.go")
-	if err != nil {
-		t.Fatal(err)
+	var names []string
+	for _, pattern := range []string{"nodes/designs/*/*.go", "nodes/*/*.go", "internal/wasm/*.go"} {
+		found, err := fs.Glob(tree, pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		names = append(names, found...)
 	}
-	designs, err := fs.Glob(tree, "nodes/designs/*/*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range slices.Concat(designs, names) {
+	for _, name := range names {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
@@ -90,7 +90,7 @@ func (s *source) pkg(dir string) *pkg {
 	return nil
 }
 
-// imported returns the packages under nodes that p imports.
+// imported returns the parsed packages that p imports.
 func (s *source) imported(p *pkg) []*pkg {
 	return slices.DeleteFunc(slices.Clone(s.packages), func(q *pkg) bool { return !slices.Contains(p.imports, q.dir) })
 }
