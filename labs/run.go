@@ -119,7 +119,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 	e.reporter = e.startReports(ctx)
 	e.cluster, err = o.StartCluster(ctx, spec)
 	e.clusterStarted(err)
-	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
+	if broken, ok := errors.AsType[*nodes.Broken](err); ok {
 		e.run.Broken = append(e.run.Broken, broken)
 		for _, f := range e.run.Schedule {
 			e.h.Windows = append(e.h.Windows, history.Window{Kind: f.Kind, Form: f.Form, Nodes: names(f.Nodes), Took: true})

@@ -420,7 +420,7 @@ func (e *engine) step(to, end time.Duration) error {
 func (e *engine) advance(to, end time.Duration) error {
 	for {
 		err := e.cluster.Run(to)
-		if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
+		if broken, ok := errors.AsType[*nodes.Broken](err); ok {
 			e.run.Broken = append(e.run.Broken, broken)
 			if e.tooManyCrashes() {
 				return nil

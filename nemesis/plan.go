@@ -224,13 +224,13 @@ func decodePlan(name string, r io.Reader) (*plan, error) {
 		}
 	}
 	if err != nil {
-		if wrong := (*json.SyntaxError)(nil); errors.As(err, &wrong) {
+		if wrong, ok := errors.AsType[*json.SyntaxError](err); ok {
 			at = wrong.Offset
 			start := bytes.LastIndexByte(data[:max(at-1, 0)], '\n') + 1
 			line, _, _ := bytes.Cut(data[start:], []byte("\n"))
 			err = errors.New(cmp.Or(yamlfile.Pasted(string(line)), err.Error()))
 		}
-		if wrong := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrong) {
+		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 			at, err = wrong.Offset, fmt.Errorf("the field %s has a JSON %s, but needs the type %s",
 				wrong.Field, wrong.Value, wrong.Type)
 		}

@@ -418,8 +418,7 @@ func (p *parser) body(to *any, what string) bool {
 
 // offset returns the offset of an error within a value, or 0 if the error has none.
 func offset(err error) int {
-	var wrong *json.UnmarshalTypeError
-	if errors.As(err, &wrong) && wrong.Offset > 0 {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Offset > 0 {
 		return int(wrong.Offset) - 1
 	}
 	return 0

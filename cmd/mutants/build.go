@@ -148,7 +148,7 @@ func try(ctx context.Context, program string, processors int, t mutant.Trial) ([
 		}
 		results = append(results, r)
 	}
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		results = append(results, crashResult(exit, said.String()))
 	} else if err != nil {
 		return nil, err

@@ -50,7 +50,7 @@ func do(all []labs.Lab, t mutant.Trial, say func(mutant.Result)) error {
 		}
 		return "", err
 	}, nil)
-	if crash := (*labs.Crash)(nil); errors.As(err, &crash) {
+	if crash, ok := errors.AsType[*labs.Crash](err); ok {
 		return fmt.Errorf("%w, at %s", err, where(crash.Stack))
 	}
 	return err
@@ -64,7 +64,7 @@ type failFast struct {
 
 func (c failFast) Run(until time.Duration) error {
 	err := c.Cluster.Run(until)
-	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
+	if broken, ok := errors.AsType[*nodes.Broken](err); ok {
 		c.broke(broken)
 	}
 	return err

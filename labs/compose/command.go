@@ -55,7 +55,7 @@ func checkCommand(words []string) error {
 		return nil
 	}
 	cause, hint := errors.Unwrap(err), ""
-	if path := (*fs.PathError)(nil); errors.As(err, &path) {
+	if path, ok := errors.AsType[*fs.PathError](err); ok {
 		cause = path.Err
 	}
 	if strings.ContainsAny(words[0], " |;&=") {

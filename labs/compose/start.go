@@ -193,7 +193,7 @@ func (s *System) tryClient(ctx context.Context) (err error) {
 		if s.moved, err = s.moveClient(ctx); s.moved == nil && err == nil {
 			s.program, err = client.Prepare(ctx, settings.Command, settings.Dir)
 		}
-		if invalid := (*ClientError)(nil); errors.As(err, &invalid) {
+		if invalid, ok := errors.AsType[*ClientError](err); ok {
 			invalid.Problem = s.file.Errorf("x-lab.client", "%s", invalid.Problem).Error()
 		}
 	} else {

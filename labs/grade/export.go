@@ -107,7 +107,7 @@ func extract(ctx context.Context, export, to string) (root string, omitted []str
 		if errors.Is(err, fs.ErrExist) {
 			return "", nil, fmt.Errorf("two entries have the name %q; %s", name, byHand)
 		}
-		if inner := (*fs.PathError)(nil); errors.As(err, &inner) {
+		if inner, ok := errors.AsType[*fs.PathError](err); ok {
 			err = inner.Err // without the temporary path
 		}
 		if err != nil {

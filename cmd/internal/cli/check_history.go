@@ -302,7 +302,7 @@ func (q *historyFlags) judgeHistory(ctx context.Context, m checker.Model, questi
 	} else {
 		select {
 		case err := <-failed:
-			if crash := (*labs.Crash)(nil); errors.As(err, &crash) {
+			if _, ok := errors.AsType[*labs.Crash](err); ok {
 				return historyResult{}, err
 			}
 			if errors.Is(err, checker.ErrModelBug) {
@@ -388,10 +388,10 @@ func historyIn(folder string) string {
 // historyError returns the error for an unreadable file. For a syntax error it gives the file, line, column and
 // expected text.
 func historyError(name string, err error) error {
-	if in := (*history.FileError)(nil); errors.As(err, &in) {
+	if in, ok := errors.AsType[*history.FileError](err); ok {
 		name, err = in.Name, in.Err
 	}
-	if at := (*history.SyntaxError)(nil); errors.As(err, &at) {
+	if at, ok := errors.AsType[*history.SyntaxError](err); ok {
 		return usage.Errorf("%s:%d:%d: want %s", name, at.Line, at.Column, at.Want)
 	}
 	return usage.Errorf("cannot read %s: %w", name, usage.Cause(err))

@@ -123,7 +123,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 		return v.status
 	}
 	text := credentials.ReplaceAllString(strings.TrimSpace(err.Error()), "$1")
-	if crash := (*labs.Crash)(nil); errors.As(err, &crash) {
+	if crash, ok := errors.AsType[*labs.Crash](err); ok {
 		text = "internal error: " + text
 		if a.debug {
 			text += "\n" + string(crash.Stack)
@@ -199,11 +199,11 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 		},
 	}
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		if wrong := (*pflag.InvalidValueError)(nil); errors.As(err, &wrong) {
+		if wrong, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 			return usage.Errorf("--%s %s: expected %s",
 				wrong.GetFlag().Name, wrong.GetValue(), usage.Expected(wrong.GetFlag().Value.Type()))
 		}
-		if unset := (*pflag.NotExistError)(nil); errors.As(err, &unset) {
+		if unset, ok := errors.AsType[*pflag.NotExistError](err); ok {
 			var names []string
 			c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 			return usage.Errorf("lab %s: %s", commandName(c), usage.UnknownFlag(unset.GetSpecifiedName(), names))

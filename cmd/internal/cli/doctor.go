@@ -253,7 +253,7 @@ func (a *app) linkEffect(k nemesis.Kind) (q nodes.Quality) {
 // unsupported returns the result that a feature does not work because of err.
 func unsupported(name string, err error) support {
 	f := support{Name: name, Why: err.Error()}
-	if cannot := (*docker.Cannot)(nil); errors.As(err, &cannot) {
+	if cannot, ok := errors.AsType[*docker.Cannot](err); ok {
 		f.Why, f.Fix = cannot.Why, cannot.Fix
 	}
 	return f

@@ -37,7 +37,7 @@ func (a *app) nodeServerCommand() *cobra.Command {
 				return nil
 			}
 			err = server.Run(c.Context(), l.System, set, os.Getenv("LAB_LISTEN"), os.Getenv("LAB_DATA"), a.out)
-			if ended := (*server.Ended)(nil); errors.As(err, &ended) {
+			if _, ok := errors.AsType[*server.Ended](err); ok {
 				return &statusError{Failed, err}
 			}
 			return err

@@ -136,7 +136,7 @@ func withAbsolutePaths(names []string) []string {
 
 // networkCause strips the operation and address from a network error, because the caller's message names them.
 func networkCause(err error) error {
-	if op := (*net.OpError)(nil); errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return op.Err
 	}
 	return err
@@ -160,7 +160,7 @@ func runChild(ctx context.Context, args []string, out io.Writer) error {
 		return nil
 	}
 	err = c.Run()
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && slices.Contains([]int{Failed, Unknown}, exit.ExitCode()) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && slices.Contains([]int{Failed, Unknown}, exit.ExitCode()) {
 		return nil // a verdict, not an error
 	}
 	return err

@@ -19,7 +19,7 @@ func Errorf(format string, args ...any) error { return &Error{fmt.Errorf(format,
 
 // Cause strips the path from a file error, for messages that already name the file.
 func Cause(err error) error {
-	if p := (*fs.PathError)(nil); errors.As(err, &p) {
+	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		return p.Err
 	}
 	return err

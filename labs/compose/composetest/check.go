@@ -130,7 +130,7 @@ func judge(m checker.Model, q checker.Question, h *history.History) (history.Res
 	}
 	q.Confirm = h.Confirm
 	judgement, err := m.Judge(history.ReadAny(&text), q)
-	if at := (*history.SyntaxError)(nil); errors.As(err, &at) {
+	if at, ok := errors.AsType[*history.SyntaxError](err); ok {
 		err = fmt.Errorf("line %d of history.jsonl: want %s", at.Line, at.Want)
 	}
 	for _, assumption := range judgement.Assumptions {

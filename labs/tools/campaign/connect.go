@@ -102,7 +102,7 @@ const (
 
 // permanent reports whether a retry would fail with err again until the URL or the server's configuration changes.
 func permanent(err error) bool {
-	if api := (*jetstream.APIError)(nil); errors.As(err, &api) {
+	if api, ok := errors.AsType[*jetstream.APIError](err); ok {
 		return api.Code == http.StatusBadRequest && api.ErrorCode != noPeers || slices.Contains([]jetstream.ErrorCode{
 			jetstream.JSErrCodeJetStreamNotEnabled, jetstream.JSErrCodeJetStreamNotEnabledForAccount, noStorage, noMemory,
 		}, api.ErrorCode)

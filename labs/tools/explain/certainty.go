@@ -97,7 +97,7 @@ func (r *replayer) measureCertainty() error {
 		}
 		r.x.Certainty = &Certainty{Points: m.points, From: from.At, To: to.At, Summary: r.x.summary(m.points), Runs: m.runs}
 	}
-	if unsupported := (*labs.Unsupported)(nil); errors.As(err, &unsupported) {
+	if _, ok := errors.AsType[*labs.Unsupported](err); ok {
 		r.x.note("Could not measure when the failure became certain: %v.", err)
 		return nil
 	}

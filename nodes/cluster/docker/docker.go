@@ -166,7 +166,7 @@ func inParallel[T any](all []T, f func(T) error) error {
 	}
 	calls.Wait()
 	for _, err := range errs {
-		if cannot := (*Cannot)(nil); errors.As(err, &cannot) {
+		if cannot, ok := errors.AsType[*Cannot](err); ok {
 			return cannot
 		}
 	}

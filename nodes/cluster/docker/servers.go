@@ -222,7 +222,7 @@ func (e *engine) gather(wanted []string, fix string) ([]packed, error) {
 			}
 			return add(path)
 		})
-		if cannot := (*Cannot)(nil); errors.As(err, &cannot) {
+		if cannot, ok := errors.AsType[*Cannot](err); ok {
 			return nil, cannot
 		}
 		if err != nil {

@@ -34,7 +34,7 @@ func IsProgram(path string) bool {
 // The error starts with the path.
 func Check(path string) error {
 	err := checkFile(path)
-	if failed := (*fs.PathError)(nil); errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		err = failed.Err
 	}
 	if err != nil {

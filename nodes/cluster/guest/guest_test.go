@@ -64,7 +64,7 @@ func TestMisbehavingGuestIsReportedWithCause(t *testing.T) {
 			for range 30 {
 				c.Call(nodes.Member{ID: "c1", Region: "here"}, "n1", Hello{}, time.Second, func(any, bool) {})
 				err := c.Run(c.Now() + time.Second)
-				if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
+				if broken, ok := errors.AsType[*nodes.Broken](err); ok {
 					if !strings.Contains(broken.What, tc.want) {
 						t.Errorf("it says\n%s\nand not\n%s", broken.What, tc.want)
 					}

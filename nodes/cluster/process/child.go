@@ -150,7 +150,7 @@ func (c *Cluster) spawn(m *member, program []string, mark string) (*child, error
 
 // cause strips the path from an operating system error, because the surrounding message already names it.
 func cause(err error) error {
-	if p := (*os.PathError)(nil); errors.As(err, &p) {
+	if p, ok := errors.AsType[*os.PathError](err); ok {
 		return p.Err
 	}
 	return err
@@ -339,7 +339,7 @@ func (k *child) read() {
 			f = k.tapped(text, f)
 		}
 		k.behind.Store(false)
-		if why := (*wire.Odd)(nil); errors.As(err, &why) {
+		if why, ok := errors.AsType[*wire.Odd](err); ok {
 			quote := wire.Short(text)
 			k.c.Arrive(func() { k.m.failProtocol(k, quote, why) })
 		}

@@ -211,7 +211,7 @@ func (c *Cluster) bringUp() error {
 		}
 	}
 	for _, m := range c.members {
-		if unrunnable := (*Unrunnable)(nil); errors.As(m.failed, &unrunnable) {
+		if _, ok := errors.AsType[*Unrunnable](m.failed); ok {
 			return m.failed
 		}
 	}

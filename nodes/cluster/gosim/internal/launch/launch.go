@@ -58,7 +58,7 @@ func Resolve(command []string, dir, untrusted string, hidden ...string) (*Plan, 
 		p.Host.Hidden = append(p.Host.Hidden, name, installed.Project(name))
 	}
 	if err := p.resolve(command); err != nil {
-		if failed := (*fs.PathError)(nil); errors.As(err, &failed) && failed.Path == command[0] {
+		if failed, ok := errors.AsType[*fs.PathError](err); ok && failed.Path == command[0] {
 			err = failed.Err
 		}
 		return nil, fmt.Errorf("%s: %w", command[0], err)
