@@ -73,7 +73,7 @@ func TestInvalidYAMLIsReportedWithItsLine(t *testing.T) {
 		strings.Replace(cleanPlan, "- k", "-\tk", 1):        "plan:3: invalid YAML: found a tab character",
 		strings.Replace(cleanPlan, "two", "zw\xf6lf", 1):    "plan:2: the line is not valid UTF-8",
 		strings.Replace(cleanPlan, "pause", "\x1b[1mx", 1):  "plan:3: the line has the control character U+001B",
-		strings.Replace(cleanPlan, "true", "!!bool 1", 1):   `plan:7:88: "1": cut must be true or false`,
+		strings.Replace(cleanPlan, "true", "!!bool 1", 1):   `plan:7:88: "1": cut must be true or false, without quotes`,
 		"```yaml\n" + cleanPlan + "```\n":                   "plan:1: the line is a Markdown code fence",
 		"format: 1\nfaults:\n- &f {kind: kill}\n- *f\n":     "plan:4:3: a plan cannot use YAML aliases",
 		strings.Replace(cleanPlan, "t: 1\n", "t: one\n", 1): `plan:1:9: "one": format must be an integer`,

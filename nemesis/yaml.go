@@ -218,7 +218,7 @@ func integer[T any](name string, part func(*T) *int) field[T] {
 func flag[T any](name string, part func(*T) *bool) field[T] {
 	return field[T]{name, func(to *T, n *yaml.Node) error {
 		if n.Tag != "!!bool" || n.Decode(part(to)) != nil {
-			return errorAt(n, name+" must be true or false")
+			return errorAt(n, name+" must be true or false, without quotes")
 		}
 		return nil
 	}, func(of *T) any {

@@ -50,9 +50,10 @@ func remedy(lines []string, at yaml.Mark) string {
 
 // firstInvalidLine returns the length of the shortest prefix of lines for which the parser returns the same error.
 func firstInvalidLine(lines []string, want *yaml.LoadError) int {
-	low, high := 1, len(lines)
-	for low < high {
-		middle := (low + high) / 2
+	high := len(lines)
+	low := min(max(1, want.Mark.Line-1), high)
+	for step := 1; low < high; step = min(2*step, high) { // the line is nearly always next to the mark
+		middle := min(low+step, (low+high)/2)
 		var err error
 		for decoder := yaml.NewDecoder(strings.NewReader(strings.Join(lines[:middle], "\n") + "\n")); err == nil; {
 			err = decoder.Decode(new(yaml.Node))
@@ -83,11 +84,14 @@ func visibleCause(line string) string {
 var (
 	openingQuote = regexp.MustCompile(`(^|[-\[{,:])\s*` + quotes)
 	itemDash     = regexp.MustCompile(`^\s*` + dashes + ` `)
+	// literalText matches the quoted strings and the comment of a line, which may have any character.
+	literalText = regexp.MustCompile(`"[^"]*"|\B'[^']*'|\s#.*`)
 )
 
 // Pasted describes the characters of a word processor or a web page in an invalid line of YAML or JSON. It returns "" if
 // the line has none.
 func Pasted(line string) string {
+	line = literalText.ReplaceAllString(line, "x")
 	switch {
 	case openingQuote.MatchString(line):
 		return `the line has typographic quotes: replace them with "`

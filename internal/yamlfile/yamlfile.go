@@ -78,8 +78,10 @@ const (
 
 var (
 	leadingQuote = regexp.MustCompile(`^` + quotes)
-	quotedPhrase = regexp.MustCompile(`^.+` + quotes + `[ .,:;]`) // as in: “Gossip” and more
+	quotedPhrase = regexp.MustCompile(`^([“„«][^“”»]*[“”»].|[‘‚].*[‘’][ .,:;])`) // as in: “Gossip” and more
 	leadingDash  = regexp.MustCompile(`^` + dashes + ` `)
+	// Prose has special spaces too, and some scripts need characters without width.
+	hiddenInWord = regexp.MustCompile(`^[^ ]*[^ \P{Zs}][^ ]*$|[[:alnum:]]\p{Cf}|\p{Cf}[[:alnum:]]`)
 )
 
 func beyondASCII(r rune) bool { return r > unicode.MaxASCII }
@@ -93,7 +95,7 @@ func ambiguity(value string) string {
 		return `typographic quotes: replace them with "`
 	case leadingDash.MatchString(value):
 		return "a typographic dash: replace it with -"
-	case strings.TrimFunc(value, Invisible) != value:
+	case strings.TrimFunc(value, Invisible) != value || hiddenInWord.MatchString(value):
 		return "a special space or an invisible character: retype it"
 	}
 	return ""

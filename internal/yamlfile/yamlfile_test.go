@@ -24,6 +24,7 @@ func TestTypographyInsideTextIsKept(t *testing.T) {
 		`"“x”"`:               "“x”",
 		"'\u00a0x'":           "\u00a0x",
 		"|\n  “x”\u00a0":      "“x”\u00a0",
+		"“Gossip”-based":      "“Gossip”-based",
 		"“Gossip” and more":   "“Gossip” and more",
 		"Part\u00a01 – “x”":   "Part\u00a01 – “x”",
 		"می\u200cخواهم # “x”": "می\u200cخواهم",
@@ -31,6 +32,21 @@ func TestTypographyInsideTextIsKept(t *testing.T) {
 		documents, err := Load("x", strings.NewReader("a: "+written))
 		if err != nil || documents[0].Content[0].Content[1].Value != want {
 			t.Errorf("%q is not read as %q: %v", written, want, err)
+		}
+	}
+}
+
+func TestAmbiguousValueIsRefusedWithItsCause(t *testing.T) {
+	for written, want := range map[string]string{
+		"“the students’ code”":     "typographic quotes",
+		"“run ‘a b’ now”":          "typographic quotes",
+		"[vo\u00adte]":             "invisible character",
+		"an elec\u200bted leader":  "invisible character",
+		"Q1\u00a0durable-ack":      "special space",
+		"x # see: “notes”\n  b: c": "x:2: invalid YAML",
+	} {
+		if _, err := Load("x", strings.NewReader("a: "+written)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got the error %v, want %q", written, err, want)
 		}
 	}
 }

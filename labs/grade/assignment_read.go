@@ -100,7 +100,10 @@ func yamlError(name string, err error) error {
 		text = "unknown field " + m[1] + " (docs/reference/grading.md lists the fields)"
 	}
 	if m := wrongType.FindStringSubmatch(text); m != nil {
-		wanted := map[string]string{"int": "a whole number", "uint64": "a whole number, 0 or more", "float64": "a number", "string": "a word", "time.Duration": "a duration such as 10s or 2m"}[m[3]]
+		wanted := map[string]string{
+			"int": "a whole number", "uint64": "a whole number, 0 or more", "float64": "a number", "string": "a word",
+			"bool": "true or false without quotes", "time.Duration": "a duration such as 10s or 2m",
+		}[m[3]]
 		if wanted == "" {
 			wanted = "another kind of value"
 		}
@@ -135,7 +138,7 @@ func (p *Points) UnmarshalYAML(n *yaml.Node) error {
 		for i := 0; i+1 < len(n.Content); i += 2 {
 			var most int
 			if err := n.Content[i+1].Decode(&most); err != nil || most < 0 {
-				return yamlfile.ErrorAt(n.Content[i+1], "%s: %s: points must be a whole number, 0 or more",
+				return yamlfile.ErrorAt(n.Content[i+1], "%s: %s: points must be a whole number, 0 or more, without quotes",
 					n.Content[i].Value, n.Content[i+1].Value)
 			}
 			if err := add(n.Content[i], most); err != nil {
