@@ -85,7 +85,7 @@ func (e *engine) aborted(err error) *Aborted {
 	}
 	run.measure(e.lab, 0)
 	run.Judge(e.lab)
-	return &Aborted{Err: err, Seed: e.o.Seed, Logs: run.Logs, Run: run, unstarted: e.run.Cluster == nil}
+	return &Aborted{Err: err, Seed: e.o.Seed, Run: run, unstarted: e.run.Cluster == nil}
 }
 
 // record starts the cluster, runs all phases, and closes the cluster.

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"faultlab/nodes"
 )
 
 // Find returns the lab of a saved run or multi-seed run. If a description was saved, the lab is rebuilt from it by the
@@ -62,7 +60,6 @@ func (lab Lab) Varied(variant json.RawMessage) (Lab, error) {
 type Aborted struct {
 	Err  error
 	Seed uint64
-	Logs map[nodes.ID][]string
 	Run  *Run // has the options and the logs, but no history; its saved folder can be replayed
 
 	unstarted bool // the system never became ready

@@ -93,6 +93,7 @@ func _(
 
 func _(g labs.Guarantee, crew labs.Crew, facts *labs.Facts[int]) {
 	_ = labs.Lab{
+		Replies: labs.ReplyRules{}, Gaps: labs.Gaps{}, Help: labs.Help{}, Display: labs.Display{},
 		Edition:    1,
 		Scale:      nemesis.Scale{Outage: time.Hour, Offset: time.Hour},
 		Protocol:   []labs.Endpoint{{Request: 1, Replies: []any{1}}},

@@ -94,7 +94,7 @@ func abortedError(s store.Store, lab labs.Lab, err error) error {
 		return &statusError{Internal, disputed}
 	}
 	run := (*labs.Aborted)(nil)
-	if !errors.As(err, &run) || len(run.Logs) == 0 && !run.Run.Traits().Deterministic {
+	if !errors.As(err, &run) || len(run.Run.Logs) == 0 && !run.Run.Traits().Deterministic {
 		return withStatus(err)
 	}
 	err = withStatus(err)

@@ -17,7 +17,7 @@ type RaftIDs struct {
 	KeepUp     string // members-keep-up
 }
 
-// Raft returns the Raft implementation checks of [raftChecks], with bounds derived from the settings in t.
+// Raft returns the checks of elections, votes, admin operations and replication lag, with bounds derived from the settings in t.
 func Raft(t nodes.Topology, groups []replicated.Group, ids RaftIDs) []labs.Guarantee {
 	var checks []labs.Guarantee
 	for _, g := range raftChecks(groups, [4]string{ids.Elections, ids.Votes, ids.Operations, ids.KeepUp}) {
