@@ -17,7 +17,6 @@ import (
 
 	"faultlab/cmd"
 	"faultlab/internal/rotation"
-	"faultlab/labs/course"
 	"faultlab/labs/grade"
 	"faultlab/nodes/cluster/gosim"
 	"faultlab/nodes/cluster/process"
@@ -191,13 +190,4 @@ func (x teacher) chmod(mode os.FileMode, names ...string) {
 			x.Fatal(err)
 		}
 	}
-}
-
-func courseFiles(t *testing.T) map[string][]byte {
-	t.Helper()
-	files, err := course.Options{}.Files()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return files
 }

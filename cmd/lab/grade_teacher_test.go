@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"faultlab/cmd"
+	"faultlab/labs/course"
 	"faultlab/labs/grade"
 	"faultlab/nodes/cluster/process"
 )
@@ -257,4 +258,13 @@ func TestStoreHasTheSecretRunOfADeduction(t *testing.T) {
 	if x.read("again/ada/deductions.txt") == "" {
 		t.Error("a new store is empty, because the class was graded before")
 	}
+}
+
+func courseFiles(t *testing.T) map[string][]byte {
+	t.Helper()
+	files, err := course.Options{}.Files()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
 }
