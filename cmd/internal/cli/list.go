@@ -50,7 +50,6 @@ var checkers = []terminal.Entry{
 	{Name: "feed", About: "a change feed is ordered and has no gaps, duplicates or invented events"},
 	{Name: "log", About: "each record sent to a partitioned log has one offset, and is polled in order"},
 	{Name: "reverse", About: "a read that shows an element also shows every element that was acknowledged before it"},
-	{Name: "limit", About: "a running count, such as the attempts to deploy a failing version, stays within its limit"},
 	{Name: "availability", About: "under tolerated faults, enough operations succeed, and the longest outage is bounded"},
 	{Name: "latency", About: "under the faults that a guarantee names, latency stays within its bound"},
 	{Name: "calm",
