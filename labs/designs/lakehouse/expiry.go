@@ -86,15 +86,15 @@ func (f *facts) snapshotsExpire() history.Result {
 }
 
 // counted returns how much of the interval from..to counts towards the expiry of a snapshot. Time before the last
-// election does not count. Time during which a catalog node is paused does not count either. As a shortcut, an interval
-// that is no longer than keptMost counts in full.
+// leader took over does not count. Time during which a catalog node is paused does not count either. As a shortcut, an
+// interval that is no longer than keptMost counts in full.
 func (f *facts) counted(from, to time.Duration) time.Duration {
 	if to-from <= keptMost {
 		return to - from // too short to matter, so the events need not be searched
 	}
 	for _, e := range f.h.Events {
 		if _, leads := e.Event.(raftlog.Leads); leads && e.At <= to {
-			from = max(from, e.At)
+			from = max(from, min(f.takeover(e.At), to))
 		}
 	}
 	counted := to - from
@@ -104,6 +104,24 @@ func (f *facts) counted(from, to time.Duration) time.Duration {
 		}
 	}
 	return counted
+}
+
+// takeover returns the latest time at which a leader starts its timers. It does so when it commits its first entry. A fault
+// on the catalog's links delays that commit only if the fault starts within a second.
+func (f *facts) takeover(elected time.Duration) time.Duration {
+	inCatalog := func(link history.Link) bool {
+		return catalog.Has(nodes.ID(link.From)) && catalog.Has(nodes.ID(link.To))
+	}
+	start := elected
+	for _, w := range f.h.Windows {
+		if w.Took && w.Start <= start+time.Second && slices.ContainsFunc(slices.Concat(w.Cuts, w.Hurts), inCatalog) {
+			start = max(start, w.End)
+		}
+	}
+	if i := slices.IndexFunc(f.log, func(e entry) bool { return e.at > elected }); i >= 0 {
+		start = min(start, f.log[i].at)
+	}
+	return start
 }
 
 // expiredAreRejected fails if an engine answers a query on a snapshot although it knows that the snapshot has expired. An

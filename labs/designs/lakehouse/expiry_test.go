@@ -1,0 +1,28 @@
+package lakehouse
+
+import (
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+)
+
+func TestOnlyAFaultThatDelaysTheFirstCommitDelaysTheTakeover(t *testing.T) {
+	const s = time.Second
+	for _, c := range []struct {
+		name                string
+		start, logged, want time.Duration
+		to                  string
+	}{
+		{"the fault follows the election", 10 * s, 30 * s, 20 * s, "ka"},
+		{"the leader commits during the fault", 10 * s, 12 * s, 12 * s, "ka"},
+		{"the fault starts later", 12 * s, 30 * s, 10 * s, "ka"},
+		{"the fault is outside the catalog", 10 * s, 30 * s, 10 * s, "ea"},
+	} {
+		w := history.Window{Start: c.start, End: 20 * s, Took: true, Hurts: []history.Link{{From: "kb", To: c.to}}}
+		f := &facts{h: &history.History{Windows: []history.Window{w}}, log: []entry{{at: c.logged}}}
+		if got := f.takeover(10 * s); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}
