@@ -83,10 +83,11 @@ func (p *Program) initial(key string) (state string, err error) {
 			return "", err
 		}
 	}
-	if none, is := v.(noValue); is {
+	state, err = encode(v)
+	if none, is := errors.AsType[noValue](err); is {
 		return "", p.bugAt(none.line, "%s, so there is no first state", none.cause)
 	}
-	if state, err = encode(v); err != nil {
+	if err != nil {
 		return "", p.bugAt(line, "init is not a valid state: %v", err)
 	}
 	return state, nil
@@ -115,16 +116,15 @@ func (p *Program) apply(state, op, result string) (t transition, err error) {
 	if err != nil {
 		return t, p.explain(err, thread, int(p.step.Position().Line), ", in step"+arguments(args()))
 	}
-	if err := p.missingState(v, args); err != nil {
-		return t, err
+	t.next, err = p.nextStates(v, args)
+	if none, is := errors.AsType[noValue](err); is {
+		return t, p.bugAt(none.line, "%s, so step%s has no next state: return the state, even if it is unchanged or None",
+			none.cause, arguments(args()))
 	}
-	for _, s := range statesOf(v) {
-		text, err := encode(s)
-		if err != nil {
-			t.next = nil
-			return t, p.bugIn(p.step, "step%s returned an invalid state: %v", arguments(args()), err)
-		}
-		t.next = append(t.next, text)
+	if err != nil {
+		return t, p.bugIn(p.step, "step%s returned an invalid state: %v", arguments(args()), err)
+	}
+	for _, text := range t.next {
 		t.cost += len(text)
 	}
 	return t, nil

@@ -41,7 +41,7 @@ type Program struct {
 
 	init                       starlark.Value
 	step, generate, key, final *starlark.Function // only step is never nil
-	markedStep                 starlark.Value     // step after [marking.everything]; nil if the top level then fails
+	markedStep                 starlark.Value     // step after [marking.everything]; nil if that adds no mark, or fails
 	rejects                    bool               // the source refers to fail()
 }
 
@@ -111,7 +111,8 @@ func Load(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	globals, err := p.execute(text, marking.stateFunctions)
+	few, all := &marking{builtins: predeclared()}, &marking{builtins: predeclared()}
+	globals, err := p.execute(text, few.builtins, few.stateFunctions)
 	if err != nil {
 		return nil, err
 	}
@@ -121,8 +122,9 @@ func Load(name string, source []byte) (*Program, error) {
 	if !p.rejects {
 		return nil, p.bugIn(p.step, "the model never calls fail, so it would accept every history")
 	}
-	marked, _ := p.execute(text, marking.everything)
-	p.markedStep = marked["step"]
+	if marked, _ := p.execute(text, all.builtins, all.everything); all.marks > few.marks {
+		p.markedStep = marked["step"]
+	}
 	return p, nil
 }
 
@@ -143,15 +145,14 @@ func (p *Program) decode(source []byte) (string, error) {
 }
 
 // execute runs the top level of a file after mark has rewritten it, and returns its frozen globals.
-func (p *Program) execute(text string, mark func(marking, *syntax.File)) (starlark.StringDict, error) {
+func (p *Program) execute(text string, builtins starlark.StringDict, mark func(*syntax.File)) (starlark.StringDict, error) {
 	options := syntax.FileOptions{Set: true, While: true, TopLevelControl: true, GlobalReassign: true, Recursion: true}
 	file, err := options.Parse(p.Name, text, 0)
 	if err != nil {
 		return nil, p.syntaxError(text, err)
 	}
 	p.survey(file)
-	builtins := predeclared()
-	mark(marking{builtins}, file)
+	mark(file)
 	compiled, err := starmeter.Compile(file, builtins)
 	if err != nil {
 		return nil, p.syntaxError(text, err)

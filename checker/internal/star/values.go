@@ -64,6 +64,8 @@ func appendValue(dst []byte, v starlark.Value, depth int) (_ []byte, err error) 
 		return text('s', string(v)), nil
 	case marker:
 		return text('m', string(v)), nil
+	case noValue:
+		return nil, v
 	case *starlark.List:
 		tag, items = '[', slices.Collect(v.Elements())
 	case starlark.Tuple:
