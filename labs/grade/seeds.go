@@ -11,15 +11,17 @@ import (
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
+
+	"faultlab/internal/text"
 )
 
 // minKeyBytes is the minimum length of a key, in bytes. A shorter key could be guessed.
 const minKeyBytes = 16
 
-// Key returns the key in the text of a key file, without a byte order mark and surrounding white space. It rejects a key that is
+// Key returns the key in a key file, in UTF-8, with LF line ends and without surrounding white space. It rejects a key that is
 // too short.
-func Key(text []byte) ([]byte, error) {
-	key := bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff")))
+func Key(file []byte) ([]byte, error) {
+	key := bytes.TrimSpace(bytes.ReplaceAll(text.Decode(file), []byte("\r\n"), []byte("\n")))
 	if len(key) == 0 {
 		return nil, errors.New("the key is empty")
 	}
