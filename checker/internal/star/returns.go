@@ -66,7 +66,8 @@ func (m *marking) stateFunctions(file *syntax.File) {
 }
 
 // everything marks all functions, and the calls of mutators whose results are kept. A model may use such a result as
-// None. Comparisons still work, but other uses may not, so the program serves only to find the origin of a None.
+// None. A comparison of the result itself still works, but other uses may not, so the program serves only to find the
+// origin of a None.
 func (m *marking) everything(file *syntax.File) {
 	const unmark = "<unmark>"
 	m.builtins[unmark] = builtin(unmark, func(args starlark.Tuple) (starlark.Value, error) {
@@ -102,6 +103,9 @@ func (m *marking) everything(file *syntax.File) {
 			m.mutations(n.List)
 		case *syntax.BinaryExpr: // a named argument is one too
 			if !slices.Contains([]syntax.Token{syntax.EQL, syntax.NEQ, syntax.IN, syntax.NOT_IN}, n.Op) {
+				if n.Op == syntax.AND {
+					m.mutation(&n.X)
+				}
 				m.mutation(&n.Y)
 				break
 			}
