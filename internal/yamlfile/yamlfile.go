@@ -78,10 +78,10 @@ const (
 
 var (
 	leadingQuote = regexp.MustCompile(`^` + quotes)
-	quotedPhrase = regexp.MustCompile(`^([“„«][^“”»]*[“”»].|[‘‚].*[‘’][ .,:;])`) // as in: “Gossip” and more
+	quotedPhrase = regexp.MustCompile(`^([“«][^“”»]*[”»].|„[^“”]*[“”].|[‘‚].*[‘’][ .,:;])`) // as in: “Gossip” and more
 	leadingDash  = regexp.MustCompile(`^` + dashes + ` `)
 	// Prose has special spaces too, and some scripts need characters without width.
-	hiddenInWord = regexp.MustCompile(`^[^ ]*[^ \P{Zs}][^ ]*$|[[:alnum:]]\p{Cf}|\p{Cf}[[:alnum:]]`)
+	hiddenInWord = regexp.MustCompile(`^[^ ]*[!-~][^ \P{Zs}]+[!-~][^ ]*$|[[:alnum:]]\p{Cf}|\p{Cf}[[:alnum:]]`)
 )
 
 func beyondASCII(r rune) bool { return r > unicode.MaxASCII }

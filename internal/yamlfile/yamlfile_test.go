@@ -25,6 +25,7 @@ func TestTypographyInsideTextIsKept(t *testing.T) {
 		"'\u00a0x'":           "\u00a0x",
 		"|\n  “x”\u00a0":      "“x”\u00a0",
 		"“Gossip”-based":      "“Gossip”-based",
+		"課題\u3000１":           "課題\u3000１",
 		"“Gossip” and more":   "“Gossip” and more",
 		"Part\u00a01 – “x”":   "Part\u00a01 – “x”",
 		"می\u200cخواهم # “x”": "می\u200cخواهم",
@@ -39,6 +40,7 @@ func TestTypographyInsideTextIsKept(t *testing.T) {
 func TestAmbiguousValueIsRefusedWithItsCause(t *testing.T) {
 	for written, want := range map[string]string{
 		"“the students’ code”":     "typographic quotes",
+		"“echo “hi””":              "typographic quotes",
 		"“run ‘a b’ now”":          "typographic quotes",
 		"[vo\u00adte]":             "invisible character",
 		"an elec\u200bted leader":  "invisible character",
