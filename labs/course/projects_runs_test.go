@@ -107,7 +107,7 @@ func wantNoViolation(t *testing.T, g *grade.Grader, p grade.Program, offset int)
 		}
 	}
 	number, _ := rotation.Number()
-	task := others[(number/singleRunPeriod+offset)%len(others)]
+	task := others[(number/rotation.Cycle+offset)%len(others)]
 	fresh := taskRun{task.Name, rotation.FirstSeed(1)}
 	earned, _ = fresh.score(t, g, p, atStake(g, task))
 	for _, e := range earned {
