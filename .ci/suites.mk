@@ -236,7 +236,7 @@ mutants:
 cross: $(CROSS)
 	for system in $(CROSS); do GOGC=400 GOOS=$${system%-*} GOARCH=$${system#*-} go vet ./... || exit 1; done
 
-# In rotation 0, .ci/arm64 has the same build in the cache. In rotations 4 and 9, it compiles little.
+# A build for another system compiles every dependency, so each system has one rotation in ten.
 CROSS_TURNS = linux-arm64 - - - darwin-arm64 - - - - windows-amd64
 
 test-cross:

@@ -61,5 +61,7 @@ jobs:
         uses: actions/upload-artifact@v7
         with:
           name: logs
-          path: .git/failed-*/*.log
+          path: |
+            .git/failed-*/*.log
+            .git/long-suites/*.log
           include-hidden-files: true
