@@ -74,7 +74,8 @@ type purchase struct {
 
 type signing struct {
 	identity.Signs
-	at time.Duration
+	at       time.Duration
+	earliest time.Duration // see [judging.Earliest]
 }
 
 func factsOf(h *history.History) *facts {
@@ -86,7 +87,7 @@ func factsOf(h *history.History) *facts {
 	for i := range h.Events {
 		b, ok := h.Events[i].Event.(identity.Signs)
 		if ok && !slices.ContainsFunc(f.signs, func(s signing) bool { return s.Kid == b.Kid }) {
-			f.signs = append(f.signs, signing{b, h.Events[i].At})
+			f.signs = append(f.signs, signing{b, h.Events[i].At, judging.Earliest(h, h.Events[i].Node, h.Events[i].At)})
 		}
 	}
 	for i := range h.Ops {

@@ -60,10 +60,10 @@ func (f *facts) turns(g replicated.Group) (r history.Result, judged int) {
 	rotations := slices.DeleteFunc(slices.Clone(f.h.Windows), func(w history.Window) bool {
 		return w.Kind != "ops" || w.Form != "rotate" || len(w.Nodes) == 0 || !slices.Contains(g.Voters, nodes.ID(w.Nodes[0]))
 	})
-	var at []time.Duration // when each key started to sign
+	var at, earliest []time.Duration // when each key started to sign
 	for _, s := range f.signs {
 		if s.Org == g.Name {
-			at = append(at, s.at)
+			at, earliest = append(at, s.at), append(earliest, s.earliest)
 		}
 	}
 	if len(rotations) > 0 { // only the first is judged: a later request may repeat its ID, and then has no effect
@@ -87,7 +87,7 @@ func (f *facts) turns(g replicated.Group) (r history.Result, judged int) {
 				g.Name, judging.Seconds(before), judging.Seconds(t), judging.Limit(signs+slack)), 0
 		}
 		wanted := slices.ContainsFunc(rotations, func(w history.Window) bool { return w.Start < t && before-slack < w.End+askedIn })
-		if i < len(at) && t-before < signs-slack/2 && !wanted && !f.clocks {
+		if i < len(at) && t-earliest[i-1] < signs-slack/2 && !wanted && !f.clocks {
 			return history.Refuted(nil, "group %s replaced a key at %s after only %s, although no rotation was requested",
 				g.Name, judging.Seconds(t), judging.Seconds(t-before)), 0
 		}

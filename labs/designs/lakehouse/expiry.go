@@ -66,19 +66,20 @@ func (f *facts) objectsExist() history.Result {
 // see facts.counted.
 func (f *facts) snapshotsExpire() history.Result {
 	requested := slices.IndexFunc(f.h.Windows, func(w history.Window) bool { return w.Form == "expire" })
-	born, newest, oldest := map[uint64]time.Duration{}, uint64(0), uint64(0)
+	born, newest, oldest := map[uint64]entry{}, uint64(0), uint64(0)
 	for _, e := range append(slices.Clone(f.log), entry{at: f.h.End}) {
-		if superseded, is := born[oldest+1]; is && f.counted(superseded, e.at) > soften.Deadline(f.h, superseded, keptMost)-superseded {
+		next, is := born[oldest+1]
+		if superseded := next.at; is && f.counted(superseded, e.at) > soften.Deadline(f.h, superseded, keptMost)-superseded {
 			return history.Refuted(nil, "snapshot %d was superseded at %s, and was still retained at %s",
 				oldest, judging.Seconds(superseded), judging.Seconds(e.at))
 		}
 		if e.Number > 0 {
-			newest, born[e.Number] = e.Number, e.at
+			newest, born[e.Number] = e.Number, e
 		}
 		byRequest := requested >= 0 && f.h.Windows[requested].Start <= e.at && e.Oldest == newest
-		if e.Oldest > oldest && !byRequest && e.at-born[e.Oldest] < l.Kept {
+		if e.Oldest > oldest && !byRequest && e.at-born[e.Oldest].earliest < l.Kept {
 			return history.Refuted(nil, "snapshot %d expired at %s, only %s after it was superseded",
-				e.Oldest-1, judging.Seconds(e.at), judging.Seconds(e.at-born[e.Oldest]))
+				e.Oldest-1, judging.Seconds(e.at), judging.Seconds(e.at-born[e.Oldest].at))
 		}
 		oldest = e.Oldest
 	}
@@ -86,8 +87,8 @@ func (f *facts) snapshotsExpire() history.Result {
 }
 
 // counted returns how much of the interval from..to counts towards the expiry of a snapshot. Time before the last
-// leader took over does not count. Time during which a catalog node is paused does not count either. As a shortcut, an
-// interval that is no longer than keptMost counts in full.
+// leader took over does not count. Neither does a pause of a catalog node, or a fault at the interval's end that can delay
+// the commit of the expiry. As a shortcut, an interval that is no longer than keptMost counts in full.
 func (f *facts) counted(from, to time.Duration) time.Duration {
 	if to-from <= keptMost {
 		return to - from // too short to matter, so the events need not be searched
@@ -97,9 +98,14 @@ func (f *facts) counted(from, to time.Duration) time.Duration {
 			from = max(from, min(f.takeover(e.At), to))
 		}
 	}
+	for _, w := range slices.Backward(f.h.Windows) {
+		if delaysCommits(w) && w.Start < to && to <= w.End+time.Second {
+			to = max(from, w.Start)
+		}
+	}
 	counted := to - from
 	for _, w := range judging.Pauses.Windows(f.h.Windows) {
-		if slices.ContainsFunc(w.Down, func(id string) bool { return catalog.Has(nodes.ID(id)) }) {
+		if slices.ContainsFunc(w.Down, inCatalog) {
 			counted -= max(0, min(w.End, to)-max(w.Start, from))
 		}
 	}
@@ -107,14 +113,11 @@ func (f *facts) counted(from, to time.Duration) time.Duration {
 }
 
 // takeover returns the latest time at which a leader starts its timers. It does so when it commits its first entry. A fault
-// on the catalog's links delays that commit only if the fault starts within a second.
+// delays that commit only if the fault starts within a second.
 func (f *facts) takeover(elected time.Duration) time.Duration {
-	inCatalog := func(link history.Link) bool {
-		return catalog.Has(nodes.ID(link.From)) && catalog.Has(nodes.ID(link.To))
-	}
 	start := elected
 	for _, w := range f.h.Windows {
-		if w.Took && w.Start <= start+time.Second && slices.ContainsFunc(slices.Concat(w.Cuts, w.Hurts), inCatalog) {
+		if delaysCommits(w) && w.Start <= start+time.Second {
 			start = max(start, w.End)
 		}
 	}
@@ -123,6 +126,15 @@ func (f *facts) takeover(elected time.Duration) time.Duration {
 	}
 	return start
 }
+
+// delaysCommits reports whether a fault hit a link between catalog nodes, or slowed the disk of such a node.
+func delaysCommits(w history.Window) bool {
+	between := func(link history.Link) bool { return inCatalog(link.From) && inCatalog(link.To) }
+	slowDisk := w.FsyncDelay > 0 && slices.ContainsFunc(w.Nodes, inCatalog)
+	return w.Took && (slowDisk || slices.ContainsFunc(slices.Concat(w.Cuts, w.Hurts), between))
+}
+
+func inCatalog(id string) bool { return catalog.Has(nodes.ID(id)) }
 
 // expiredAreRejected fails if an engine answers a query on a snapshot although it knows that the snapshot has expired. An
 // engine learns of an expiry when it answers a query for the newest snapshot. That query must have started after the

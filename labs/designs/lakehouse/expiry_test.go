@@ -26,3 +26,14 @@ func TestOnlyAFaultThatDelaysTheFirstCommitDelaysTheTakeover(t *testing.T) {
 		}
 	}
 }
+
+func TestAFaultExcusesALateExpiryOnlyUntilItEnds(t *testing.T) {
+	const s = time.Second
+	w := history.Window{Start: 30 * s, End: 45 * s, Took: true, Nodes: []string{"ka", "kb"}, FsyncDelay: 5 * s}
+	f := &facts{h: &history.History{Windows: []history.Window{w}}}
+	for to, want := range map[time.Duration]time.Duration{44 * s: 30 * s, 46 * s: 30 * s, 47 * s: 47 * s} {
+		if got := f.counted(0, to); got != want {
+			t.Errorf("of the first %s, %s count, want %s", to, got, want)
+		}
+	}
+}

@@ -40,7 +40,8 @@ type applied struct {
 // An entry is a Logged event, with the time at which a catalog node first emitted it.
 type entry struct {
 	l.Logged
-	at time.Duration
+	at       time.Duration
+	earliest time.Duration // see [judging.Earliest]
 }
 
 // An answered is the result of a query or of a training request, together with the oracle's result.
@@ -66,7 +67,7 @@ func factsOf(h *history.History) *facts {
 		case l.Logged:
 			if b.Entry > told {
 				told = b.Entry
-				f.log = append(f.log, entry{b, h.Events[i].At})
+				f.log = append(f.log, entry{b, h.Events[i].At, judging.Earliest(h, h.Events[i].Node, h.Events[i].At)})
 			}
 		case l.Dropped:
 			f.removed += b.Objects

@@ -84,6 +84,7 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 		prompt,
 	}, standard.Raft(t, groups, standard.RaftIDs{Elections: "T11", Votes: "T13", Operations: "T14", KeepUp: "T15"}), []labs.Guarantee{
 		check("T16", "expires-on-time", fmt.Sprintf("A snapshot expires %s to %s after a newer one is committed. "+
+			"A new catalog leader restarts that period. A pause, a slow disk or a link fault in the catalog may delay the expiry. "+
 			"An unfinished commit is not aborted before it is %s old. An unexpired snapshot keeps all its objects, "+
 			"and repeating a query on it reads the same number of bytes. "+
 			"A query engine rejects a snapshot that it knows to have expired.",

@@ -34,8 +34,9 @@ type facts struct {
 type entry struct {
 	p.Logged
 	at        time.Duration
-	from      p.Key  // for a placement, the generation that it replaces
-	fromCloud string // the cloud of that generation
+	earliest  time.Duration // see [judging.Earliest]
+	from      p.Key         // for a placement, the generation that it replaces
+	fromCloud string        // the cloud of that generation
 }
 
 // automatic reports whether e places a generation that no client requested.
@@ -66,7 +67,7 @@ func factsOf(h *history.History) *facts {
 			if !told[b.Number] {
 				told[b.Number] = true
 				from := p.Key{Resource: b.Key.Resource, Generation: b.Key.Generation - 1}
-				f.log = append(f.log, entry{b, e.At, from, clouds[from]})
+				f.log = append(f.log, entry{b, e.At, judging.Earliest(h, e.Node, e.At), from, clouds[from]})
 				if b.What == p.LogPlaced {
 					clouds[b.Key] = b.Cloud
 				}

@@ -126,7 +126,7 @@ func (f *facts) gaveWork(cloud string, at time.Duration) bool {
 // of one batch have the same time, so workedBefore also compares their positions in the log.
 func (f *facts) workedBefore(placed *entry) bool {
 	return f.has(placed.at, func(e *entry) bool {
-		return e.What == p.LogGiven && e.Cloud == placed.fromCloud && e.at > placed.at-working && e.Number < placed.Number
+		return e.What == p.LogGiven && e.Cloud == placed.fromCloud && e.earliest > placed.at-working && e.Number < placed.Number
 	})
 }
 

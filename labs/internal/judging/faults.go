@@ -35,3 +35,16 @@ func ReorderedOn(h *history.History, from, to time.Duration, selected func(histo
 func reorders(w history.Window, from, to time.Duration) bool {
 	return w.Kind == "reorder" && w.Took && w.Start <= to && from <= w.End
 }
+
+// Earliest returns the earliest time at which a node may have done what it reported at the given time. A node holds back
+// its events until its writes are durable, so a slow disk delays them by the running fsync and by the next one.
+func Earliest(h *history.History, node string, reported time.Duration) time.Duration {
+	at := reported
+	for i := range slices.Backward(h.Windows) {
+		w := &h.Windows[i]
+		if w.Took && w.Start < at && at <= w.End && w.FsyncDelay > 0 && slices.Contains(w.Nodes, node) {
+			at = max(w.Start, at-2*w.FsyncDelay)
+		}
+	}
+	return at
+}
