@@ -7,10 +7,11 @@ import (
 	"faultlab/checker/history"
 )
 
-// skipsPowerLoss reports whether a preset could not cut the power of the run's nodes.
+// skipsPowerLoss reports whether a preset could not cut the power of the run's nodes. A named fault that cannot be
+// injected is refused instead, so its entry of Run.Skipped has another cause.
 func (run *Run) skipsPowerLoss() bool {
 	powerLoss := func(entry string) bool { return strings.HasPrefix(entry, "power-loss") } // the name of its fault
-	return slices.ContainsFunc(run.Skipped, powerLoss)
+	return !run.Options.named() && slices.ContainsFunc(run.Skipped, powerLoss)
 }
 
 // skippedPowerLoss returns a reason if a preset could not cut the power of an image, a database or a process that has

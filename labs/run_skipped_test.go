@@ -1,6 +1,7 @@
 package labs
 
 import (
+	"strings"
 	"testing"
 
 	"faultlab/nodes"
@@ -8,14 +9,15 @@ import (
 
 func TestSkippedPowerLossOfAnImageLeavesTheRunUnknown(t *testing.T) {
 	for _, c := range []struct {
-		image, skipped string
-		unknown        bool
+		image, nemesis, skipped string
+		unknown                 bool
 	}{
-		{"store:1", "power-loss:all: no FUSE", true},
-		{"store:1", "clock: not for images", false},
-		{"", "power-loss: not for processes", false},
+		{"store:1", "all", "power-loss:all: no FUSE", true},
+		{"store:1", "kill,power-loss", "power-loss: this seed's schedule has no room for it", false},
+		{"store:1", "all", "clock: not for images", false},
+		{"", "all", "power-loss: not for processes", false},
 	} {
-		run := &Run{Options: Options{Image: c.image}, Skipped: []string{c.skipped}}
+		run := &Run{Options: Options{Image: c.image, Nemesis: strings.Split(c.nemesis, ",")}, Skipped: []string{c.skipped}}
 		if why := run.skippedPowerLoss(Lab{}); (why != "") != c.unknown {
 			t.Errorf("%+v: got %q", c, why)
 		}
@@ -24,7 +26,7 @@ func TestSkippedPowerLossOfAnImageLeavesTheRunUnknown(t *testing.T) {
 
 func TestSkippedPowerLossOfAProcessIsUnknownOnlyIfItWroteFiles(t *testing.T) {
 	for _, bytes := range []int64{0, 5} {
-		o := Options{Program: []string{"node"}, On: "process"}
+		o := Options{Program: []string{"node"}, On: "process", Nemesis: []string{"all"}}
 		e := newEngine(Lab{}, o, nodes.Topology{Members: []nodes.Member{{ID: "n0"}}})
 		e.cluster, e.run.Skipped = sizedCluster{bytes: bytes}, []string{"power-loss: not for processes"}
 		e.sampleDisks(0)
