@@ -98,8 +98,9 @@ func (p *project) expectNodesToPass(design string, n int, faults string) {
 }
 
 func TestServersNodeProgramPassesAndRepeats(t *testing.T) {
-	for _, design := range composedDesigns {
+	for turn, design := range composedDesigns {
 		t.Run(design.name, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, turn, len(composedDesigns))
 			p, seeds := newNodeProject(t)
 			p.expectNodesToPass(design.name, seeds, "all")
 			p.expectNodesToPass(design.name, seeds, "kill,power-loss,wipe") // a few seeds of all may leave the disks alone
