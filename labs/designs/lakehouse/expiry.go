@@ -87,8 +87,8 @@ func (f *facts) snapshotsExpire() history.Result {
 }
 
 // counted returns how much of the interval from..to counts towards the expiry of a snapshot. Time before the last
-// leader took over does not count. Neither does a pause of a catalog node, or a fault at the interval's end that can delay
-// the commit of the expiry. As a shortcut, an interval that is no longer than keptMost counts in full.
+// leader took over does not count. Neither does a pause of a catalog node, or the time at the interval's end in which a fault
+// stalled the commits. As a shortcut, an interval that is no longer than keptMost counts in full.
 func (f *facts) counted(from, to time.Duration) time.Duration {
 	if to-from <= keptMost {
 		return to - from // too short to matter, so the events need not be searched
@@ -98,11 +98,7 @@ func (f *facts) counted(from, to time.Duration) time.Duration {
 			from = max(from, min(f.takeover(e.At), to))
 		}
 	}
-	for _, w := range slices.Backward(f.h.Windows) {
-		if delaysCommits(w) && w.Start < to && to <= w.End+time.Second {
-			to = max(from, w.Start)
-		}
-	}
+	to = max(from, f.stalledSince(to))
 	counted := to - from
 	for _, w := range judging.Pauses.Windows(f.h.Windows) {
 		if slices.ContainsFunc(w.Down, inCatalog) {
@@ -110,6 +106,25 @@ func (f *facts) counted(from, to time.Duration) time.Duration {
 		}
 	}
 	return counted
+}
+
+// stalledSince returns the earliest time of a proposal that faults may have kept from committing until now. An entry that
+// commits during a fault shows that the earlier proposals have committed too.
+func (f *facts) stalledSince(now time.Duration) time.Duration {
+	const delaysPerCommit = 4 // two nodes each wait for a running fsync and for their own
+	var committed, latency time.Duration
+	for _, e := range f.log {
+		if e.at < now-time.Second { // later entries may be part of the backlog
+			committed = e.at
+		}
+	}
+	since := now
+	for _, w := range slices.Backward(f.h.Windows) {
+		if delaysCommits(w) && w.Start < since && since <= w.End+time.Second {
+			since, latency = w.Start, latency+delaysPerCommit*(w.FsyncDelay+w.LinkDelay)
+		}
+	}
+	return max(since, committed-latency)
 }
 
 // takeover returns the latest time at which a leader starts its timers. It does so when it commits its first entry. A fault

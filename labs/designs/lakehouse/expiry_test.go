@@ -37,3 +37,12 @@ func TestAFaultExcusesALateExpiryOnlyUntilItEnds(t *testing.T) {
 		}
 	}
 }
+
+func TestAFaultDoesNotExcuseALateExpiryIfCommitsContinue(t *testing.T) {
+	const s = time.Second
+	w := history.Window{Start: 25 * s, End: 58 * s, Took: true, Nodes: []string{"kb"}, FsyncDelay: s / 4}
+	f := &facts{h: &history.History{Windows: []history.Window{w}}, log: []entry{{at: 55 * s}, {at: 57 * s}}}
+	if got := f.counted(0, 57*s); got != 54*s {
+		t.Errorf("%s count, want 54s", got)
+	}
+}

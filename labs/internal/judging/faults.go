@@ -42,7 +42,7 @@ func Earliest(h *history.History, node string, reported time.Duration) time.Dura
 	at := reported
 	for i := range slices.Backward(h.Windows) {
 		w := &h.Windows[i]
-		if w.Took && w.Start < at && at <= w.End && w.FsyncDelay > 0 && slices.Contains(w.Nodes, node) {
+		if w.Took && w.FsyncDelay > 0 && w.Start < at && at <= w.EffectEnd() && slices.Contains(w.Nodes, node) {
 			at = max(w.Start, at-2*w.FsyncDelay)
 		}
 	}
