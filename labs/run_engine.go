@@ -353,7 +353,7 @@ func (e *engine) sampleTraffic(now time.Duration) {
 // latter, the size of some files suffices.
 func (e *engine) sampleDisks(now time.Duration) {
 	c, measures := e.cluster.(diskMeasurer)
-	untested := e.run.Traits().Stdio && e.run.skipsPowerLoss()
+	untested := e.run.Traits().Stdio && e.run.powerLossEntry() != ""
 	if !measures || !e.lab.Internal.MeasuresDisks && !untested {
 		return
 	}

@@ -43,3 +43,11 @@ type sizedCluster struct {
 }
 
 func (c sizedCluster) DiskSize(nodes.ID) (int64, bool) { return c.bytes, true }
+
+func TestAPresetWithoutRoomForAPowerLossSaysSo(t *testing.T) {
+	const entry = "power-loss:at=rename: the schedule has no room beside the other faults"
+	run := &Run{Options: Options{Image: "store:1", Nemesis: []string{"all"}}, Skipped: []string{entry}}
+	if why := run.skippedPowerLoss(Lab{}); !strings.HasSuffix(why, entry) {
+		t.Errorf("got %q", why)
+	}
+}
