@@ -128,7 +128,8 @@ func (g Ground) target(word string) (target, error) {
 		case name == formMinority && strings.Trim(strings.ReplaceAll(word, name, ""), "+") != "":
 			t.minority = true
 		default:
-			noun, roles := "node", slices.Compact(slices.Concat(g.Roles, g.Moments)) // a role repeats to be drawn more often
+			noun, roles := "node", slices.Concat(g.Roles, g.Moments)
+			roles = slices.Compact(slices.Sorted(slices.Values(roles))) // a role repeats to be drawn more often
 			if g.policy().NamesFirst {
 				noun, roles = "service", slices.Sorted(maps.Keys(g.Services.Roles))
 			}

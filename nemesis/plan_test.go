@@ -183,7 +183,7 @@ func TestInvalidFaultIsRejectedWithReason(t *testing.T) {
 		{Fault{Kind: "kill", For: second}, `has no target: set "nodes" or "role"`},
 		{Fault{Kind: "kill", For: second, Nodes: ids("a1 z9")}, `there is no node or role "z9": use one of a1, a2`},
 		{Fault{Kind: "kill", For: second, Nodes: ids("clients")}, `there is no node or role "clients"`},
-		{Fault{Kind: "kill", For: second, Role: "king"}, `there is no node or role "king": use one of a1, a2, a3, b1, b2, b3, c1, c2, c3, leader of A1,`},
+		{Fault{Kind: "kill", For: second, Role: "king"}, `there is no node or role "king": use one of a1, a2, a3, b1, b2, b3, c1, c2, c3, coordinator, leader of A1,`},
 		{Fault{Kind: "kill", Nodes: ids("a1")}, `"for" must be more than 0`},
 		{Fault{Kind: "kill", At: 55 * second, For: 10 * second, Nodes: ids("a1")}, `the fault lasts 10s from 55s on, but the fault phase ends at 1m0s`},
 		{Fault{Kind: "partition", For: second}, `affects no link: set "links"`},
