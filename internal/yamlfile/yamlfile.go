@@ -81,7 +81,7 @@ var (
 	quotedPhrase = regexp.MustCompile(`^([“«][^“”»]*[”»].|„[^“”]*[“”].|[‘‚].*[‘’][ .,:;])`) // as in: “Gossip” and more
 	leadingDash  = regexp.MustCompile(`^` + dashes + ` `)
 	// Prose has special spaces too, and some scripts need characters without width.
-	hiddenInWord = regexp.MustCompile(`^[^ ]*[!-~][^ \P{Zs}]+[!-~][^ ]*$|[[:alnum:]]\p{Cf}|\p{Cf}[[:alnum:]]`)
+	hiddenInWord = regexp.MustCompile(`^[^ ]*([!-~][^ \P{Zs}]|[^ \P{Zs}][!-~])[^ ]*$|[[:alnum:]]\p{Cf}|\p{Cf}[[:alnum:]]`)
 )
 
 func beyondASCII(r rune) bool { return r > unicode.MaxASCII }
