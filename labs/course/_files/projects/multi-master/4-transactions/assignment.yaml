@@ -28,7 +28,7 @@ tasks:
     requires: F2
     points: {F2: 15, A1: 10}
   # The search seldom gets to these situations. A violation in them costs the points of the search.
-  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {secret: {{if .Go}}5{{else}}1{{end}}}, points: {R1: 0}}
+  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {secret: {{if .Go}}6{{else}}1{{end}}}, points: {R1: 0}}
   - {name: long outages, nemesis: [outages, partition, kill], time: 20s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
 search:
   points: 35
