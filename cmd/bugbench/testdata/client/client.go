@@ -22,6 +22,8 @@ func main() {
 		"register":        {"read": c.unary("read", "Key"), "write": c.binary("write", "Key", "Value")},
 		"log":             {"read": c.nullary("read"), "append": c.unary("append", "Value")},
 		"set":             {"read": c.nullary("read"), "add": c.unary("add", "Value")},
+		"sequence":        {"generate": c.nullary("generate")},
+		"unique-ids":      {"generate": c.nullary("generate"), "leader": c.nullary("leader")},
 		"txn-list-append": {"txn": c.unary("txn", "Steps")},
 		"lock": {
 			"acquire": c.binary("acquire", "Owner", "TTL"),
