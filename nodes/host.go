@@ -117,6 +117,12 @@ type Link struct {
 	To   ID `json:"to"`
 }
 
+// A Packet describes a packet of a simulated machine to a fault that selects packets.
+type Packet struct {
+	FromPort, ToPort uint16 // with the link, they identify one direction of a connection
+	HasData          bool
+}
+
 // LinkOf returns the link of a message. The ID of a client's request becomes [Clients].
 func LinkOf(from, to ID) Link {
 	end := func(id ID) ID {

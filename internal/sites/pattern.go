@@ -12,7 +12,7 @@ import (
 type Pattern struct {
 	Before   bool
 	Call     string
-	Target   string // a glob for Site.Target or its last element; "" matches all
+	Target   string // a glob for Site.Target or its last element, or exactly Event.Message; "" matches all
 	Function string // any function of the stack; "" matches all
 }
 
@@ -62,7 +62,8 @@ func (p Pattern) Matches(e Event) bool {
 	whole, _ := path.Match(p.Target, s.Target)
 	last, _ := path.Match(p.Target, path.Base(s.Target))
 	called := func(f Frame) bool { return f.Function == p.Function || f.Former == p.Function }
-	return (p.Target == "" || whole || last) && (p.Function == "" || slices.ContainsFunc(s.Stack, called))
+	matchesTarget := p.Target == "" || whole || last || p.Target == e.Message
+	return matchesTarget && (p.Function == "" || slices.ContainsFunc(s.Stack, called))
 }
 
 // PatternOf returns a pattern for e. It names the innermost function that sets the site apart from the most of the known

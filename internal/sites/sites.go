@@ -64,7 +64,12 @@ type Event struct {
 	Site   *Site // the same pointer throughout a run
 	Before bool
 	Rare   bool // no node has made a call at the site for some time
+
+	Message string // before a send to another service, the type of the message, such as "store.post.set"; otherwise ""
 }
+
+// Reply ends the [Event.Message] of a reply, which starts with the type of its request.
+const Reply = ".reply"
 
 // A Fault is a class of faults that can be injected at a site.
 type Fault string

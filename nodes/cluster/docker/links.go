@@ -5,10 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker/internal/holder"
 )
 
 // A harm is an active link fault: one call of Degrade that has not been healed.
@@ -144,15 +148,7 @@ func (c *Compose) applyHarms(ctx context.Context, healed []nodes.Link) error {
 	defer c.linking.Unlock()
 	c.mu.Lock()
 	sum, _ := sumHarms(c.harms, c.between)
-	peers := map[nodes.ID]peer{}
-	var reachable []nodes.ID
-	for _, s := range c.services {
-		peers[s.id] = peer{s.sidecar, s.place.addresses}
-		// An adopted container has a network only while it runs.
-		if s.sidecar != nil && s.sidecar.can.Cut && (c.project != nil || s.process.running()) {
-			reachable = append(reachable, s.id)
-		}
-	}
+	peers, reachable := c.peers()
 	c.mu.Unlock()
 	rules := packetRules(sum, peers, c.can)
 	err := inParallel(reachable, func(id nodes.ID) error {
@@ -177,6 +173,49 @@ func (c *Compose) applyHarms(ctx context.Context, healed []nodes.Link) error {
 	})
 	c.probes++
 	return prove(ctx, peers, healed, c.probes, sum)
+}
+
+// peers returns all services, and those whose sidecars can filter packets now. The caller holds c.mu.
+func (c *Compose) peers() (peers map[nodes.ID]peer, reachable []nodes.ID) {
+	peers = map[nodes.ID]peer{}
+	for _, s := range c.services {
+		peers[s.id] = peer{s.sidecar, s.place.addresses}
+		// An adopted container has a network only while it runs.
+		if s.sidecar != nil && s.sidecar.can.Cut && (c.project != nil || s.process.running()) {
+			reachable = append(reachable, s.id)
+		}
+	}
+	return peers, reachable
+}
+
+// Packets returns how many packets have reached the end of each link between services since the first call, including
+// those that a fault has dropped. It omits the links to a service whose sidecar cannot count packets now.
+func (c *Compose) Packets() map[nodes.Link]uint64 {
+	c.mu.Lock()
+	peers, reachable := c.peers()
+	c.mu.Unlock()
+	var addresses []netip.Addr
+	for _, p := range peers {
+		addresses = slices.AppendSeq(addresses, maps.Values(p.addresses))
+	}
+	var mu sync.Mutex
+	counts := map[nodes.Link]uint64{}
+	_ = c.slowly("count packets", func(ctx context.Context) error { // the result omits the links of a failed request
+		return inParallel(reachable, func(to nodes.ID) error {
+			answer, err := peers[to].sidecar.Do(ctx, holder.Request{Count: addresses})
+			mu.Lock()
+			defer mu.Unlock()
+			for from, p := range peers {
+				for _, address := range p.addresses {
+					if n, counted := answer.Packets[address]; counted {
+						counts[nodes.Link{From: from, To: to}] += n
+					}
+				}
+			}
+			return err
+		})
+	})
+	return counts
 }
 
 // maxProvableLoss is the highest packet loss, per mille, at which a healed link can be verified. Above it, all probe

@@ -104,7 +104,11 @@ func (m *machine) BeforeEffect(e kernel.Effect) (site *sites.Site, postpone bool
 	site.Calls++
 	r.lastCall[site] = now
 	m.rareSite[site] = rare
-	return site, m.reachedSite(sites.Event{Site: site, Before: true, Rare: rare})
+	event := sites.Event{Site: site, Before: true, Rare: rare}
+	if slices.ContainsFunc(r.waiting, func(w *siteWatcher) bool { return w.found != nil }) {
+		event.Message = e.MessageType()
+	}
+	return site, m.reachedSite(event)
 }
 
 // AfterEffect implements kernel.EffectObserver.

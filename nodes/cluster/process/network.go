@@ -3,6 +3,7 @@ package process
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/bits"
 	"math/rand/v2"
 	"slices"
@@ -31,8 +32,9 @@ type network struct {
 	c        *Cluster
 	draw     *rand.PCG
 	harms    map[nodes.Link][]*harm
-	underWay int // bytes
-	drops    int // calls of DropLateCopies
+	packets  map[nodes.Link]uint64 // see [Cluster.Packets]
+	underWay int                   // bytes
+	drops    int                   // calls of DropLateCopies
 }
 
 type harm struct {
@@ -43,7 +45,16 @@ type harm struct {
 
 func (n *network) init(c *Cluster) {
 	n.c, n.draw, n.harms = c, nodes.Generator(c.spec.Seed, "network"), map[nodes.Link][]*harm{}
+	n.packets = map[nodes.Link]uint64{}
+	for _, from := range c.spec.Topology.IDs() {
+		for _, to := range c.spec.Topology.IDs() {
+			n.packets[nodes.Link{From: from, To: to}] = 0
+		}
+	}
 }
+
+// Packets returns how many messages have been sent on each link between nodes, including those that a fault has dropped.
+func (c *Cluster) Packets() map[nodes.Link]uint64 { return maps.Clone(c.network.packets) }
 
 // faults returns the faults on the links that apply to a message.
 func (n *network) faults(body wire.RawBody, links ...nodes.Link) (harms []*harm) {
@@ -68,6 +79,7 @@ func (n *network) carry(from, to nodes.Member, size int, traced *tracedMessage, 
 	var latency time.Duration
 	if n.c.index[from.ID] != nil && n.c.index[to.ID] != nil {
 		latency = n.latency()
+		n.packets[nodes.Link{From: from.ID, To: to.ID}]++
 	}
 	copies := 1
 	for _, h := range harms {

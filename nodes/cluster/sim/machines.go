@@ -26,26 +26,30 @@ func (c *Cluster) Route(from, to nodes.Member) *Route {
 }
 
 // Send sends a packet, subject to the faults of the link. arrive is called once for each copy that arrives.
-func (r *Route) Send(arrive func()) { r.send(event{kind: callEvent, body: arrive}) }
+func (r *Route) Send(p nodes.Packet, arrive func()) { r.send(p, event{kind: callEvent, body: arrive}) }
 
 // SendTraced is like [Route.Send], for a packet whose send the caller has already reported to Spec.Tracer. The
 // parameters from and to name the sender and receiver in the trace. If the link loses the packet, the route reports the
 // drop.
-func (r *Route) SendTraced(sent nodes.ActionID, from, to nodes.ID, arrive func()) {
+func (r *Route) SendTraced(p nodes.Packet, sent nodes.ActionID, from, to nodes.ID, arrive func()) {
 	r.c.tracer.messages[sent] = &tracedMessage{from: from, to: to}
-	r.send(event{kind: callEvent, body: arrive, sent: sent})
+	r.send(p, event{kind: callEvent, body: arrive, sent: sent})
 }
 
-func (r *Route) send(e event) {
+func (r *Route) send(p nodes.Packet, e event) {
 	c, n := r.c, &r.c.network
 	if r.link.From == r.link.To {
 		c.push(c.now+int64(selfLatency), e)
 		return
 	}
 	link := r.from*n.ends + r.to
+	n.packets[link]++
 	harms := n.links[link]
 	if len(n.named) > 0 {
 		harms = n.and(harms, r.link)
+	}
+	if len(harms) > 0 { // the conversion of p allocates
+		harms = selecting(harms, r.link, p)
 	}
 	c.carry(n.ways[r.source][r.end], harms, e)
 	if clients := n.ends - 1; r.from != clients && r.to != clients {

@@ -27,6 +27,7 @@ type network struct {
 	ways     [][]way   // by place, from and to
 	ends     int32     // nodes, and one more for all clients
 	links    [][]*harm // by from*ends+to
+	packets  []uint64  // by from*ends+to; see [Cluster.Packets]
 	named    []named
 	drops    int // calls of DropLateCopies
 }
@@ -60,6 +61,21 @@ func (n *network) init(t nodes.Topology, draw *rand.PCG) {
 	n.topology, n.draw = t, draw
 	n.ends = int32(len(t.Members)) + 1
 	n.links = make([][]*harm, n.ends*n.ends)
+	n.packets = make([]uint64, n.ends*n.ends)
+}
+
+// Packets returns how many messages or packets have been sent on each link, including those that a fault has dropped.
+// All clients count as [nodes.Clients].
+func (c *Cluster) Packets() map[nodes.Link]uint64 {
+	n := &c.network
+	ends := append(n.topology.IDs(), nodes.Clients)
+	counts := make(map[nodes.Link]uint64, len(n.packets))
+	for _, from := range ends {
+		for _, to := range ends {
+			counts[nodes.Link{From: from, To: to}] = n.packets[n.end(c, from)*n.ends+n.end(c, to)]
+		}
+	}
+	return counts
 }
 
 // place returns the index of a member's location, which is its region and zone.
@@ -90,7 +106,9 @@ func (c *Cluster) request(from *client, id nodes.ID, to int32, body any) {
 		c.watch(nodes.Clients, c.members[to].id, body)
 	}
 	n := &c.network
-	harms := n.links[(n.ends-1)*n.ends+to]
+	link := (n.ends-1)*n.ends + to
+	n.packets[link]++
+	harms := n.links[link]
 	if len(n.named) > 0 {
 		harms = n.and(harms, nodes.Link{From: from.member.ID, To: c.members[to].id})
 	}
@@ -116,6 +134,7 @@ func (c *Cluster) send(from *member, to nodes.ID, body any, sent nodes.ActionID)
 			c.watch(from.id, to, body)
 		}
 		link := from.index*n.ends + i
+		n.packets[link]++
 		w := n.ways[from.place][c.members[i].place]
 		w.least += int64(c.latency())
 		c.carry(w, selecting(n.links[link], nodes.Link{From: from.id, To: to}, body), e)
@@ -157,7 +176,9 @@ func (c *Cluster) send(from *member, to nodes.ID, body any, sent nodes.ActionID)
 	if c.watch != nil {
 		c.watch(from.id, nodes.Clients, body)
 	}
-	harms := n.links[from.index*n.ends+n.ends-1]
+	link := from.index*n.ends + n.ends - 1
+	n.packets[link]++
+	harms := n.links[link]
 	if len(n.named) > 0 {
 		harms = n.and(harms, nodes.Link{From: from.id, To: k.client.member.ID})
 	}
@@ -276,8 +297,9 @@ func (c *Cluster) Degrade(ctx context.Context, links []nodes.Link, q nodes.Quali
 	return c.DegradeSelected(ctx, links, q, nil)
 }
 
-// DegradeSelected is like Degrade, but loses or delays only the messages for which selects returns true, unless that is
-// nil. Each link must connect a node to another node or to a service.
+// DegradeSelected is like Degrade, but loses, delays or holds only the messages for which selects returns true, unless
+// that is nil. Each link must connect a node to another node or to a service. On a [Route], body is a [nodes.Packet], and
+// a link may also lead to or from clients.
 func (c *Cluster) DegradeSelected(_ context.Context, links []nodes.Link, q nodes.Quality,
 	selects func(l nodes.Link, body any) bool) (heal func(context.Context) error, err error) {
 	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {

@@ -39,3 +39,20 @@ func Variable(word []byte) bool {
 	digitOrBinary := func(r rune) bool { return r < ' ' || r > '~' || '0' <= r && r <= '9' }
 	return len(word) > longestWord || bytes.ContainsFunc(word, digitOrBinary)
 }
+
+// MessageType names the type of a message to a server, from the first bytes of the message. The name has the letters of
+// the server's name, so that replicas such as db1 and db2 share their types. Up to three words of the message follow, as
+// in "db.post.set". Numbers, ids and the headers of HTTP are left out, and a binary message may have no words.
+func MessageType(server string, start []byte) string {
+	const shortest, most = 3, 3
+	isLetter := func(r rune) bool { return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' }
+	isSeparator := func(r rune) bool { return !isLetter(r) && (r < '0' || r > '9') }
+	parts := []string{strings.Join(strings.FieldsFunc(server, func(r rune) bool { return !isLetter(r) }), "")}
+	start, _, _ = bytes.Cut(start, []byte(" HTTP/"))
+	for word := range bytes.FieldsFuncSeq(start, isSeparator) {
+		if len(word) >= shortest && !Variable(word) && len(parts) <= most {
+			parts = append(parts, string(word))
+		}
+	}
+	return strings.ToLower(strings.Join(parts, "."))
+}

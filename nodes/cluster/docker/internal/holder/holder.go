@@ -29,6 +29,7 @@ type Request struct {
 	Can    bool            `json:"can,omitempty"`
 	Links  *[]Link         `json:"links,omitempty"` // replaces all rules for incoming packets; empty heals
 	Out    *[]Out          `json:"out,omitempty"`   // replaces all netem delays of outgoing packets
+	Count  []netip.Addr    `json:"count,omitempty"` // starts to count the packets from these addresses; see Answer.Packets
 	Tear   *uint64         `json:"tear,omitempty"`  // power loss of a stopped node's disk, with this seed
 	Wipe   bool            `json:"wipe,omitempty"`
 	Damage *Damage         `json:"damage,omitempty"`
@@ -87,6 +88,9 @@ type Answer struct {
 	Can     *Abilities      `json:"can,omitempty"`
 	Missing []netip.Addr    `json:"missing,omitempty"` // the addresses from which no probe arrived
 	Extra   json.RawMessage `json:"extra,omitempty"`   // from Disk.Extra
+
+	// Packets has the number of packets from each counted address. It includes dropped packets, but no probes.
+	Packets map[netip.Addr]uint64 `json:"packets,omitempty"`
 }
 
 // Abilities lists the faults that this kernel and disk support.
@@ -127,6 +131,7 @@ type kernel interface {
 	can() Abilities
 	in([]Link) error
 	out([]Out) error
+	count([]netip.Addr) (map[netip.Addr]uint64, error)
 	close()
 }
 
@@ -261,6 +266,12 @@ func (h *server) do(ctx context.Context, r Request, a *Answer) error {
 	if r.Out != nil {
 		if err := h.kernel.out(*r.Out); err != nil {
 			return fmt.Errorf("delay: %w", err)
+		}
+	}
+	if r.Count != nil {
+		var err error
+		if a.Packets, err = h.kernel.count(r.Count); err != nil {
+			return fmt.Errorf("count packets: %w", err)
 		}
 	}
 	damage := h.disk.Damage

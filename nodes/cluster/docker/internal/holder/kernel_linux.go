@@ -21,6 +21,7 @@ type filter struct {
 	late  *late // nil if there is no queue
 
 	shapers map[int]*shaper // by the index of the interface
+	counted []netip.Addr    // in the order of their rules; see [filter.count]
 }
 
 const queueNumber = 7

@@ -2,7 +2,10 @@
 
 package holder
 
-import "errors"
+import (
+	"errors"
+	"net/netip"
+)
 
 func newKernel() kernel { return none{} }
 
@@ -15,3 +18,5 @@ func (none) can() Abilities  { return Abilities{Why: errLinux.Error()} }
 func (none) in([]Link) error { return errLinux }
 func (none) out([]Out) error { return errLinux }
 func (none) close()          {}
+
+func (none) count([]netip.Addr) (map[netip.Addr]uint64, error) { return nil, errLinux }

@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"encoding/binary"
 	"errors"
 	"slices"
 
@@ -16,6 +17,46 @@ type Effect struct {
 	Call    string    // one of sites.Calls
 	Target  string    // a path, or to-PORT or from-PORT
 	Stack   abi.Stack // zero for an ordinary executable, and for a program from an earlier lab build
+
+	file   File   // of a write or a send; otherwise nil
+	posted []byte // the data of a write that the program has already completed in its own view
+	call   *Call  // nil for such a write
+}
+
+// A Messenger is a file that sends messages to other machines.
+type Messenger interface {
+	// MessageType returns the type of a message that starts with these bytes, or "" if the message has no type.
+	MessageType(start []byte) string
+}
+
+// MessageStart is the number of bytes from which the type of a message is derived.
+const MessageStart = 64
+
+// MessageType returns the type of the message that the call is about to send, or "". It takes no simulated time.
+func (e Effect) MessageType() string {
+	messenger, ok := e.file.(Messenger)
+	if !ok {
+		return ""
+	}
+	if e.call == nil {
+		return messenger.MessageType(e.posted[:min(len(e.posted), MessageStart)])
+	}
+	c, memory := e.call, e.Process.Real
+	first := Buffer{c.Args[1], c.Args[2]}
+	if len(c.sending) > 0 {
+		first = c.sending[0]
+	} else if c.Number == abi.SysWritev {
+		vector := make([]byte, binary.Size(first))
+		if memory.Read(c.Args[1], vector) != nil {
+			return ""
+		}
+		first = Buffer{binary.LittleEndian.Uint64(vector), binary.LittleEndian.Uint64(vector[8:])}
+	}
+	start := make([]byte, min(first.Length, MessageStart))
+	if memory.Read(first.Address, start) != nil {
+		return ""
+	}
+	return messenger.MessageType(start)
 }
 
 // An EffectObserver is told of each [Effect]. The rules of Machine.OnStep apply to its methods.
@@ -41,13 +82,17 @@ type stall struct{ resume func() }
 
 // Announce reports the effect that the call is about to have. A handler calls it before it changes anything, and
 // returns the error if there is one. Only the first effect of a call counts.
-func (c *Call) Announce(call, target string) error {
+func (c *Call) Announce(call, target string) error { return c.announceAt(nil, call, target) }
+
+func (c *Call) announceAt(f File, call, target string) error {
 	if c.announced || target == "" {
 		return nil
 	}
 	c.announced = true
 	var postpone bool
-	c.site, postpone = c.Process.Machine.announce(Effect{c.Process, call, target, c.stack})
+	c.site, postpone = c.Process.Machine.announce(Effect{
+		Process: c.Process, Call: call, Target: target, Stack: c.stack, file: f, call: c,
+	})
 	if postpone {
 		return errPostponed
 	}
@@ -66,7 +111,13 @@ func (c *Call) AnnounceOn(f File, call string) error {
 	} else if write != sites.Write {
 		return nil
 	}
-	return c.Announce(call, target)
+	return c.announceAt(f, call, target)
+}
+
+// AnnounceSend is like [Call.AnnounceOn] for a call that sends the buffers.
+func (c *Call) AnnounceSend(f File, buffers []Buffer) error {
+	c.sending = buffers
+	return c.AnnounceOn(f, "")
 }
 
 // announceTransfer announces the writes and syncs, whose handlers serve all kinds of file.
@@ -96,7 +147,9 @@ func (p *Process) announcePut() (postponed bool) {
 	t.announced = true
 	if f, lasting := d.File.(Lasting); lasting {
 		if call, target := f.Destination(); target != "" {
-			t.site, postponed = m.announce(Effect{p, call, target, t.stack})
+			t.site, postponed = m.announce(Effect{
+				Process: p, Call: call, Target: target, Stack: t.stack, file: d.File, posted: p.outbox(t.record),
+			})
 		}
 	}
 	if postponed {

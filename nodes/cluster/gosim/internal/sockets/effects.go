@@ -3,9 +3,11 @@
 package sockets
 
 import (
+	"slices"
 	"strconv"
 
 	"faultlab/internal/sites"
+	"faultlab/nodes/internal/words"
 )
 
 // This file names the peers of the calls that reach other machines; see kernel.Call.Announce.
@@ -34,6 +36,35 @@ func (f file) Destination() (call, target string) {
 		return sites.Send, portName("to-", s.remote.Port())
 	}
 	return sites.Send, portName("from-", s.local.Port())
+}
+
+// MessageType implements kernel.Messenger. The type of a request is derived from the name of its server and from its first
+// words, as in "store.post.set". A reply has the type of the last request on its connection, followed by ".reply". A
+// message on a connection with a client of lab has no type.
+func (f file) MessageType(start []byte) string {
+	s, isTCP := f.socket.(*tcpSocket)
+	switch {
+	case !isTCP:
+		return words.MessageType("udp", start)
+	case s.peer == nil || s.peer.service() == "":
+		return ""
+	case s.local.Port() >= firstEphemeralPort:
+		return words.MessageType(s.peer.service(), start)
+	}
+	caller := s.peer.connections[flow{s.remote, s.local}]
+	if caller == nil {
+		return ""
+	}
+	return words.MessageType(s.host.service(), caller.lastSent) + sites.Reply
+}
+
+// service returns the name of the host's service, or "" if the host has none.
+func (h *Host) service() string {
+	i := slices.IndexFunc(h.network.names, func(n Name) bool { return n.Address == h.machine.Address })
+	if i < 0 {
+		return ""
+	}
+	return h.network.names[i].Name
 }
 
 // announceConnect announces the start of a TCP connection to another machine.

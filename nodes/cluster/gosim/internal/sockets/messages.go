@@ -104,7 +104,7 @@ func (c call) send(head header, buffers []kernel.Buffer, flags int) (_ int64, er
 	case head.ControlLength > controlMax:
 		return 0, unix.ENOBUFS
 	}
-	if err := c.AnnounceOn(c.file.File, ""); err != nil {
+	if err := c.AnnounceSend(c.file.File, buffers); err != nil {
 		return 0, err
 	}
 	m := message{control: make([]byte, head.ControlLength)}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"faultlab/internal/gateway"
+	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
@@ -28,7 +29,9 @@ const (
 )
 
 // A Route carries packets from one host to another. It calls arrive once for each copy that arrives.
-type Route interface{ Send(arrive func()) }
+type Route interface {
+	Send(p nodes.Packet, arrive func())
+}
 
 // A Network connects hosts.
 type Network struct {
@@ -186,12 +189,9 @@ func (h *Host) loopbackDelay() time.Duration {
 	return h.looped - h.now()
 }
 
-// transmit sends a packet.
-func (h *Host) transmit(to *Host, arrive func()) { h.transmitTraced(to, nil, arrive) }
-
-// transmitTraced is like [Host.transmit]. If traced is not nil, it is the trace's entry for the message, which the
-// packet carries in full.
-func (h *Host) transmitTraced(to *Host, traced *tracing.Message, arrive func()) {
+// transmit sends a packet. If traced is not nil, it is the trace's entry for the message, which the packet carries in
+// full.
+func (h *Host) transmit(to *Host, p nodes.Packet, traced *tracing.Message, arrive func()) {
 	switch {
 	case h.off || to == nil:
 	case to == h:
@@ -204,9 +204,9 @@ func (h *Host) transmitTraced(to *Host, traced *tracing.Message, arrive func()) 
 			h.routes[to] = route
 		}
 		if traced == nil {
-			route.Send(arrive)
+			route.Send(p, arrive)
 		} else {
-			route.(tracedRoute).SendTraced(traced.ID, traced.From, traced.To, arrive)
+			route.(tracedRoute).SendTraced(p, traced.ID, traced.From, traced.To, arrive)
 		}
 	}
 }

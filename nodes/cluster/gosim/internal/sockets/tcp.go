@@ -41,6 +41,8 @@ type tcpSocket struct {
 	timerAt time.Duration // when onTimer is called next, or 0
 	onTimer func()
 
+	lastSent []byte // the start of the last message that the program has sent; see [file.MessageType]
+
 	http   gateway.Conn // the zero value unless another host opened the connection
 	traced *tracing.End // nil unless the run is traced and the peer is another host
 }
@@ -348,6 +350,7 @@ func (s *tcpSocket) enqueue(data []byte) {
 		s.traced.Wrote(data)
 	}
 	s.host.reportSent(s.peer)
+	s.lastSent = append(s.lastSent[:0], data[:min(len(data), kernel.MessageStart)]...)
 	s.unsent.push(s.host, data)
 	if s.http.Finished() {
 		s.writeShut, s.closedFirst = true, !s.finReceived

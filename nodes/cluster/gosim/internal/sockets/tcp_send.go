@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
@@ -168,7 +169,10 @@ func (s *tcpSocket) sendPacket(flags tcpFlags, seq uint64, data []byte) {
 	s.host.sendTCP(s.peer, p)
 }
 
-func (h *Host) sendTCP(to *Host, p *tcpPacket) { h.transmit(to, func() { to.receiveTCP(p) }) }
+func (h *Host) sendTCP(to *Host, p *tcpPacket) {
+	summary := nodes.Packet{FromPort: p.from.Port(), ToPort: p.to.Port(), HasData: len(p.data) > 0}
+	h.transmit(to, summary, nil, func() { to.receiveTCP(p) })
+}
 
 // acknowledge handles the acknowledgement and the window of a valid packet.
 func (s *tcpSocket) acknowledge(p *tcpPacket) {

@@ -13,7 +13,7 @@ import (
 
 // A tracedRoute is a route that reports lost messages to the trace. The routes of a traced network must implement it.
 type tracedRoute interface {
-	SendTraced(sent nodes.ActionID, from, to nodes.ID, arrive func())
+	SendTraced(p nodes.Packet, sent nodes.ActionID, from, to nodes.ID, arrive func())
 }
 
 const noSocket = "no socket had that port"

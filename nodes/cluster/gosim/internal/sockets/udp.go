@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
@@ -211,7 +212,7 @@ func (h *Host) sendUDP(to *Host, p *udpPacket) {
 		}
 		p = h.traceDatagram(to, p)
 		sent, traced := h.transit.add(p), p.traced
-		h.transmitTraced(to, traced, func() {
+		h.transmit(to, nodes.Packet{FromPort: p.from.Port(), ToPort: p.to.Port(), HasData: true}, traced, func() {
 			if h.transit.remove(sent); sent.packet != nil {
 				to.receiveUDP(sent.packet, h)
 			} else {
@@ -251,7 +252,7 @@ func (h *Host) receiveUDP(p *udpPacket, sender *Host) {
 			s.deliver(p)
 		} else {
 			traceDrop(p.traced, noSocket)
-			h.transmit(sender, func() { sender.portUnreachable(p) })
+			h.transmit(sender, nodes.Packet{}, nil, func() { sender.portUnreachable(p) })
 		}
 	}
 }
