@@ -30,14 +30,18 @@ type stub struct {
 
 // stubs returns the functions of a workload, or examples if the client names them itself.
 func stubs(w workload.Workload) (all []stub) {
-	example := func(kind, name, param, about string) stub {
-		return stub{workload.Function{Name: name, Params: []string{param}, About: about}, kind}
+	example := func(kind, name, about string) stub {
+		param := workload.Param{Name: "ops", Type: workload.Ops}
+		if kind == client.Operation {
+			param = workload.Param{Name: "value", Type: workload.Integer}
+		}
+		return stub{workload.Function{Name: name, Params: []workload.Param{param}, About: about}, kind}
 	}
 	if w.Name == workload.Custom {
 		return []stub{
-			example(client.Operation, "place", "value", "Send one request, such as an order. The value is unique."),
-			example(client.Always, "none-lost", "ops", `Return whether each op with the outcome "ok" is stored.`),
-			example(client.Eventually, "all-processed", "ops", `Return whether each op with the outcome "ok" took effect once.`),
+			example(client.Operation, "place", "Send one request, such as an order. The value is unique."),
+			example(client.Always, "none-lost", `Return whether each op with the outcome "ok" is stored.`),
+			example(client.Eventually, "all-processed", `Return whether each op with the outcome "ok" took effect once.`),
 		}
 	}
 	for _, f := range w.Functions {
@@ -72,12 +76,12 @@ def db(node: str) -> Any:
 `, w.Name)
 	for _, f := range stubs(w) {
 		params := []string{"node: str"}
-		for _, name := range f.Params {
-			kind := parameterType(w, name, "int", "list[list[Any]]", "list[lab.Op]", "Any")
-			if name = identifier(name); slices.Contains(pythonKeywords, name) || name == "node" {
+		for _, p := range f.Params {
+			name := identifier(p.Name)
+			if slices.Contains(pythonKeywords, name) || name == "node" {
 				name += "_"
 			}
-			params = append(params, name+": "+kind)
+			params = append(params, name+": "+typeNames[p.Type].python)
 		}
 		about := strings.NewReplacer("null", "None", "false", "False", `\`, `\\`, `"""`, `'''`).Replace(functionComment(f.Function))
 		b.WriteString("\n\n")
@@ -101,12 +105,12 @@ func goSkeleton(w workload.Workload) []byte {
 			name += "Op"
 		}
 		params := []string{"ctx context.Context", "node string"}
-		for _, param := range f.Params {
-			kind := parameterType(w, param, "int", "[][]any", "[]Op", "any")
-			if param = identifier(param); token.IsKeyword(param) || param == "node" || param == "ctx" {
+		for _, p := range f.Params {
+			param := identifier(p.Name)
+			if token.IsKeyword(param) || param == "node" || param == "ctx" {
 				param += "_"
 			}
-			params = append(params, param+" "+kind)
+			params = append(params, param+" "+typeNames[p.Type].golang)
 		}
 		entry := name
 		if f.kind != "" {
@@ -144,18 +148,13 @@ func main() {
 	return text
 }
 
-// parameterType returns the type of a parameter in the generated client. Parameters of the built-in workloads are
-// integers, except for transaction steps, ids and the operations of a check.
-func parameterType(w workload.Workload, name, integer, steps, ops, unknown string) string {
-	switch _, builtIn := workload.Named(w.Name); {
-	case !builtIn || isModel(w.Name) || name == "id":
-		return unknown
-	case name == "steps":
-		return steps
-	case name == "ops":
-		return ops
-	}
-	return integer
+// typeNames has the name of each type of parameter in each language.
+var typeNames = map[workload.Type]struct{ python, golang string }{
+	workload.Any:     {"Any", "any"},
+	workload.Integer: {"int", "int"},
+	workload.Text:    {"str", "string"},
+	workload.Steps:   {"list[list[Any]]", "[][]any"},
+	workload.Ops:     {"list[lab.Op]", "[]Op"},
 }
 
 func identifier(name string) string { return strings.ReplaceAll(name, "-", "_") }

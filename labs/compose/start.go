@@ -231,7 +231,7 @@ func (s *System) hello() client.Hello {
 	}
 	s.about.calledFunctions(func(_, function string) { hello.Functions[function] = []string{} })
 	for _, f := range s.workload.Functions {
-		hello.Functions[f.Name] = append([]string{}, f.Params...)
+		hello.Functions[f.Name] = f.ParamNames()
 	}
 	for _, node := range s.about.Config.Nodes {
 		hello.Nodes = append(hello.Nodes, string(node))

@@ -33,7 +33,7 @@ func bank() definition {
 		aliases: []string{"transfers"},
 		about:   "Transfers between accounts keep the total balance constant.",
 		functions: []Function{
-			{Name: "transfer", Params: []string{"source", "target", "amount"}, Writing: true,
+			{Name: "transfer", Params: []Param{{"source", Integer}, {"target", Integer}, {"amount", Integer}}, Writing: true,
 				About: "Move the amount in one transaction, or return false if the source has too little."},
 			{Name: "read", About: "Return all balances from one snapshot, as a map from account to balance."},
 		},

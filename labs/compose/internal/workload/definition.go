@@ -158,7 +158,16 @@ func (d definition) validate(c Config) error {
 
 // Signature returns the function as a client declares it: "write(node, key, value)".
 func (f Function) Signature() string {
-	return f.Name + "(" + strings.Join(append([]string{"node"}, f.Params...), ", ") + ")"
+	return f.Name + "(" + strings.Join(append([]string{"node"}, f.ParamNames()...), ", ") + ")"
+}
+
+// ParamNames returns the names of the parameters after the node. The result is never nil.
+func (f Function) ParamNames() []string {
+	names := []string{}
+	for _, p := range f.Params {
+		names = append(names, p.Name)
+	}
+	return names
 }
 
 func (d definition) request(body any) (string, json.RawMessage) {
@@ -174,7 +183,7 @@ func (d definition) arguments(name string, args []any) json.RawMessage {
 	f := d.functions[slices.IndexFunc(d.functions, func(f Function) bool { return f.Name == name })]
 	fields := make([]string, len(args))
 	for i, arg := range args {
-		fields[i] = encode(f.Params[i]) + ":" + encode(arg)
+		fields[i] = encode(f.Params[i].Name) + ":" + encode(arg)
 	}
 	return json.RawMessage("{" + strings.Join(fields, ",") + "}")
 }

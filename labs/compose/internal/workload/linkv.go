@@ -50,10 +50,10 @@ func linKV() definition {
 		aliases: []string{"register", "cas-register", "kv", "key-value", "linkv"},
 		about:   "Reads, writes and compare-and-sets of keys are linearizable.",
 		functions: []Function{
-			{Name: "read", Params: []string{"key"}, About: "Return the value of the key, or null if it has none."},
-			{Name: "write", Params: []string{"key", "value"}, Writing: true,
+			{Name: "read", Params: []Param{{"key", Integer}}, About: "Return the value of the key, or null if it has none."},
+			{Name: "write", Params: []Param{{"key", Integer}, {"value", Integer}}, Writing: true,
 				About: "Set the key to the value; the key may not exist yet."},
-			{Name: "cas", Params: []string{"key", "old", "new"}, Writing: true, Optional: true,
+			{Name: "cas", Params: []Param{{"key", Integer}, {"old", Integer}, {"new", Integer}}, Writing: true, Optional: true,
 				About: "Set the key to new if its value is old, and return whether it was."},
 		},
 		bodies:  []any{read{}, found{}, write{}, cas{}},

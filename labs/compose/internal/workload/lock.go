@@ -52,10 +52,10 @@ func lock() definition {
 		aliases: []string{"fenced-lock", "fenced-lease", "lease", "mutex"},
 		about:   "A lock has one holder at a time, and its fencing tokens increase.",
 		functions: []Function{
-			{Name: "acquire", Params: []string{"owner", "ttl"}, Writing: true,
+			{Name: "acquire", Params: []Param{{"owner", Text}, {"ttl", Integer}}, Writing: true,
 				About: "Take the lock for ttl seconds and return its integer fencing token, or return null if it is held."},
-			{Name: "release", Params: []string{"owner"}, Writing: true, About: "Release the lock if the owner holds it."},
-			{Name: "use", Params: []string{"token"}, Writing: true, Optional: true,
+			{Name: "release", Params: []Param{{"owner", Text}}, Writing: true, About: "Release the lock if the owner holds it."},
+			{Name: "use", Params: []Param{{"token", Integer}}, Writing: true, Optional: true,
 				About: "Access the protected resource, and return false if it has already seen a higher token."},
 		},
 		bodies:  []any{acquire{}, granted{}, release{}, use{}},

@@ -26,7 +26,7 @@ func appendLog() definition {
 		aliases: []string{"append-log", "stream"},
 		about:   "All readers of an append-only log see the same values in the same order.",
 		functions: []Function{
-			{Name: "append", Params: []string{"value"}, Writing: true, About: "Append the value to the log."},
+			{Name: "append", Params: []Param{{"value", Integer}}, Writing: true, About: "Append the value to the log."},
 			{Name: "read", About: "Return all values of the log, oldest first."},
 		},
 		bodies:  []any{Append{}, read{}, elements{}},

@@ -28,7 +28,7 @@ func queue() definition {
 		aliases: []string{"total-queue"},
 		about:   "A queue delivers every acknowledged value.",
 		functions: []Function{
-			{Name: "enqueue", Params: []string{"value"}, Writing: true, About: "Add the value to the queue."},
+			{Name: "enqueue", Params: []Param{{"value", Integer}}, Writing: true, About: "Add the value to the queue."},
 			{Name: "dequeue", Writing: true, About: "Remove one value and return it, or return null if the queue is empty."},
 		},
 		bodies: []any{enqueue{}, dequeue{}, found{}},

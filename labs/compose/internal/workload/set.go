@@ -32,7 +32,7 @@ func set() definition {
 		aliases: []string{"g-set", "set-full", "grow-only-set"},
 		about:   "Every acknowledged element stays in a set.",
 		functions: []Function{
-			{Name: "add", Params: []string{"value"}, Writing: true, About: "Add the value to the set."},
+			{Name: "add", Params: []Param{{"value", Integer}}, Writing: true, About: "Add the value to the set."},
 			{Name: "read", About: "Return all values of the set, in any order."},
 		},
 		bodies:  []any{add{}, read{}, elements{}},

@@ -76,8 +76,12 @@ func Starlark(name, source string) (Workload, error) {
 		},
 	}
 	for _, f := range slices.Sorted(maps.Keys(params)) {
+		var untyped []Param
+		for _, param := range params[f] {
+			untyped = append(untyped, Param{param, Any})
+		}
 		d.functions = append(d.functions, Function{
-			Name: f, Params: params[f], Writing: slices.Contains(writing, f), Optional: true,
+			Name: f, Params: untyped, Writing: slices.Contains(writing, f), Optional: true,
 			About: "Return the result that step in " + name + " expects.",
 		})
 	}

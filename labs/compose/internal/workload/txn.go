@@ -78,7 +78,7 @@ func rwRegister() definition {
 func transactions(action string) definition {
 	registers := action == stepWrite
 	return definition{
-		functions: []Function{{Name: "txn", Params: []string{"steps"}, Writing: true}},
+		functions: []Function{{Name: "txn", Params: []Param{{"steps", Steps}}, Writing: true}},
 		bodies:    []any{Txn{}, committed{}},
 		// The default is not strict-serializable, because a correct database may serve stale reads from a replica.
 		models:  defaultFirst(txn.Models(), "serializable"),

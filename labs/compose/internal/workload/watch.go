@@ -69,14 +69,14 @@ func changeFeed() definition {
 		aliases: []string{"change-feed", "changefeed", "watches", "cdc"},
 		about:   "A change feed delivers every change once, in the order of its revisions.",
 		functions: []Function{
-			{Name: "write", Params: []string{"key", "value"}, Writing: true,
+			{Name: "write", Params: []Param{{"key", Integer}, {"value", Integer}}, Writing: true,
 				About: "Set the key to the value, and return the revision of that change."},
-			{Name: "watch", Params: []string{"after", "wait_ms"},
+			{Name: "watch", Params: []Param{{"after", Integer}, {"wait_ms", Integer}},
 				About: `Return the next events after that revision as [revision, key, value] lists, or "compacted". ` +
 					"Wait up to wait_ms for the first event."},
-			{Name: "delete", Params: []string{"key"}, Writing: true, Optional: true,
+			{Name: "delete", Params: []Param{{"key", Integer}}, Writing: true, Optional: true,
 				About: "Delete the key and return the revision of that change, or null if nothing changed."},
-			{Name: "compact", Params: []string{"revision"}, Writing: true, Optional: true,
+			{Name: "compact", Params: []Param{{"revision", Integer}}, Writing: true, Optional: true,
 				About: "Discard the events before the revision."},
 		},
 		bodies: []any{write{}, Delete{}, revised{}, compact{}, watch{}, delivered{}, compacted{}},

@@ -50,12 +50,29 @@ type Workload struct {
 
 // A Function is one operation that a client may define.
 type Function struct {
-	Name     string   // "cas"
-	Params   []string // after the node: "key", "old", "new"
-	About    string   // what it must do and return, in one sentence
-	Writing  bool     // it may change the system's state
-	Optional bool     // a verdict is possible without it
+	Name     string  // "cas"
+	Params   []Param // after the node
+	About    string  // what it must do and return, in one sentence
+	Writing  bool    // it may change the system's state
+	Optional bool    // a verdict is possible without it
 }
+
+// A Param is a parameter of a [Function].
+type Param struct {
+	Name string
+	Type Type
+}
+
+// A Type describes the values that lab sends for a parameter.
+type Type int
+
+const (
+	Any     Type = iota // the client or a Starlark model chooses the values
+	Integer             // with the client's consent, a stored value may also be a string of digits
+	Text
+	Steps // of a transaction
+	Ops   // the operations that a check receives
+)
 
 // A Config describes the system under test to a workload. It is saved with each run.
 type Config struct {
