@@ -29,7 +29,8 @@ func (s *System) checkClaimsHaveWorkload() error {
 	return nil
 }
 
-// checkUncalled returns an error if lab would never call a check of the client, or one of these undeclared functions.
+// checkUncalled returns an error if lab would never call a check or an operation of the client, or one of these
+// undeclared functions.
 func (s *System) checkUncalled(undeclared []string) error {
 	if s.isDriven() {
 		return nil
@@ -42,8 +43,12 @@ func (s *System) checkUncalled(undeclared []string) error {
 	}
 	var checks []string
 	for _, f := range s.about.Config.Declared {
-		if s.about.FaultsOnly && f.Kind != client.Operation {
+		switch operation := f.Kind == client.Operation; {
+		case s.about.FaultsOnly && !operation:
 			checks = append(checks, f.Name)
+		case !s.about.FaultsOnly && operation && s.workload.Name != workload.Custom:
+			problems = append(problems, s.file.CannotApply(field, "client."+f.Name, "only workload custom calls the "+
+				"client's operation %q;\nrun that workload, remove the operation", f.Name))
 		}
 	}
 	if len(checks) > 0 {

@@ -61,6 +61,22 @@ func TestUncalledFunctionRefusesTheRun(t *testing.T) {
 	}, `compose.yaml:4: x-lab.client: lab would never call the client's function "balanced"`, "client.balanced")
 }
 
+func TestOneClientServesABuiltInWorkloadAndCustom(t *testing.T) {
+	needPython(t)
+	for name, uncalled := range map[string]string{"unique-ids": "place", "custom": "generate"} {
+		files := map[string]string{
+			"compose.yaml": "services: {a: {command: server}}\nx-lab:\n  workload: " + name + "\n  client: client.py\n",
+			"client.py": `import lab
+def generate(node): return 1
+@lab.operation
+def place(node, value): pass
+@lab.final
+def unique(node, ops): pass
+`}
+		expectRefusal(t, files, `"`+uncalled+`"`, "client."+uncalled)
+	}
+}
+
 func TestCheckOrClaimRefusesACommandButNotAManualCluster(t *testing.T) {
 	dir := withBinaries(t, map[string]string{"compose.yaml": "services: {a: {image: a}}\nx-lab: {consistency: linearizable}"})
 	f, err := file.Load(t.Context(), []string{dir}, file.Options{})

@@ -3,7 +3,6 @@ package workload
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 
 	"faultlab/checker"
@@ -61,10 +60,8 @@ func (c Config) operations() (names []string) {
 
 // validateDeclared returns an error unless the client's declarations suit the workload.
 func (d definition) validateDeclared(c Config) error {
-	switch own := c.operations(); {
-	case d.name != Custom && len(own) > 0:
-		return fmt.Errorf("the client declares the operation %s, which only workload custom calls", own[0])
-	case d.name == Custom && c.Defined != nil && (len(own) == 0 || len(own) == len(c.Declared)):
+	own := c.operations()
+	if d.name == Custom && c.Defined != nil && (len(own) == 0 || len(own) == len(c.Declared)) {
 		return errors.New("workload custom needs an operation and a check: use @lab.operation, and @lab.always, " +
 			"@lab.eventually or @lab.final (in Go: Operation, Always, Eventually, Final)")
 	}
