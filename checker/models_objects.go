@@ -192,6 +192,9 @@ func lease(o *objects, c call) (in, out any, err error) {
 	case "release":
 		o.notes.note(c.at, "a release does not affect fencing tokens, and is not checked")
 		return nil, unchecked{}, nil
+	case "extend":
+		o.notes.note(c.at, "an extend does not affect fencing tokens, and is not checked")
+		return nil, unchecked{}, nil
 	case "use", "write":
 		if token, whole := c.asked.Int(); whole {
 			in = linear.Use{Key: c.key, Token: token}

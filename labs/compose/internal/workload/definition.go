@@ -216,13 +216,13 @@ func returned(op *history.Op) json.RawMessage {
 	switch out := op.Out.(type) {
 	case acknowledged:
 		switch op.In.(type) {
-		case cas, transfer, use, renew:
+		case cas, transfer, acquire, extend, use, renew:
 			value = true
 		default:
 			return nil
 		}
 	case refused:
-		if _, acquires := op.In.(acquire); !acquires {
+		if in, acquires := op.In.(acquire); !acquires || in.Tokenless {
 			value = false
 		}
 	case found:

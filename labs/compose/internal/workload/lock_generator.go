@@ -12,11 +12,15 @@ import (
 const (
 	longHoldOneIn    = 6 // of the grants in the fault phase
 	lateReleaseOneIn = 4 // of the long holds
+	renewals         = 3 // in a hold that outlasts the TTL
 )
 
 // A lockLoad lets each holder use the resource and release the lock. Most holders release it at once. Some keep it for
 // half of the TTL, so that faults occur while it is held. A few keep it until another client has acquired it, like a
 // holder that was paused. A client that is refused the lock sometimes uses its previous token.
+//
+// If the client defines extend, every holder calls it before its release. Some holders call it at intervals, and so keep
+// the lock for longer than the TTL.
 //
 // An owner sends one release, to the node that granted the lock, and its client sends no acquire before that. A lock
 // may therefore belong to a connection.
@@ -25,12 +29,20 @@ type lockLoad struct {
 	clients  map[nodes.ID]*lockClient
 	attempts int
 	now      time.Duration // when the last operation ended
+	skips    int           // the number of acquires to omit, so that a late extend finds the lock free
 }
 
 type lockClient struct {
-	pending   []any         // the requests to send before the next acquire
-	previous  *use          // with the last token that the client received
-	releaseAt time.Duration // the earliest time for a pending release
+	pending  []lockStep // the requests to send before the next acquire
+	previous *use       // with the last token that the client received
+	// oversleeps means that the client waits until another client has released the lock, and not only acquired it.
+	oversleeps bool
+}
+
+// A lockStep is a request with the earliest time for it.
+type lockStep struct {
+	body any
+	at   time.Duration
 }
 
 func lockGenerator(s settings) generator {
@@ -49,19 +61,20 @@ func (l *lockLoad) next(c *labs.Client, _ class) any {
 	if len(l.client(c).pending) > 0 {
 		return nil
 	}
+	if l.skips > 0 {
+		l.skips--
+		return nil
+	}
 	l.attempts++
-	return acquire{fmt.Sprint("o", l.attempts), l.settings.values["ttl"]}
+	return acquire{fmt.Sprint("o", l.attempts), l.settings.values["ttl"], !l.settings.hasTokens()}
 }
 
 func (l *lockLoad) followUp(c *labs.Client) any {
 	client := l.client(c)
-	if len(client.pending) == 0 {
+	if len(client.pending) == 0 || l.now < client.pending[0].at {
 		return nil
 	}
-	body := client.pending[0]
-	if _, releases := body.(release); releases && l.now < client.releaseAt {
-		return nil
-	}
+	body := client.pending[0].body
 	client.pending = client.pending[1:]
 	return body
 }
@@ -69,28 +82,67 @@ func (l *lockLoad) followUp(c *labs.Client) any {
 func (l *lockLoad) done(c *labs.Client, op *history.Op) {
 	l.now = op.Return
 	if op.Phase == history.Recovery {
-		l.endHolds()
+		l.endHolds(false)
+		l.endHolds(true)
 	}
 	client := l.client(c)
-	in, acquires := op.In.(acquire)
-	if out, ok := op.Out.(granted); ok {
-		if l.settings.defines("use") {
-			client.previous = &use{in.Owner, out.Token}
-			client.pending = []any{*client.previous}
+	switch in := op.In.(type) {
+	case acquire:
+		if served(op) {
+			l.planHold(c, op)
+		} else if client.previous != nil && op.Outcome == history.OK && c.Rand.IntN(10) == 0 {
+			client.pending = []lockStep{{body: *client.previous}}
 		}
-		client.pending = append(client.pending, release{in.Owner})
-		overtook := l.endHolds()
-		client.releaseAt = op.Call + l.holdTime(c, op.Phase, overtook)
-	} else if client.previous != nil && acquires && op.Outcome == history.OK && c.Rand.IntN(10) == 0 {
-		client.pending = []any{*client.previous}
+	case extend:
+		if !served(op) {
+			client.pending = []lockStep{{body: release{in.Owner}}}
+		}
+	case release:
+		if l.endHolds(true) {
+			l.skips = 2 * len(l.clients)
+		}
 	}
 }
 
-// endHolds lets every client send its release now. It reports whether a client was delaying its release.
-func (l *lockLoad) endHolds() (delayed bool) {
+// planHold queues the requests of the owner whose acquire has succeeded.
+func (l *lockLoad) planHold(c *labs.Client, op *history.Op) {
+	client, in, ttl := l.client(c), op.In.(acquire), l.settings.seconds("ttl")
+	overtook := l.endHolds(false)
+	length := l.holdTime(c, op.Phase, overtook)
+	add := func(body any, after time.Duration) {
+		client.pending = append(client.pending, lockStep{body, op.Call + after})
+	}
+	if out, ok := op.Out.(granted); ok && l.settings.defines("use") {
+		client.previous = &use{in.Owner, out.Token}
+		add(*client.previous, 0)
+	}
+	if l.settings.defines("extend") {
+		renewal := extend{in.Owner, in.TTLSeconds}
+		varied := length > 0 && !overtook && c.Rand.IntN(2) == 0
+		client.oversleeps = varied && length > ttl
+		if varied && length < ttl {
+			interval := ttl * 2 / 5 // each extend comes before the previous hold ends; see [settings.holds]
+			for i := range time.Duration(renewals - 1) {
+				add(renewal, (i+1)*interval)
+			}
+			length = renewals * interval
+		}
+		add(renewal, length)
+	}
+	add(release{in.Owner}, length)
+}
+
+// endHolds lets the clients that oversleep, or the others, send their requests now. It reports whether one of those
+// clients was waiting.
+func (l *lockLoad) endHolds(oversleeping bool) (delayed bool) {
 	for _, client := range l.clients {
-		delayed = delayed || l.now < client.releaseAt
-		client.releaseAt = 0
+		if client.oversleeps != oversleeping {
+			continue
+		}
+		for i, step := range client.pending {
+			delayed = delayed || l.now < step.at
+			client.pending[i].at = 0
+		}
 	}
 	return delayed
 }
@@ -98,7 +150,7 @@ func (l *lockLoad) endHolds() (delayed bool) {
 // holdTime returns how long a new holder delays its release. overtook means that an earlier holder is about to send a
 // late release, which must leave the new holder's lock intact.
 func (l *lockLoad) holdTime(c *labs.Client, phase history.Phase, overtook bool) time.Duration {
-	ttl := time.Duration(l.settings.values["ttl"]) * time.Second
+	ttl := l.settings.seconds("ttl")
 	switch {
 	case phase != history.Safety:
 		return 0

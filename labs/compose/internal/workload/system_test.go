@@ -116,6 +116,12 @@ func (m *memoryStore) apply(in invocation) any {
 			m.count++
 			return m.count
 		}
+	case "lock extend":
+		if m.owner != in.Owner || in.now >= m.expires {
+			return false
+		}
+		m.expires = in.now + time.Duration(in.TTL)*time.Second
+		return true
 	case "lock release":
 		if m.owner == in.Owner {
 			m.owner = ""

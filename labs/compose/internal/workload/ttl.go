@@ -48,7 +48,7 @@ type leaseState struct {
 	Alive bool `json:"value"`
 }
 
-// bestEffort is the consistency model in which a fault may end a lease early or bring it back.
+// bestEffort is the consistency model in which a fault may end a lease or a lock early, or bring it back.
 const bestEffort = "best-effort"
 
 func ttl() definition {

@@ -89,7 +89,11 @@ var replyCases = []struct {
 	{"queue", dequeue{}, []string{`["queue","5"]`}, "error: one integer"},
 	{"lock", acquire{}, []string{`null`, `false`}, `refused{"ok":false}`},
 	{"lock", acquire{}, []string{`0`, `"0000000000"`}, `granted{"value":0}`},
-	{"lock", acquire{}, []string{`true`}, "error: fencing token"},
+	{"lock", acquire{}, []string{`true`}, "error: {tokens: false}"},
+	{"lock", acquire{Tokenless: true}, []string{`true`, `1`}, `acknowledged{}`},
+	{"lock", acquire{Tokenless: true}, []string{`false`, `0`, `null`}, `refused{"ok":false}`},
+	{"lock", acquire{Tokenless: true}, []string{`7`}, "error: true if the owner got the lock"},
+	{"lock", extend{}, []string{`null`}, "error: true if the system extended the lock"},
 	{"ids", generate{}, []string{`9007199254740993`, `"9007199254740993"`}, `generated{"id":"9007199254740993"}`},
 	{"ids", generate{}, []string{`null`, `true`}, "error: must return an id"},
 }
