@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -230,8 +231,11 @@ func (s *System) hello() client.Hello {
 		hello.Functions[client.Setup] = []string{}
 	}
 	s.about.calledFunctions(func(_, function string) { hello.Functions[function] = []string{} })
+	defined := s.about.Config.Defined // nil until the client has been inspected
 	for _, f := range s.workload.Functions {
-		hello.Functions[f.Name] = f.ParamNames()
+		if !f.Added || defined == nil || slices.Contains(defined, f.Name) {
+			hello.Functions[f.Name] = f.ParamNames()
+		}
 	}
 	for _, node := range s.about.Config.Nodes {
 		hello.Nodes = append(hello.Nodes, string(node))

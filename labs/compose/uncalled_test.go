@@ -15,6 +15,7 @@ import (
 	"faultlab/labs/compose/internal/file"
 	"faultlab/labs/compose/internal/harness"
 	"faultlab/labs/compose/internal/image/imagetest"
+	"faultlab/labs/compose/internal/workload"
 )
 
 func TestRunNamesTheErrorOfACheck(t *testing.T) {
@@ -50,6 +51,20 @@ func TestFunctionOfAnotherWorkloadIsNotUncalled(t *testing.T) {
 	s.workload.Name = "queue"
 	if got := s.withoutOtherUses([]string{"cas", "forgotten", "state"}); fmt.Sprint(got) != "[forgotten]" {
 		t.Errorf("the uncalled functions are %q", got)
+	}
+}
+
+func TestHandshakeOmitsAnAddedFunctionThatTheClientLacks(t *testing.T) {
+	s := &System{file: &file.File{}}
+	s.workload, _ = workload.Named("lock")
+	for _, c := range []struct {
+		defined []string
+		want    bool
+	}{{nil, true}, {[]string{"acquire", "extend"}, true}, {[]string{"acquire"}, false}} {
+		s.about.Config.Defined = c.defined
+		if functions := s.hello().Functions; (functions["extend"] != nil) != c.want || functions["use"] == nil {
+			t.Errorf("a client that defines %v gets the handshake %v", c.defined, functions)
+		}
 	}
 }
 

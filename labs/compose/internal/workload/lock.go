@@ -65,7 +65,7 @@ func lock() definition {
 					"With the option tokens: false, return whether the owner got the lock."},
 			{Name: "release", Params: []Param{{"owner", Text}}, Writing: true,
 				About: "Release the lock if the owner holds it."},
-			{Name: "extend", Params: []Param{{"owner", Text}, {"ttl", Integer}}, Writing: true, Optional: true,
+			{Name: "extend", Params: []Param{{"owner", Text}, {"ttl", Integer}}, Writing: true, Optional: true, Added: true,
 				About: "Restart the ttl and return true if the owner still holds the lock, or else return false."},
 			{Name: "use", Params: []Param{{"token", Integer}}, Writing: true, Optional: true,
 				About: "Access the protected resource, and return false if it has already seen a higher token."},

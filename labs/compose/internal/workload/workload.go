@@ -55,6 +55,9 @@ type Function struct {
 	About    string  // what it must do and return, in one sentence
 	Writing  bool    // it may change the system's state
 	Optional bool    // a verdict is possible without it
+	// Added marks an optional function that is newer than its workload. A run's handshake names it only if the client
+	// defines it, because a longer handshake changes the timing of a simulated client, and thus the history of each seed.
+	Added bool
 }
 
 // A Param is a parameter of a [Function].
