@@ -18,7 +18,8 @@ func counter() definition {
 		aliases: []string{"g-counter"},
 		about:   "A counter counts every acknowledged increment once.",
 		functions: []Function{
-			{Name: "add", Params: []Param{{"delta", Integer}}, Writing: true, About: "Add delta to the counter, which starts at 0."},
+			{Name: "add", Params: []Param{{"delta", Integer}}, Writing: true,
+				About: "Add delta to the counter, which starts at 0."},
 			{Name: "read", About: "Return the value of the counter."},
 		},
 		bodies:  []any{add{}, read{}, found{}},

@@ -19,7 +19,7 @@ const (
 // half of the TTL, so that faults occur while it is held. A few keep it until another client has acquired it, like a
 // holder that was paused. A client that is refused the lock sometimes uses its previous token.
 //
-// If the client defines extend, every holder calls it before its release. Some holders call it at intervals, and so keep
+// If the client defines extend, holders call it before their release. Some holders call it at intervals, and so keep
 // the lock for longer than the TTL.
 //
 // An owner sends one release, to the node that granted the lock, and its client sends no acquire before that. A lock
@@ -29,14 +29,15 @@ type lockLoad struct {
 	clients  map[nodes.ID]*lockClient
 	attempts int
 	now      time.Duration // when the last operation ended
+	sleeper  *lockClient   // a holder that waits until another client has released the lock, and not only acquired it
 	skips    int           // the number of acquires to omit, so that a late extend finds the lock free
+	refused  bool          // the system has refused an extend
+	healed   bool          // an extend has succeeded in the recovery phase; further ones would only prolong that phase
 }
 
 type lockClient struct {
 	pending  []lockStep // the requests to send before the next acquire
 	previous *use       // with the last token that the client received
-	// oversleeps means that the client waits until another client has released the lock, and not only acquired it.
-	oversleeps bool
 }
 
 // A lockStep is a request with the earliest time for it.
@@ -82,8 +83,8 @@ func (l *lockLoad) followUp(c *labs.Client) any {
 func (l *lockLoad) done(c *labs.Client, op *history.Op) {
 	l.now = op.Return
 	if op.Phase == history.Recovery {
-		l.endHolds(false)
-		l.endHolds(true)
+		l.sleeper = nil
+		l.endHolds()
 	}
 	client := l.client(c)
 	switch in := op.In.(type) {
@@ -94,12 +95,15 @@ func (l *lockLoad) done(c *labs.Client, op *history.Op) {
 			client.pending = []lockStep{{body: *client.previous}}
 		}
 	case extend:
+		l.refused = l.refused || op.Out == refused{}
+		l.healed = l.healed || served(op) && op.Phase == history.Recovery
 		if !served(op) {
 			client.pending = []lockStep{{body: release{in.Owner}}}
 		}
 	case release:
-		if l.endHolds(true) {
-			l.skips = 2 * len(l.clients)
+		if l.sleeper != nil {
+			l.sleeper, l.skips = nil, 2*len(l.clients)
+			l.endHolds()
 		}
 	}
 }
@@ -107,7 +111,7 @@ func (l *lockLoad) done(c *labs.Client, op *history.Op) {
 // planHold queues the requests of the owner whose acquire has succeeded.
 func (l *lockLoad) planHold(c *labs.Client, op *history.Op) {
 	client, in, ttl := l.client(c), op.In.(acquire), l.settings.seconds("ttl")
-	overtook := l.endHolds(false)
+	overtook := l.endHolds()
 	length := l.holdTime(c, op.Phase, overtook)
 	add := func(body any, after time.Duration) {
 		client.pending = append(client.pending, lockStep{body, op.Call + after})
@@ -116,11 +120,12 @@ func (l *lockLoad) planHold(c *labs.Client, op *history.Op) {
 		client.previous = &use{in.Owner, out.Token}
 		add(*client.previous, 0)
 	}
-	if l.settings.defines("extend") {
+	if l.settings.defines("extend") && !l.healed {
 		renewal := extend{in.Owner, in.TTLSeconds}
 		varied := length > 0 && !overtook && c.Rand.IntN(2) == 0
-		client.oversleeps = varied && length > ttl
-		if varied && length < ttl {
+		if varied && length > ttl {
+			l.sleeper = client
+		} else if varied {
 			interval := ttl * 2 / 5 // each extend comes before the previous hold ends; see [settings.holds]
 			for i := range time.Duration(renewals - 1) {
 				add(renewal, (i+1)*interval)
@@ -132,11 +137,10 @@ func (l *lockLoad) planHold(c *labs.Client, op *history.Op) {
 	add(release{in.Owner}, length)
 }
 
-// endHolds lets the clients that oversleep, or the others, send their requests now. It reports whether one of those
-// clients was waiting.
-func (l *lockLoad) endHolds(oversleeping bool) (delayed bool) {
+// endHolds lets every client but the sleeper send its requests now. It reports whether such a client was waiting.
+func (l *lockLoad) endHolds() (delayed bool) {
 	for _, client := range l.clients {
-		if client.oversleeps != oversleeping {
+		if client == l.sleeper {
 			continue
 		}
 		for i, step := range client.pending {
@@ -154,12 +158,13 @@ func (l *lockLoad) holdTime(c *labs.Client, phase history.Phase, overtook bool) 
 	switch {
 	case phase != history.Safety:
 		return 0
-	case len(l.clients) < 2: // only the operations of other clients advance l.now
+	case len(l.clients) < 2 || l.sleeper != nil: // only the operations of other clients advance l.now
 		return 0
 	case 2*ttl > l.settings.RecoverWithin: // waiting for the lock to expire would count as an outage
 		return 0
 	case overtook:
 		return ttl / 2
+	case l.settings.defines("extend") && !l.refused: // C4 needs a holder that extends the lock too late
 	case c.Rand.IntN(longHoldOneIn) > 0:
 		return 0
 	case c.Rand.IntN(lateReleaseOneIn) > 0:

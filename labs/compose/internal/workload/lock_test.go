@@ -77,6 +77,7 @@ func TestCorrectLockWithoutTokensPasses(t *testing.T) {
 		run := tr.run(t)
 		expectPass(t, run)
 		expect(t, run, "C2", history.Pass, "never by two clients")
+		expect(t, run, "C4", history.Pass, "refused")
 		for _, j := range run.Judged {
 			if j.ID == "C1" || j.ID == "C3" {
 				t.Errorf("a lock without tokens has the guarantee %s", j.Name)
