@@ -27,9 +27,10 @@ func (d definition) functionOf(body any) string {
 }
 
 // works reports whether an operation shows that its function works. A refusal does, except that a resource must accept some
-// token, and some lease must be alive. Under a Starlark model, a definite failure may be a correct answer.
+// token, some holder must extend its lock, and some lease must be alive. Under a Starlark model, a definite failure may be a correct answer.
 func (d definition) works(op *history.Op) bool {
-	if _, is := op.In.(use); is {
+	switch op.In.(type) {
+	case use, extend:
 		return served(op)
 	}
 	if state, is := op.Out.(leaseState); is {

@@ -20,6 +20,7 @@ func TestEachFunctionMustRecover(t *testing.T) {
 		{"lin-kv", "cas", connectionRefused, 5 * s, time.Hour, history.Fail},
 		{"lin-kv", "cas", connectionRefused, 0, time.Hour, history.Undetermined},
 		{"lock", "use", false, 5 * s, time.Hour, history.Fail},
+		{"lock", "extend", false, 5 * s, time.Hour, history.Fail},
 		{"ttl", "alive", false, 5 * s, time.Hour, history.Fail},
 	} {
 		system := correct()
