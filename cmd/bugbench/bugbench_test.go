@@ -201,7 +201,7 @@ func TestListedBugsMatchTheSwitches(t *testing.T) {
 	must(t, err)
 	var listed, all []string
 	for _, b := range bugs {
-		name, own := filepath.Base(b.name), switches(t, b.dir)
+		name, own := withoutScale(filepath.Base(b.name)), switches(t, b.dir)
 		if !slices.Contains(own, name) || b.about == "" || !exists(filepath.Join(b.dir, b.plan)) {
 			t.Errorf("%s lacks its switch, its description or its plan", b.name)
 		}
@@ -221,7 +221,8 @@ func TestProgramsCompile(t *testing.T) {
 	}
 	// The client needs the helper that lab adds to it.
 	overlay := filepath.Join(t.TempDir(), "overlay.json")
-	const files = `{"Replace": {"client/lab.go": "../../../labs/compose/internal/client/_helpers/lab.go"}}`
+	const helper = `"../../../labs/compose/internal/client/_helpers/lab.go"`
+	const files = `{"Replace": {"client/lab.go": ` + helper + `, "app/client/lab.go": ` + helper + `}}`
 	must(t, os.WriteFile(overlay, []byte(files), 0o600))
 	cmd := exec.CommandContext(t.Context(), "go", "-C", "testdata", "build", "-overlay", overlay, "./...")
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -74,6 +74,12 @@ func readYAML(path string, into any) error {
 	return nil
 }
 
+// withoutScale returns the name of a bug's switch. An entry such as "unfenced@10s" is the bug "unfenced" at one time scale.
+func withoutScale(entry string) string {
+	name, _, _ := strings.Cut(entry, "@")
+	return name
+}
+
 // textbookBugs reads the bugs.yaml of each program.
 func textbookBugs(root string) (bugs []bug, err error) {
 	paths, err := filepath.Glob(filepath.Join(root, "cmd/bugbench/testdata/*/bugs.yaml"))
@@ -97,12 +103,12 @@ func textbookBugs(root string) (bugs []bug, err error) {
 			with := func(name string) []string { return strings.Fields(strings.ReplaceAll(line, "{bug}", name)) }
 			b := bug{
 				name: filepath.Base(dir) + "/" + listed.Name, group: textbook, about: listed.About,
-				dir: dir, args: with(listed.Name), control: with("none"), plan: listed.Plan,
+				dir: dir, args: with(withoutScale(listed.Name)), control: with("none"), plan: listed.Plan,
 			}
 			if strings.Contains(line, "bug={bug}") {
 				b.fix = "bug=none"
 			}
-			if sha256.Sum256([]byte(b.name))[0]%3 == 0 {
+			if sha256.Sum256([]byte(withoutScale(b.name)))[0]%3 == 0 {
 				b.group = setAside
 			}
 			bugs = append(bugs, b)

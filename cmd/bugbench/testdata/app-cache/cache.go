@@ -11,7 +11,7 @@ import (
 )
 
 func lateFill() bool {
-	return bug.On("late-fill-1s") || bug.On("late-fill-10s") || bug.On("late-fill-60s")
+	return bug.On("late-fill")
 }
 
 // An entry is a cached value, or a placeholder after a miss. A fill must present the token of the placeholder, as with

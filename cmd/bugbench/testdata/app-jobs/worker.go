@@ -17,7 +17,7 @@ const (
 )
 
 func runsTwice() bool {
-	return bug.On("runs-twice-1s") || bug.On("runs-twice-10s") || bug.On("runs-twice-60s")
+	return bug.On("runs-twice")
 }
 
 // A worker executes one job at a time.

@@ -21,7 +21,7 @@ const (
 )
 
 func unfenced() bool {
-	return bug.On("unfenced-1s") || bug.On("unfenced-10s") || bug.On("unfenced-60s")
+	return bug.On("unfenced")
 }
 
 func main() {

@@ -22,7 +22,7 @@ const (
 	maxAttempts  = 3
 )
 
-func noKey() bool { return bug.On("no-key-1s") || bug.On("no-key-10s") || bug.On("no-key-60s") }
+func noKey() bool { return bug.On("no-key") }
 
 func main() {
 	if os.Getenv("HOSTNAME") == paymentsHost {

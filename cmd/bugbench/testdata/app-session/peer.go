@@ -18,7 +18,7 @@ const (
 )
 
 func staleLeader() bool {
-	return bug.On("stale-leader-1s") || bug.On("stale-leader-10s") || bug.On("stale-leader-60s")
+	return bug.On("stale-leader")
 }
 
 // A term is the state of a leader during one session.
