@@ -186,16 +186,17 @@ func (c *Cluster) send(from *member, to nodes.ID, body any, sent nodes.ActionID)
 	c.carry(n.ways[from.place][k.client.place], harms, e)
 }
 
-// selecting returns those of a link's faults that apply to a message.
+// selecting returns those of a link's faults that apply to a message. It calls each selector once.
 func selecting(harms []*harm, l nodes.Link, body any) []*harm {
 	spares := func(h *harm) bool { return h.selects != nil && !h.selects(l, body) }
+	first := slices.IndexFunc(harms, spares)
 	switch {
-	case !slices.ContainsFunc(harms, spares):
+	case first < 0:
 		return harms
 	case len(harms) == 1:
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(harms), spares)
+	return slices.Concat(harms[:first], slices.DeleteFunc(slices.Clone(harms[first+1:]), spares))
 }
 
 // latency returns the delay that Spec.Latency adds to one message.
