@@ -20,12 +20,19 @@ const outageLeast = 10
 func LongestOutage(ops []*history.Op, faults []history.Window, served func(*history.Op) bool) (
 	longest []*history.Op, length time.Duration,
 ) {
+	return LongestOutageOf(outageLeast, ops, faults, served)
+}
+
+// LongestOutageOf is like [LongestOutage] for series of at least n operations.
+func LongestOutageOf(n int, ops []*history.Op, faults []history.Window, served func(*history.Op) bool) (
+	longest []*history.Op, length time.Duration,
+) {
 	ops = slices.SortedStableFunc(slices.Values(ops), func(a, b *history.Op) int { return cmp.Compare(a.Return, b.Return) })
 	faults = slices.SortedFunc(slices.Values(faults), func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) })
 	var series []*history.Op
 	var since time.Duration // the end of the last success or fault
 	interrupt := func(until time.Duration) {
-		if len(series) >= outageLeast {
+		if len(series) >= n {
 			slices.SortStableFunc(series, func(a, b *history.Op) int { return cmp.Compare(a.Call, b.Call) })
 			if d := series[len(series)-1].Call - series[0].Call; d > length {
 				longest, length = series, d

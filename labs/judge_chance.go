@@ -169,7 +169,7 @@ func (run *Run) missedRequiredFaults(lab Lab) []string {
 	for _, w := range run.History.Windows {
 		callsUser := policyOf(ground).OwnFaults && ground.Administrative(nemesis.Fault{Kind: w.Kind, Form: w.Form})
 		named := lab.Internal.FaultsListed || w.Kind == nemesis.Custom || callsUser
-		needsTraffic := w.Kind == "http" || w.Kind == "half-open"
+		needsTraffic := w.Kind == "http" || w.Kind == "half-open" || w.Idle
 		noTarget := len(w.Nodes) == 0 && (w.Role != "" || stepTriggered(run.Schedule))
 		if named && !needsTraffic && !noTarget && !isClientFault(w) {
 			required[faultName(w.Kind, w.Form)] = true
@@ -180,13 +180,15 @@ func (run *Run) missedRequiredFaults(lab Lab) []string {
 
 // mayMissFaults reports whether the run can pass although some of its faults had no effect.
 func (run *Run) mayMissFaults(lab Lab) bool {
-	took := slices.DeleteFunc(slices.Clone(run.History.Windows), func(w history.Window) bool { return !w.Took || isClientFault(w) })
+	took := slices.DeleteFunc(slices.Clone(run.History.Windows), func(w history.Window) bool { return !hitsSystem(w) })
 	unreadable := func(w history.Window) bool { return strings.HasSuffix(w.Why, gateway.NotPlain) }
 	if len(took) == 0 && (lab.Internal.FaultsListed || slices.ContainsFunc(run.History.Windows, unreadable)) {
 		return false
 	}
 	served := run.mostlyServed() || run.Traits().policy().OwnFaults && run.mostlyServedBetween(took)
-	return run.Options.presetChoosesFaults() && served && len(run.missedRequiredFaults(lab)) == 0
+	unexplained := func(w history.Window) bool { return !w.Took && !w.Idle }
+	onlyIdle := len(took) > 0 && !slices.ContainsFunc(run.History.Windows, unexplained)
+	return run.Options.presetChoosesFaults() && (served || onlyIdle) && len(run.missedRequiredFaults(lab)) == 0
 }
 
 // mostlyServedBetween reports whether some operations followed a fault and met none, and at least half of those

@@ -145,9 +145,9 @@ func (j *judgment) judgeFaults() {
 const planned = "plan"
 
 // ineffectiveFaults describes the scheduled faults that never took effect, so that the run did not test what it was meant to. For a
-// plan, that is each fault without effect, except a sample of message types if another fault hit the system.
-// For generated faults, it is each kind and form that never had an effect. A generated
-// fault that found no node in its role does not count if another fault of its kind took effect. If drills is true,
+// plan, that is each fault without effect, except a sample of message types or a fault on idle links if another
+// fault hit the system. For generated faults, it is each kind and form that never had an effect. A generated fault that
+// found no node in its role, or only idle links, does not count if another fault of its kind took effect. If drills is true,
 // step-triggered faults were generated at random, and it suffices that any fault took effect.
 func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drills bool) (why []string) {
 	abandoned := func(w history.Window) bool { // such an operation need not complete
@@ -158,9 +158,9 @@ func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drill
 		return w.Took || shadowed(w, windows) || blockedByTypes(w, windows) || abandoned(w)
 	}
 	if plan {
-		someTook := slices.ContainsFunc(windows, func(w history.Window) bool { return w.Took && !isClientFault(w) })
+		someTook := slices.ContainsFunc(windows, hitsSystem)
 		for _, w := range windows {
-			if !there(w) && !(someTook && samplesTypes(w)) {
+			if !there(w) && !(someTook && (samplesTypes(w) || w.Idle)) {
 				why = append(why, fmt.Sprintf("%s at %.1f s was planned and never took effect (%s)",
 					faultName(w.Kind, w.Form), w.Start.Seconds(), w.Why))
 			}
@@ -193,7 +193,7 @@ func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drill
 			case there(w):
 				kindTook, took = true, took || w.Form == f.Form && (event == "" || nemesis.TakenName(w.Step) == event)
 			case w.Form == f.Form:
-				nobody = nobody && w.Role != "" && len(w.Nodes) == 0
+				nobody = nobody && (w.Role != "" && len(w.Nodes) == 0 || w.Idle)
 				because = w.Why
 			}
 		}

@@ -2,6 +2,7 @@ package labs
 
 import (
 	"encoding/json"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/nodes"
@@ -96,6 +97,9 @@ type internals struct {
 	// PollsLeader means that the engine finds the node with the role nemesis.Leader by sending [IsLeader] requests to
 	// the nodes. System.Bodies must include IsLeader, IsLeaderOK and LeaderChange.
 	PollsLeader bool
+
+	// Served implements nemesis.Target.Served with the history so far. It is nil if no check needs a failover.
+	Served func(h *history.History, since time.Duration, except []string) bool
 
 	// Traffic returns the event that reports how many messages the nodes sent each other in the whole run. The event is
 	// recorded at the end of a run on a [carrier].

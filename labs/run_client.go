@@ -136,6 +136,7 @@ func (c *client) due() {
 	c.start()
 	switch {
 	case c.crashed > 0 || c.e.idle > 0 || !c.eager() && c.e.thinsOut(c):
+		c.e.run.omitted++
 		return
 	case c.scripted:
 		c.overdue++ // every scripted request is sent, even if late

@@ -43,6 +43,9 @@ func (e *engine) startFaults(ctx context.Context, began time.Duration) *injector
 	if e.work != nil {
 		target.Request, target.Idle = e.requestByHand, e.startIdling
 	}
+	if served := e.lab.Internal.Served; served != nil {
+		target.Served = func(since time.Duration, except []nodes.ID) bool { return served(e.h, since, names(except)) }
+	}
 	if e.pauses != nil {
 		target.After = e.afterUnlessFrozen
 	}
@@ -56,6 +59,9 @@ func (e *engine) startFaults(ctx context.Context, began time.Duration) *injector
 		}
 		e.reporter.ended(w)
 		e.run.Struck[i] = w.Strike.Nodes
+		if s := e.run.Schedule; !e.cued && i < len(s) && s[i].SeeksTraffic { // a snapshot may share the schedule
+			e.run.Schedule = slices.Replace(slices.Clone(s), i, i+1, w.Fault)
+		}
 		if len(w.Strike.Types) > 0 {
 			if e.run.hitTypes == nil {
 				e.run.hitTypes = map[int][]string{}
@@ -88,7 +94,7 @@ func (e *engine) window(w nemesis.Window) history.Window {
 	return history.Window{
 		Kind: w.Fault.Kind, Form: w.Fault.Form, Start: w.Start, End: w.End,
 		Nodes: names(w.Strike.Nodes), Down: names(w.Strike.Down), Cuts: links(w.Strike.Cuts), Hurts: links(w.Strike.Hurts),
-		Role: w.Fault.Role, Step: describeStep(w.Taken), Took: w.Strike.Took, Why: e.leaders.explain(w),
+		Role: w.Fault.Role, Step: describeStep(w.Taken), Took: w.Strike.Took, Idle: w.Strike.Idle, Why: e.leaders.explain(w),
 		Struck: zeroIfDefault(w.Start, w.Struck), Healing: zeroIfDefault(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
 		Failed: w.Strike.Failed, Permanent: names(w.Strike.Permanent),
 		ClockOffset: w.Fault.Offset, ClockDriftPPM: w.Fault.DriftPPM, Every: w.Fault.Every, Thin: w.Fault.Thin,

@@ -73,6 +73,11 @@ func (p *leaderPoll) poll(m nodes.Member) {
 	if e.closed || e.phase == history.Final {
 		return
 	}
+	if e.idle > 0 && e.ground.FollowsTraffic && e.injector != nil && e.injector.player.Thins() { // the polls would cost more than the rest of a long outage
+		e.sendAfter(leaderEvery, func() { p.poll(m) })
+		e.run.omitted++
+		return
+	}
 	admin := nodes.Member{ID: "admin", Region: m.Region, Zone: m.Zone}
 	e.cluster.Call(admin, m.ID, IsLeader{}, leaderWait, func(reply any, _ bool) {
 		if !e.closed {

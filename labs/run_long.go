@@ -25,6 +25,8 @@ const (
 	workSample = 5 * time.Second // of the fault phase; with the warm-up, it shows the work of a usual run
 	workFactor = 3               // a lengthened run may take the work of this many usual runs
 	leastWork  = 5 * time.Second // and at least this much, in which a design reaches longestOutage
+	// A run of a user's system gets only the work of one usual run, unless a fault is longer than severalMinutes.
+	severalMinutes = 3 * time.Minute
 
 	usualOutage    = 15 * time.Second // the bounds on recovery include the back-off after such an outage
 	longestBackoff = 2 * time.Minute  // as in Linux's TCP and in gRPC
@@ -62,12 +64,15 @@ func (e *engine) thinsOut(c *client) bool {
 	if e.injector == nil || c.scripted || !e.backingOff && !e.thins() {
 		return false
 	}
-	least := thinnestRate
+	least, most := thinnestRate, thinning
 	if e.run.Traits().Stdio { // a request to such programs costs as much as seconds without requests
 		least = 1
 	}
+	if e.backingOff && e.ground.FollowsTraffic { // no check judges the availability during a back-off
+		least, most = 1, e.o.Rate
+	}
 	e.dueWhileThin[c.ID]++
-	return (e.dueWhileThin[c.ID]+c.Place())%max(1, min(thinning, e.o.Rate/least)) != 0
+	return (e.dueWhileThin[c.ID]+c.Place())%max(1, min(most, e.o.Rate/least)) != 0
 }
 
 // thins reports whether the load of the fault phase is thinned now, and records each change.
@@ -120,7 +125,11 @@ func (e *engine) limitWork(p phases, lasted time.Duration) phases {
 	work := e.run.workOn(e.cluster) - b.startUp
 	if b.limit == 0 {
 		perSecond := work / ((p.warm + lasted) / time.Second)
-		b.limit = max(leastWork, workFactor*perSecond*((p.warm+b.usual)/time.Second))
+		b.limit = perSecond * ((p.warm + b.usual) / time.Second)
+		needsMinutes := slices.ContainsFunc(e.run.Schedule, func(f nemesis.Fault) bool { return f.For > severalMinutes })
+		if needsMinutes || !e.ground.FollowsTraffic {
+			b.limit = max(leastWork, workFactor*b.limit)
+		}
 	}
 	if lasted < b.usual || work < b.limit && !e.injector.player.Finished() {
 		return p
@@ -139,7 +148,8 @@ func (e *engine) endSoon(p phases) phases {
 // backoff returns how long a correct system of a user may wait to retry after a thinned outage. A delay that doubles is
 // at most as long as the outage so far. The designs state their own bounds.
 func (e *engine) backoff(w nemesis.Window) time.Duration {
-	outage := w.Fault.Thin && len(w.Strike.Down)+len(w.Strike.Cuts) > 0
+	holds := w.Strike.Took && w.Fault.Quality != nil && w.Fault.Quality.Hold
+	outage := w.Fault.Thin && (len(w.Strike.Down)+len(w.Strike.Cuts) > 0 || holds)
 	if !outage || w.End-w.Start <= usualOutage || !e.run.Traits().UserCode() {
 		return 0
 	}

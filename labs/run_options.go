@@ -97,6 +97,8 @@ type Options struct {
 	beforePorcupine bool
 	// withoutCrossChecks is set for a saved run that was judged without independent models, and for its replays.
 	withoutCrossChecks bool
+	// ignoresTraffic is set for a saved run that did not observe the traffic on its links, and for its replays.
+	ignoresTraffic bool
 }
 
 // RecordOptions select the data that a run keeps besides its history. They change no verdict.
@@ -233,6 +235,7 @@ type Run struct {
 	hitTypes map[int][]string // nemesis.Strike.Types, by the index of the fault in Schedule
 
 	unserved unservedTypes // set by Judge
+	omitted  int           // the requests that became due while the load was thinned or stopped
 }
 
 // A Judged pairs a guarantee with its result in one run.

@@ -52,6 +52,10 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 	if o.Nemesis[0] == "all" && lab.attacks(o, g, cluster) {
 		s = s.WithClients(generator(o.Seed, "client faults"), g)
 	}
+	if o.Nemesis[0] == "all" {
+		specs, _ := o.presetFaults(lab.Faults)
+		s = s.WithFailovers(generator(o.Seed, "failovers"), g, specs, s.Phase(lab.faultPhase(o)), cluster)
+	}
 	return s, skipped, err
 }
 
@@ -201,6 +205,7 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 		g.Scale = lab.scale(o)
 	}
 	g.Stdio = traits.Stdio
+	g.FollowsTraffic = o.followsTraffic(traits)
 	if traits.Foreign {
 		g.Roles = nil
 	}
@@ -218,6 +223,11 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 		g.Operations = append(g.Operations, nemesis.Operation{Kind: o.Kind, Name: o.Name, Aims: o.Aims(t), Takes: o.Takes})
 	}
 	return g
+}
+
+// followsTraffic returns nemesis.Ground.FollowsTraffic. The faults of a grade do not depend on the submission.
+func (o Options) followsTraffic(t Traits) bool {
+	return (t.Services || t.Stdio) && !o.Graded && !o.ignoresTraffic
 }
 
 // skewsClocks reports whether a run of a compose file may have a clock fault. For an interactive run, that is the case

@@ -49,7 +49,8 @@ func (lab Lab) supports(family string, o Options, g nemesis.Ground, cluster any)
 	case situations.Scenarios:
 		return watched || g.Simulated() || g.Stdio
 	case situations.Long:
-		return watched && g.Scale.Outage > 0
+		lateRequests := g.FollowsTraffic && lab.takesCues(o) && o.Availability == 0
+		return watched && (g.Scale.Outage > 0 || lateRequests)
 	case situations.MessageTypes, situations.ServiceCalls:
 		return watched && lab.takesCues(o) && !g.Simulated()
 	case situations.Replicas: // only the main designs have knobs that can change
@@ -81,6 +82,8 @@ func (lab Lab) share(f situations.Family, o Options, g nemesis.Ground, cluster a
 			return 1
 		}
 		return 0
+	case f.Name == situations.Long && g.Scale.Outage == 0: // few outages that outlast a lease fit into --time
+		return 2
 	case f.Name == situations.Timed && g.Simulated(): // no other family has the omitted faults
 		omitted := nemesis.SweepOmits(g, nemesis.AdversaryOmits(g, lab.Faults, cluster), cluster)
 		return share + 48*len(omitted)/max(1, len(lab.Faults)+len(omitted)) // about half of the runs if half are omitted

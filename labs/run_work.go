@@ -22,6 +22,9 @@ func (run *Run) workOn(cluster Cluster) time.Duration {
 	}
 	if c, ok := cluster.(eventCounter); ok {
 		work += time.Duration(c.Events()) * perEvent
+		if run.Options.followsTraffic(run.Traits()) { // an omitted request reaches no program
+			work -= time.Duration(run.omitted) * perEvent
+		}
 	}
 	return work
 }

@@ -142,6 +142,7 @@ type Line struct {
 	missed        []string                     // see Run.missedRequiredFaults
 	ineffective   bool                         // see Run.Ineffective
 	needed        []string                     // the ids for which Run.needsVerdict holds
+	partlyTested  []string                     // the ids that are inapplicable, although they held in some samples
 	whyNotJudged  map[string]string            // by id
 	verdicts      []history.Verdict            // by guarantee
 	could         []bool                       // by guarantee: the run's schedule could exercise it
@@ -196,6 +197,9 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		line.samples[j.ID] = soften.Poolable(j.Result)
 		if j.Verdict == history.NotJudged {
 			line.whyNotJudged[j.ID] = j.Reason
+		}
+		if j.Inapplicable && slices.ContainsFunc(j.Samples, func(s history.Samples) bool { return s.Count > 0 }) {
+			line.partlyTested = append(line.partlyTested, j.ID)
 		}
 		if !j.Once && run.needsVerdict(j) {
 			line.needed = append(line.needed, j.ID)

@@ -134,7 +134,7 @@ func isFinalRead(op history.Op) bool { return op.Phase == history.Final }
 // isolate tries each of the faults closest in time to the violation as the only fault of a short run.
 func (s *shrinker) isolate(seeds int) bool {
 	var candidates []Options
-	for _, f := range s.least.suspects() {
+	for _, f := range s.least.suspects(s.lab) {
 		o := s.current()
 		o.Plan = nemesis.Schedule{f}
 		candidates = append(candidates, s.compacted(o))
@@ -144,7 +144,7 @@ func (s *shrinker) isolate(seeds int) bool {
 
 // suspects returns the faults that were closest in time to the operations that show the run's most basic violation.
 // Without such operations it returns the last faults.
-func (run *Run) suspects() nemesis.Schedule {
+func (run *Run) suspects(lab Lab) nemesis.Schedule {
 	if len(run.Schedule) < 2 {
 		return nil
 	}
@@ -153,6 +153,11 @@ func (run *Run) suspects() nemesis.Schedule {
 	began := max(run.History.Healed-phase, 0) // when the schedule started, or a little later
 	if first := slices.IndexFunc(run.History.Ops, func(op history.Op) bool { return op.Phase == history.Safety }); first >= 0 {
 		began = min(began, run.History.Ops[first].Call)
+	}
+	for i, w := range run.Windows(lab) {
+		if f := run.Schedule[i]; f.UntilServed > 0 && !run.Schedule.Cued() { // it has delayed the later faults
+			began = max(began, w.End-f.At)
+		}
 	}
 	distance := func(f nemesis.Fault) time.Duration {
 		least := time.Duration(math.MaxInt64)

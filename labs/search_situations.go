@@ -43,7 +43,7 @@ func newSearch(lab Lab, shared *Run, knobs string) (s *search) {
 	g := lab.ground(shared.Topology, o)
 	s.table = lab.table(o, g, cluster)
 	if o.Nemesis[0] == "all" {
-		s.timeBound = lab.attacks(o, g, cluster) && !s.has(situations.Long) && !lab.withholdsLongFaults(o, g)
+		s.timeBound = lab.attacks(o, g, cluster) && g.Scale.Outage == 0 && !lab.withholdsLongFaults(o, g)
 		if hasProtocolSteps(lab, g, cluster) && !o.thirdParty() {
 			s.leftOut = lab.leftOut(o, g, knobs)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/spelling"
+	"faultlab/nemesis"
 )
 
 // This file derives the verdict of many runs, and its reason. [Sum.Judge] is the only rule for that.
@@ -111,6 +112,7 @@ func (s *Set) Upheld(id string) (runs int) {
 	}
 	for _, l := range s.Runs {
 		scarce := slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == id && f.Chance })
+		scarce = scarce || slices.Contains(l.partlyTested, id)
 		effective := l.Whole == history.NotJudged && !l.ineffective
 		if effective && (id == "" || at >= 0 && l.verdicts[at] == history.Pass || scarce) {
 			runs++
@@ -214,7 +216,8 @@ func (s *Sum) coverageGaps() (reasons []string) {
 		const text = "%s not judged in any of %d runs (use a longer --time or other faults, or select guarantees with --check)"
 		reasons = append(reasons, fmt.Sprintf(text, strings.Join(never, ", "), s.Runs))
 	}
-	faults := slices.DeleteFunc(slices.Collect(maps.Keys(s.Faults)), namesClientFault)
+	changesLoad := func(spec string) bool { return namesClientFault(spec) || spec == nemesis.ManualIdle }
+	faults := slices.DeleteFunc(slices.Collect(maps.Keys(s.Faults)), changesLoad)
 	took := func(spec string) bool { return s.Faults[spec].Took > 0 }
 	if s.Runs >= largeSet && len(faults) > 0 && !slices.ContainsFunc(faults, took) {
 		reasons = append(reasons, fmt.Sprintf("no fault took effect in any of %d runs", s.Runs))

@@ -147,7 +147,8 @@ type arguments struct {
 	Porcupine   string `json:"porcupine,omitempty"`    // see Options.porcupineMode
 	CrossChecks bool   `json:"cross_checks,omitempty"` // see Options.crossChecks
 
-	Long bool `json:"long,omitempty"`
+	Long           bool `json:"long,omitempty"`
+	FollowsTraffic bool `json:"follows_traffic,omitempty"` // see Options.followsTraffic
 
 	Load partialLoad `json:"load,omitzero"`
 }

@@ -133,7 +133,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 			Demands: Demands{Consistency: a.Consistency, Availability: a.Availability, Settings: NewSettings(a.Settings)},
 			Program: a.Program, DiskModel: a.DiskModel, Actions: a.Actions, Fingerprint: j.Fingerprint,
 			Check: a.Check, PorcupineAll: a.Porcupine == porcupineAll, beforePorcupine: a.Porcupine == "", Long: a.Long,
-			load: a.Load, withoutCrossChecks: !a.CrossChecks,
+			load: a.Load, withoutCrossChecks: !a.CrossChecks, ignoresTraffic: !a.FollowsTraffic,
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken,
 		Reached: j.Reached, Unfit: j.Unfit, unsupportedUse: j.UnsupportedUse, abort: j.Error,

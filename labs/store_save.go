@@ -154,7 +154,7 @@ func (run *Run) runJSON(o Origin) runJSON {
 		Arguments: arguments{
 			a.On, a.Nemesis, a.Time, a.Rate, a.Clients, a.Nodes, a.Bug, a.Image, a.Beyond,
 			a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map(), a.DiskModel, a.Actions,
-			a.checks(), a.porcupineMode(), a.crossChecks(), a.Long, a.load,
+			a.checks(), a.porcupineMode(), a.crossChecks(), a.Long, a.followsTraffic(run.Traits()), a.load,
 		},
 		Build: o.Build, Started: o.Started.UTC().Truncate(time.Second),
 		Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken,

@@ -25,8 +25,9 @@ const (
 	cueFsync     = "fsync"      // an fsync is about to start
 	cueSite      = "site"       // a call at one of the least tried sites; also the event of a sites.Pattern
 
-	cueAnyMessage = "any-message" // like cueMessage, but also a message to or from a helper
-	cueRejoined   = "rejoined"    // each member of a group that lost its data has announced that it is a voter again
+	cueAnyMessage = "any-message"  // like cueMessage, but also a message to or from a helper
+	cueType       = "message-type" // a service is about to send a message of one of the least tried types
+	cueRejoined   = "rejoined"     // each member of a group that lost its data has announced that it is a voter again
 )
 
 // atTarget follows an event that counts only at the nodes of the faults that it starts or ends.
@@ -35,14 +36,15 @@ const atTarget = " at target"
 func cueEvents() []string {
 	return []string{
 		cueAck, cueRead, cueCaughtUp, cueMessage, cueAnyMessage, cueCandidate, cueNewLeader, cueFsync, cueSite,
-		rareEvent, RareFile, cueRejoined,
+		cueType, rareEvent, RareFile, cueRejoined,
 	}
 }
 
 // The values of [Fault.Assume], besides [Leader].
 const (
-	assumeActor = "actor"
-	assumeSame  = "same"
+	assumeActor  = "actor"
+	assumeSender = "sender"
+	assumeSame   = "same"
 )
 
 // A cue is the parsed form of "new-leader or 6 acks or 3s".
@@ -51,7 +53,7 @@ type cue struct {
 	timeout time.Duration  // 0: none
 
 	site   *sites.Pattern // selects the events that count as cueSite; nil if the sweep does
-	others []string       // the choices besides that of cueSite
+	others []string       // the choices besides that of cueSite or cueType
 }
 
 var cueSeparator = regexp.MustCompile(`(?i) or `)
@@ -95,9 +97,11 @@ func (c *cue) addChoice(choice string) error {
 		return fmt.Errorf(`write "3 acks or 2s", with the events %s`, strings.Join(cueEvents(), ", "))
 	case (event == cueCaughtUp || event == cueRejoined) && where != "":
 		return fmt.Errorf("%s always waits for all nodes", event)
-	case (event == cueSite || event == cueRejoined) && n > 1:
+	case event == cueType && where != "":
+		return fmt.Errorf("%s always waits for any node", event)
+	case (event == cueSite || event == cueRejoined || event == cueType) && n > 1:
 		return fmt.Errorf("%s takes no count", event)
-	case event != cueSite:
+	case event != cueSite && event != cueType:
 		c.others = append(c.others, choice)
 	}
 	c.left[event+where] = n
@@ -139,10 +143,10 @@ func (f Fault) validateCued(g Ground) error {
 	}
 	role, id, _ := strings.Cut(f.Assume, "=")
 	_, member := g.Topology.Member(nodes.ID(id))
-	bound := member && (role == Leader || role == assumeActor)
+	bound := member && slices.Contains([]string{Leader, assumeActor, assumeSender}, role)
 	switch {
 	case !bound && f.Assume != "" && f.Assume != assumeSame:
-		return fmt.Errorf(`cannot assume %q: use leader=NODE, actor=NODE or same`, brief(f.Assume))
+		return fmt.Errorf(`cannot assume %q: use leader=NODE, actor=NODE, sender=NODE or same`, brief(f.Assume))
 	case f.Step != nil:
 		return errors.New(`a plan with cues cannot have a "step": use "when"`)
 	case g.hasTimetable(f):

@@ -47,7 +47,7 @@ func (d *deck) schedule(specs []string, over time.Duration) (s Schedule, skipped
 		draw = d.drawSourced
 	}
 	s, unfit, err := draw(specs, over)
-	return s.withoutSources(), append(skipped, unfit...), err
+	return d.withoutSources(s), append(skipped, unfit...), err
 }
 
 // drawOverlapping is like [deck.drawSourced] for the nodes of a lab, whose timed faults may overlap.
@@ -278,9 +278,11 @@ func (s *source) fault(g Ground) Fault {
 	return f
 }
 
-// withoutSources clears each fault's reference to the [source] that generated it, and returns s.
-func (s Schedule) withoutSources() Schedule {
-	for i := range s {
+// withoutSources clears each fault's reference to the [source] that generated it, and returns s. A fault whose source
+// leaves its targets open gets [Fault.SeeksTraffic].
+func (d *deck) withoutSources(s Schedule) Schedule {
+	for i, f := range s {
+		s[i].SeeksTraffic = f.SeeksTraffic || d.seeksTraffic(f, f.from)
 		s[i].from = nil
 	}
 	return s

@@ -193,7 +193,10 @@ func (c *fake) harmless() string {
 	return fmt.Sprintf("down %v, frozen %v, skewed %v, %d harms to links, %d ailing disks, %v done, %d clients harmed", c.down, c.frozen, c.skews, c.harms, c.ailing, c.done, c.crashed)
 }
 
-func (c *fake) DegradeSelected(ctx context.Context, links []nodes.Link, q nodes.Quality, _ func(nodes.Link, any) bool) (func(context.Context) error, error) {
+func (c *fake) DegradeSelected(ctx context.Context, links []nodes.Link, q nodes.Quality, selects func(nodes.Link, any) bool) (func(context.Context) error, error) {
+	if q.Hold {
+		selects(links[0], "a message")
+	}
 	return c.Degrade(ctx, links, q)
 }
 

@@ -82,12 +82,21 @@ type Fault struct {
 	Until []string `json:"until,omitempty"`
 	// Assume is "leader=n1" if the fault was written for the case that n1 leads. If another node leads, the two nodes
 	// change places in the fault. "actor=n1" stands for the node of the last cue, and "same" repeats the last exchange.
+	// "sender=n1" is like "actor=n1", but also exchanges nodes of different quorums.
 	Assume string `json:"assume,omitempty"`
 
 	// UntilExit extends a graceful stop beyond For until the process has exited, or its grace period has ended. A rolling
 	// restart also waits until each target is ready, for at most 10 s after its boot. The later faults and the end of the
 	// fault phase wait meanwhile. A generated stop has it, unless its spec has a duration.
 	UntilExit bool `json:"until_exit,omitempty"`
+
+	// UntilServed extends an outage beyond For until the other nodes have served requests, but to at most this length. The
+	// later faults wait meanwhile, and for one more second in which the targets rejoin.
+	UntilServed time.Duration `json:"until_served_ns,omitempty"`
+
+	// SeeksTraffic moves a fault on links or on HTTP requests to other targets if its own have no such traffic. The run
+	// records the targets that the fault hit.
+	SeeksTraffic bool `json:"seeks_traffic,omitempty"`
 
 	// Operator is the habit of the operator who requests an admin operation: [Abandons], [Repeats] or [Hurries]. Without
 	// one, the operator retries until shortly after For, and then undoes the operation.
@@ -134,6 +143,10 @@ type Ground struct {
 	Beyond     bool        // faults may take more from a group than it tolerates
 	Scale      Scale       // zero unless the run may have long outages or large clock jumps
 
+	// FollowsTraffic means that generated faults go where the nodes send messages, and that a network fault takes effect
+	// only if it meets a packet. It is set for a user's system, whose links lab does not know in advance.
+	FollowsTraffic bool
+
 	MessageTypes []string   // the names for Fault.Types; empty if any name may occur
 	Helpers      []nodes.ID // services such as lin-kv, whose messages Fault.Types can select
 
@@ -158,6 +171,11 @@ type Services struct {
 	Functions []string   // that the client defines
 
 	Dependencies []nodes.ID // the services that an http fault without a target hits; empty: all
+	// AssumedHTTP lists the specs of the http faults that lab has added for dependencies whose protocol it does not know.
+	AssumedHTTP []string
+
+	// FailoverWait is the longest time for which [Schedule.WithFailovers] keeps a member down; 0 if no check needs that.
+	FailoverWait time.Duration
 
 	// Simulated says that the services run in the simulator. Faults are then short and close together, and those that only
 	// degrade a link or a disk run beside the others.
@@ -222,6 +240,10 @@ type Target struct {
 
 	// TypeOf returns the type of a message that the cluster carries. It is nil if the types are unknown.
 	TypeOf func(l nodes.Link, body any) MessageType
+
+	// Served reports whether the nodes other than the given ones have served requests that were sent since a time. It may
+	// be nil; see [Fault.UntilServed].
+	Served func(since time.Duration, except []nodes.ID) bool
 
 	// Omits reports whether to skip the fault at the given index of the schedule, which is about to start. Omits may be
 	// nil.
@@ -295,11 +317,12 @@ type Strike struct {
 	Types []string     // the types of message that it hit, or Fault.Types if it has hit none
 	Took  bool         // it had an effect, even if it only kept a node down for longer
 	Why   string       // why it had no effect, or a note about it
+	Idle  bool         // it met no packet by chance, and not because the user had chosen links that are never used
 
 	Failed    bool       // a step of a user-defined fault failed; Why has the error
 	Permanent []nodes.ID // the nodes that stay down or cut off after the fault
 	Calls     []*Call    // of functions of the client; Took, Why and Failed lack their results until Conclude
 
 	late       func(*Strike) // completes it when the fault has been healed; may be nil
-	unfinished func() bool   // reports whether a heal would cut a graceful stop short; may be nil
+	unfinished func() bool   // reports whether a heal would cut a graceful stop or a failover short; may be nil
 }

@@ -16,7 +16,12 @@ import (
 )
 
 // String returns a readable form of the fault: "3.2s partition region C for 8s".
-func (f Fault) String() string { return f.Onset() + " for " + rounded(f.For) }
+func (f Fault) String() string {
+	if f.UntilServed > 0 {
+		return f.Onset() + " until the others serve"
+	}
+	return f.Onset() + " for " + rounded(f.For)
+}
 
 // Onset is like [Fault.String], without the duration.
 func (f Fault) Onset() string {
@@ -352,6 +357,9 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 	}
 	if f.At < 0 || f.For <= 0 || f.Every < 0 || f.Wait < 0 {
 		return errors.New(`"at", "every" and "wait" may not be negative, and "for" must be more than 0`)
+	}
+	if f.UntilServed < 0 || f.UntilServed > maxDuration {
+		return fmt.Errorf(`"until_served" must be from 0 to %s`, maxDuration)
 	}
 	if 0 < f.Every && f.Every < leastEvery {
 		return fmt.Errorf("the period %s is too short: set \"every\" to %s or more", f.Every, leastEvery)

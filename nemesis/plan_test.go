@@ -137,7 +137,7 @@ func TestPlanOmitsLinksImpliedByNodes(t *testing.T) {
 func TestInvalidPlanIsRejectedWithNameAndLocation(t *testing.T) {
 	for text, want := range map[string]string{
 		"": ":1:1: the file is empty: a plan starts with format: 1",
-		"format: 1\nfaults:\n- kind: kill\n  then: 3s\n":            ":4:3: \"then\": a fault has no such field: use one of kind, form, at, for, nodes, role, wait, aim, group, links, quality, types, every, offset, drift_ppm, damage, bin, image, set, starvation, graceful, until_exit, drop_all, request, message, step, when, until, assume, spare, operator, permanent, thin, anytime, status, per_mille, outlast",
+		"format: 1\nfaults:\n- kind: kill\n  then: 3s\n":            ":4:3: \"then\": a fault has no such field: use one of kind, form, at, for, nodes, role, wait, aim, group, links, quality, types, every, offset, drift_ppm, damage, bin, image, set, starvation, graceful, until_exit, until_served, seeks_traffic, drop_all, request, message, step, when, until, assume, spare, operator, permanent, thin, anytime, status, per_mille, outlast",
 		"format: 1\nfaults:\n- {kind: kill, at: soon}\n":            ":3:20: \"soon\": expected a duration, such as 200ms or 2.5s",
 		"format: 1\nfaults:\n- {kind: kill, kind: pause}\n":         ":3:16: \"kind\": this field appears twice",
 		"format: 1\nfaults:\n- {kind: slow, links: [a1-b1]}\n":      ":3:24: \"a1-b1\": expected a link, such as a1>b1",

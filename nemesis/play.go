@@ -39,7 +39,10 @@ type Player struct {
 	delay        time.Duration // of a schedule without cues, because stops have outlasted their planned time
 	delayedUntil time.Duration // when delay was last updated
 
-	elections map[string]election // by group
+	restUntil time.Duration // no fault starts before this time; see [Fault.UntilServed]
+
+	elections      map[string]election // by group
+	packetsAtStart packetCounts        // nil unless the run observes traffic
 }
 
 type activeFault struct {
@@ -51,7 +54,9 @@ type activeFault struct {
 	heal   func(context.Context) error
 	unmet  string // why it has not been injected, while it waits for an Event
 
-	overdue bool // its planned time is over, but it waits for a process to exit
+	overdue bool // its planned time is over, but it waits for a process to exit or for a failover
+
+	packets packetCounts // at its injection; nil unless it degrades links, and the run observes traffic
 }
 
 // Play schedules the injection and healing of all faults of s. Fault.At is relative to the parameter start. The
@@ -60,6 +65,7 @@ type activeFault struct {
 // [Player.HealAll].
 func Play(ctx context.Context, t Target, s Schedule, start time.Duration, done func(i int, w Window)) *Player {
 	p := &Player{t: t.holding(), done: done, elections: map[string]election{}, start: start, thinned: s.Thinned()}
+	p.packetsAtStart = t.packets()
 	if s.Cued() {
 		p.playCued(ctx, s, start)
 		return p
@@ -176,7 +182,10 @@ func (p *Player) strike(ctx context.Context, a *activeFault, start time.Duration
 
 // inject injects a fault, and reports whether it must stay active, if only to keep down a node that is down already.
 func (p *Player) inject(ctx context.Context, a *activeFault) (lasts bool) {
-	f, w := a.fault, &a.window
+	f, w := p.aimAtTraffic(a), &a.window
+	if a.fault.SeeksTraffic {
+		a.fault, w.Fault = f, f
+	}
 	a.struck = true
 	w.Start = p.t.Now()
 	p.changed = w.Start
@@ -201,6 +210,10 @@ func (p *Player) inject(ctx context.Context, a *activeFault) (lasts bool) {
 			w.Strike.Took, w.Strike.Why = false, err.Error()
 			return false
 		}
+		if len(strike.Cuts)+len(strike.Hurts) > 0 && k.Links != nil && strike.late == nil {
+			a.packets = p.t.packets()
+		}
+		p.awaitFailover(a)
 		return len(strike.Nodes)+len(strike.Cuts)+len(strike.Hurts) > 0 || strike.late != nil
 	}
 	return false
@@ -213,12 +226,14 @@ func (p *Player) finish(ctx context.Context, a *activeFault) {
 		return
 	}
 	if err := p.heal(ctx, a); err == nil {
+		p.restAfterFailover(a)
 		p.report(a)
 	}
 }
 
 func (p *Player) heal(ctx context.Context, a *activeFault) error {
 	if a.window.Healing == 0 { // it may take more than one attempt
+		p.noteIdleLinks(a)
 		a.window.Healing = p.t.Now()
 	}
 	return a.heal(ctx)

@@ -51,6 +51,9 @@ func (s Schedule) moments() []*moment {
 	return slices.SortedFunc(maps.Values(byTime), func(a, b *moment) int { return cmp.Compare(a.at, b.at) })
 }
 
+// recordOf returns the entry of m.played for the cue of a wait that leads to m.
+func (m *moment) recordOf(w *wait) *string { return &m.played[len(m.played)-len(w.rest)-1] }
+
 // A cuePlayer is the part of a [Player] that plays a schedule with cues.
 type cuePlayer struct {
 	*Player
@@ -65,6 +68,7 @@ type cuePlayer struct {
 
 	waiting *wait // nil unless a cue is awaited
 	traffic traffic
+	types   messageTypes
 	counts  map[string]int     // of each event that was passed to count
 	applied map[nodes.ID]int64 // the last position that each node reported
 	actor   nodes.ID           // the node whose event last completed a cue
@@ -93,6 +97,7 @@ func (p *Player) playCued(ctx context.Context, s Schedule, start time.Duration) 
 	if p.t.Steps != nil {
 		p.t.Steps(c.observe)
 	}
+	c.learnTypes()
 	c.approach(0)
 }
 
@@ -123,6 +128,7 @@ func (c *cuePlayer) awaitCues(cues []string) {
 	}
 	parsed, _ := parseCue(cues[0]) // see Schedule.Validate
 	w := &wait{cue: parsed, text: cues[0], since: c.t.Now(), rest: cues[1:]}
+	c.chooseType(w)
 	c.waiting = w
 	c.due = w.since + w.timeout
 	c.awaitSite(w)
@@ -203,7 +209,8 @@ func (c *cuePlayer) assumed(f Fault, leader nodes.ID) Fault {
 		}
 		separates := func(group []nodes.ID) bool { return slices.Contains(group, written) != slices.Contains(group, actual) }
 		_, member := g.Topology.Member(actual)
-		if !member || g.policy().DeclaredQuorums && slices.ContainsFunc(g.Groups, separates) {
+		keepsQuorum := g.policy().DeclaredQuorums && role != assumeSender
+		if !member || keepsQuorum && slices.ContainsFunc(g.Groups, separates) {
 			actual = written
 		}
 		c.swapped = [2]nodes.ID{written, actual}

@@ -9,7 +9,8 @@ import (
 )
 
 // This file lets a graceful stop last until the process has exited; see [Fault.UntilExit]. The rest of the schedule
-// waits meanwhile, so faults that were planned one after another never overlap.
+// waits meanwhile, so faults that were planned one after another never overlap. A fault with [Fault.UntilServed] counts as
+// such a stop.
 
 // untilExit returns a copy of k whose graceful stops have [Fault.UntilExit], unless the spec gives their duration.
 func (k Kind) untilExit() Kind {
@@ -37,25 +38,36 @@ func (a Action) mayAwaitExit() bool {
 // stopping reports whether healing the fault now would cut short a stop that must last until the exit.
 func (a *activeFault) stopping() bool {
 	unfinished := a.window.Strike.unfinished
-	return a.fault.UntilExit && unfinished != nil && unfinished()
+	return (a.fault.UntilExit || a.fault.UntilServed > 0) && unfinished != nil && unfinished()
 }
 
 // awaitsExit reports whether a fault whose planned time is over must stay active. It then tries to finish it later.
 func (p *Player) awaitsExit(ctx context.Context, a *activeFault) bool {
 	now := p.t.Now()
-	if p.waitsForStop() && p.cued == nil {
+	if p.hasOverdue() && p.cued == nil {
 		p.delay += now - p.delayedUntil
 	}
 	p.delayedUntil = now
 	a.overdue = a.stopping()
 	if a.overdue {
-		p.t.After(waitStep, func() { p.finish(ctx, a) })
+		poll := waitStep
+		if a.fault.UntilServed > 0 {
+			poll = failoverPoll
+		}
+		p.t.After(poll, func() { p.finish(ctx, a) })
 	}
 	return a.overdue
 }
 
-// waitsForStop reports whether a stop has outlasted its planned time, and is still in progress.
+// waitsForStop reports whether a stop holds back the later faults.
 func (p *Player) waitsForStop() bool {
+	// On containers, the injection of an outage may take longer than the planned time until the next one.
+	failingOver := func(a *activeFault) bool { return p.cued == nil && a.struck && a.fault.UntilServed > 0 }
+	return p.hasOverdue() || p.t.Now() < p.restUntil || slices.ContainsFunc(p.active, failingOver)
+}
+
+// hasOverdue reports whether a stop has outlasted its planned time, and is still in progress.
+func (p *Player) hasOverdue() bool {
 	return slices.ContainsFunc(p.active, func(a *activeFault) bool { return a.overdue })
 }
 
@@ -89,5 +101,5 @@ func (c *cuePlayer) afterStops(resume func()) bool {
 // Stopping reports whether a fault with [Fault.UntilExit] still waits for a process to exit. It also returns how much
 // longer than planned the fault phase must last, because such faults have delayed the later ones.
 func (p *Player) Stopping() (active bool, delay time.Duration) {
-	return slices.ContainsFunc(p.active, (*activeFault).stopping), p.delay
+	return slices.ContainsFunc(p.active, (*activeFault).stopping) || p.t.Now() < p.restUntil, p.delay
 }

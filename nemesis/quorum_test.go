@@ -25,7 +25,7 @@ func TestQuorumOfAllServicesChangesNoScheduleWithoutDataLoss(t *testing.T) {
 			schedules := func(g Ground) []Schedule {
 				r := rand.New(rand.NewPCG(seed, 0))
 				s, _ := generate(r, g, specs, 20*time.Second, newComposed())
-				return []Schedule{s.withoutSources(), Vary(r, g, specs, 20*time.Second, newComposed(), s).withoutSources()}
+				return []Schedule{s, Vary(r, g, specs, 20*time.Second, newComposed(), s)}
 			}
 			if with, without := schedules(declared), schedules(plain); !reflect.DeepEqual(with, without) {
 				t.Fatalf("%s, seed %d: with the quorum\n%v\nwithout\n%v", name, seed, with, without)

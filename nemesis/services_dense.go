@@ -45,7 +45,7 @@ func (d *deck) withMild(s Schedule, specs []string, over time.Duration) Schedule
 	if mild := only(specs, d.mild); len(mild) > 0 {
 		own := deck{seed: d.seed, g: d.g, cluster: d.cluster}
 		beside, _, _ := own.drawSourced(mild, over) // only an exact deck has an error
-		s = append(s, beside.withoutSources()...)
+		s = append(s, d.withoutSources(beside)...)
 		s.sort()
 	}
 	return s

@@ -266,10 +266,12 @@ func DrawOne(r *rand.Rand, g Ground, spec string, cluster any) (Fault, error) {
 	if err != nil {
 		return Fault{}, err
 	}
-	f, why := (&deck{g: g, cluster: cluster}).pick(r, k, form)
+	d := &deck{g: g, cluster: cluster, exact: true}
+	f, why := d.pick(r, k, form)
 	if why != "" {
 		return Fault{}, fmt.Errorf("%s: %s", spec, why)
 	}
+	f.SeeksTraffic = d.seeksTraffic(f, &source{kind: k})
 	f.UntilExit = false                       // the caller decides when the fault ends
 	if f.Kind == upgrade.Name && f.For == 0 { // its restarts are spread over its duration
 		f.For = g.usualDuration(r, f)

@@ -68,7 +68,7 @@ func (c *cuePlayer) awaitSite(w *wait) {
 		return
 	}
 	m := c.ahead[0]
-	record := &m.played[len(m.played)-len(w.rest)-1]
+	record := m.recordOf(w)
 	triggers := len(w.rest) == 0 // otherwise the record may lack the cue, so its event must leave no trace
 	class := c.nextClass(triggers)
 	var sweep *sites.Wait
@@ -92,6 +92,7 @@ func (c *cuePlayer) awaitSite(w *wait) {
 			}
 			return c.waiting != w && triggers
 		}
+		e.Message = ""
 		seen[e]++
 		if !sweep.Takes(e, c.t.Now()) {
 			return false
@@ -111,7 +112,8 @@ func (c *cuePlayer) awaitSite(w *wait) {
 
 // movesToExempt reports whether f follows the actor, and this actor is exempt from f.
 func (c *cuePlayer) movesToExempt(f Fault, actor nodes.ID) bool {
-	return strings.HasPrefix(f.Assume, assumeActor) && c.t.Ground.exempts(f.Kind, actor) && !slices.Contains(f.Nodes, actor)
+	follows := strings.HasPrefix(f.Assume, assumeActor) || strings.HasPrefix(f.Assume, assumeSender)
+	return follows && c.t.Ground.exempts(f.Kind, actor) && !slices.Contains(f.Nodes, actor)
 }
 
 // nextClass returns the class of the fault that follows the current wait, at once or after further cues.
@@ -155,7 +157,7 @@ func (p *Player) listenAtSites(c sited, e Event, start time.Duration, found func
 			return e.site.Matches(event) && found("", id)
 		}
 		rare := event.Rare && p.t.Now() >= start+learning
-		event.Rare = false
+		event.Rare, event.Message = false, ""
 		seen[event]++
 		if !rare {
 			return false

@@ -111,6 +111,7 @@ func table() map[string][]situation {
 			{name: "half-open connections", round: a.interrupt, kinds: of(halfOpen.Name)},
 		},
 		situations.Long: {
+			{name: "late requests", schedule: a.lateRequests, kinds: upsets, when: a.followsTraffic, weight: 48},
 			{name: "long outage", schedule: a.longOutage, when: a.canLast, weight: 6},
 			{name: "outages of all lengths", schedule: a.outageSeries, when: a.canLast, weight: 4},
 			{name: "clock leaps", schedule: a.clockLeaps, when: a.canLeap, kinds: of("clock"), weight: 2},

@@ -61,7 +61,7 @@ func weighted(rows []situation) (all []situation) {
 // generate returns the schedule of a row.
 func (a *adversary) generate(family string, row situation) Schedule {
 	if row.schedule != nil {
-		return row.schedule(a).withoutSources()
+		return a.withoutSources(row.schedule(a))
 	}
 	pool := a.rows(family)
 	if family == situations.Tactics || family == situations.Corruption || family == situations.Dependencies {
@@ -75,7 +75,7 @@ func (a *adversary) generate(family string, row situation) Schedule {
 	if row.round != nil {
 		rows = append(rows, row)
 	}
-	return a.repeat(append(rows, a.interludes(family, row)...)).withoutSources()
+	return a.withoutSources(a.repeat(append(rows, a.interludes(family, row)...)))
 }
 
 // interludes returns the rows whose rounds alternate with the rounds of a row.

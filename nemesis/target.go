@@ -23,6 +23,13 @@ type Links interface {
 	Degrade(ctx context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error)
 }
 
+// A packetCounter is a cluster that counts the traffic on its links.
+type packetCounter interface {
+	// Packets returns the number of messages or packets that each link has carried, including those that a fault has
+	// dropped. It omits the links that the cluster cannot observe. A cluster may start to count only at the first call.
+	Packets() map[nodes.Link]uint64
+}
+
 // A linkRefuser is a cluster that cannot inject every network fault, for example for lack of a kernel feature.
 type linkRefuser interface {
 	// Refuses returns why q cannot be applied to the links, or "" if it can.

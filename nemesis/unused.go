@@ -68,6 +68,8 @@ func (f Fault) unusedFields() (names []string) {
 		{"starvation", f.Starvation != nil, f.Kind == starve.Name},
 		{"graceful", f.Graceful, f.Kind == kill.Name},
 		{"until_exit", f.UntilExit, f.stopsGracefully() || f.Kind == Custom},
+		{"until_served", f.UntilServed != 0, slices.Contains(failoverKinds, f.Kind)},
+		{"seeks_traffic", f.SeeksTraffic, onLinks || f.Kind == httpFault.Name},
 		{"status", f.Status != 0, f.Form == gateway.ErrorBefore || f.Form == gateway.ErrorAfter},
 		{"per_mille", f.PerMille != 0, f.Kind == httpFault.Name},
 		{"outlast", f.Outlast, f.Kind == halfOpen.Name},

@@ -100,6 +100,8 @@ var faultFields = []field[Fault]{
 	}, func(f *Fault) any { return writeFields(f.Starvation, starvationFields) }},
 	flag("graceful", func(f *Fault) *bool { return &f.Graceful }),
 	flag("until_exit", func(f *Fault) *bool { return &f.UntilExit }),
+	duration("until_served", func(f *Fault) *time.Duration { return &f.UntilServed }),
+	flag("seeks_traffic", func(f *Fault) *bool { return &f.SeeksTraffic }),
 	flag("drop_all", func(f *Fault) *bool { return &f.DropAll }),
 	text("request", func(f *Fault) *string { return &f.Request }),
 	integer("message", func(f *Fault) *int { return &f.Message }),

@@ -92,8 +92,9 @@ type Window struct {
 	Hurts []Link        `json:"hurts,omitempty"` // links that were slow or lossy
 	Role  string        `json:"role,omitempty"`  // the role that Nodes were chosen by
 	Step  string        `json:"step,omitempty"`  // the protocol step that triggered it: "adopt from a1 to c2"
-	Took  bool          `json:"took"`            // it took effect; false: it was scheduled but never injected
+	Took  bool          `json:"took"`            // it took effect; false: it was never injected, or hit nothing
 	Why   string        `json:"why,omitempty"`   // why it did not take effect
+	Idle  bool          `json:"idle,omitempty"`  // it did not take effect because it met no packet, by chance
 
 	// Injecting and healing a fault takes time on real networks and processes. In that time the fault may or may not have an
 	// effect.

@@ -27,7 +27,7 @@ func Summary(h *history.History) string {
 	var pauses []history.Window
 	for _, w := range h.Windows {
 		switch name := w.Kind + ":" + w.Form; {
-		case !w.Took:
+		case !w.Took, name == idle && w.Thin: // lab generates idle periods with a thinned load
 		case name == request:
 			requests++
 		case name == idle:

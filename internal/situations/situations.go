@@ -54,7 +54,7 @@ func Families() []Family {
 		{Dependencies, "HTTP faults, and restarts of services that must drain", "adversary", 0, 0, 9},
 		{Silence, "connections to dependencies that stay silent", "adversary", 0, 0, 2},
 		{Connections, "rolling restarts and half-open connections", "adversary", 0, 0, 2},
-		{Long, "outages of up to 20 minutes", "outages", 3, 2, 2},
+		{Long, "late requests, and outages of up to 20 minutes", "outages", 3, 8, 10},
 		{Noise, "jitter, duplicates and starvation at once", "noise", 0, 4, 0},
 		{MessageTypes, "loss or delay of some types of message", "message-types", 2, 2, 0},
 		{RareSteps, "at rare log lines, calls and messages", "steps", 0, 0, 0},

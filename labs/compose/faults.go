@@ -156,6 +156,14 @@ func (d description) ground() nemesis.Ground {
 		Images: len(d.Images) > 0, Receivers: d.Config.Nodes, Functions: d.Config.Defined, Exempt: map[string][]nodes.ID{},
 	}
 	services.Dependencies = serviceIDs(set.Dependencies)
+	for _, name := range set.Dependencies {
+		if spec := "http:" + name; !slices.Contains(set.Nemesis, spec) && !slices.Contains(set.Exempt["half-open"], name) {
+			services.AssumedHTTP = append(services.AssumedHTTP, spec)
+		}
+	}
+	if !d.FaultsOnly {
+		services.FailoverWait = d.progress().LongestWait()
+	}
 	g := nemesis.Ground{Services: services}
 	for _, name := range d.Services {
 		if !slices.Contains(set.Spare, name) {

@@ -68,13 +68,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		d.Config = config
 		w.Complete(&lab, config)
 		lab.System.Bodies = append(lab.System.Bodies, workload.Repaired{})
-		w.AddProgress(&lab, workload.Progress{
-			Quorums: d.Settings.Quorums, FailoverWithin: d.Settings.FailoverWithin, RecoverWithin: config.RecoverWithin,
-			Exited: func(e history.Event) bool {
-				exit, is := e.Event.(docker.Exited)
-				return is && !exit.Job
-			},
-		})
+		w.AddProgress(&lab, d.progress(), d.ground().FailoverMembers())
 		demanded := lab.Internal.Demanded
 		lab.Internal.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
 			return demanded(d.withProfile(t), demands)
@@ -87,6 +81,18 @@ func (d description) lab(w workload.Workload) labs.Lab {
 	d.addAssertions(&lab)
 	d.addChecks(&lab, w)
 	return lab
+}
+
+// progress returns the settings of the guarantee that a healthy majority serves requests.
+func (d description) progress() workload.Progress {
+	return workload.Progress{
+		Quorums: d.Settings.Quorums, FailoverWithin: d.Settings.FailoverWithin,
+		RecoverWithin: d.Config.RecoverWithin, Timeout: d.Config.Timeout,
+		Exited: func(e history.Event) bool {
+			exit, is := e.Event.(docker.Exited)
+			return is && !exit.Job
+		},
+	}
 }
 
 // rate returns the default number of operations per second.

@@ -59,7 +59,7 @@ func Faults(t *testing.T, start func(nodes.Spec) (labs.Cluster, error), kinds []
 					t.Fatal("the five-node test topology has no target for this fault")
 				}
 				if why := f.Refused(w.c, w.ground); why != "" {
-					if !slices.Contains(cannot, k.Name) && !f.Is(lateCopies) {
+					if !slices.Contains(cannot, k.Name) && !f.Is(lateCopies) && !f.Is(oneMessage) {
 						t.Fatal(why)
 					}
 					t.Skip(why)
@@ -88,6 +88,10 @@ func (w *world) hit(f nemesis.Fault) []nodes.ID {
 
 // cut tests faults that block links. Requests must time out on exactly the routes that use those links.
 func cut(w *world, k nemesis.Kind, f nemesis.Fault) {
+	if f.Is(oneMessage) {
+		overtaken(w, k, f)
+		return
+	}
 	switch k.Name {
 	case "loss":
 		f.Quality = &nodes.Quality{LossPerMille: 1000}
@@ -133,6 +137,28 @@ func cut(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 	if mute != "" && w.state(mute).Notes != before+1 {
 		w.t.Errorf("%s had %d notes and was sent one more, but now has %d", mute, before, w.state(mute).Notes)
+	}
+}
+
+// oneMessage is a fault that a runtime may refuse although it can clog links.
+const oneMessage = "clog:message"
+
+// overtaken tests the fault that holds one message. One request must wait for the heal, and later requests must pass.
+func overtaken(w *world, k nemesis.Kind, f nemesis.Fault) {
+	s, heal := w.inject(k, f)
+	ways := w.ways()
+	y := ways[slices.IndexFunc(ways, func(y route) bool {
+		return slices.ContainsFunc(y.links(), func(l nodes.Link) bool { return slices.Contains(s.Hurts, l) })
+	})]
+	answered := false
+	w.c.Call(client, y.to, ask{y.via}, longTimeout, func(_ any, ok bool) { answered = ok })
+	w.run(noReplyTimeout)
+	if !w.answered([]route{y}) || answered {
+		w.t.Errorf("a later request did not overtake the held one on the route %v", y)
+	}
+	heal()
+	if !w.until(func() bool { return answered }) {
+		w.t.Error("a held message was never delivered")
 	}
 }
 

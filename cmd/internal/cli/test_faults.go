@@ -36,6 +36,7 @@ func flipFlop(g nemesis.Ground, kinds []string, seed uint64, interval, limit tim
 				continue
 			}
 			f.At, f.For = at, min(period(), limit-at)
+			f.SeeksTraffic = len(f.Links) > 0 && f.Role == ""
 			s = append(s, f)
 			at += f.For + period()
 		}

@@ -108,7 +108,8 @@ func (all idlePeriods) busy(from, to time.Duration) time.Duration {
 }
 
 // longestOutage is like checker.LongestOutage, on a clock that stops in the idle periods. An idle period thus neither
-// ends an outage nor adds to its length. The returned operations have their real times.
+// ends an outage nor adds to its length. The returned operations have their real times. An outage needs only a few
+// operations, because the [router] sends few requests to a failing node.
 func (all idlePeriods) longestOutage(ops []*history.Op) ([]*history.Op, time.Duration) {
 	shifted, original := make([]*history.Op, len(ops)), map[*history.Op]*history.Op{}
 	for i, op := range ops {
@@ -116,7 +117,7 @@ func (all idlePeriods) longestOutage(ops []*history.Op) ([]*history.Op, time.Dur
 		early.Call, early.Return = all.busy(0, op.Call), all.busy(0, op.Return)
 		shifted[i], original[&early] = &early, op
 	}
-	outage, length := checker.LongestOutage(shifted, nil, answered)
+	outage, length := checker.LongestOutageOf(downAfter, shifted, nil, answered)
 	for i, op := range outage {
 		outage[i] = original[op]
 	}

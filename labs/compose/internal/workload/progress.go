@@ -21,20 +21,30 @@ type Progress struct {
 	Quorums        [][]string
 	FailoverWithin time.Duration // 0 means RecoverWithin
 	RecoverWithin  time.Duration
+	Timeout        time.Duration            // of an operation
 	Exited         func(history.Event) bool // reports whether the event says that a server ended by itself
 
-	limitName string // the field of x-lab that FailoverWithin comes from
-	// shortest is the length from which a period is judged. Most generated faults are shorter than RecoverWithin, so by default
-	// an outage of a third of that time is unknown if only the end of its fault ended it.
+	classOf   func(any) class
+	members   []nodes.ID // a pass needs an outage of each of them
+	limitName string     // the field of x-lab that FailoverWithin comes from
+	// shortest is the length from which an outage is reported. Most generated faults are shorter than RecoverWithin, so by
+	// default an outage of a third of that time is unknown if only the end of its fault ended it.
 	shortest time.Duration
 }
 
-// AddProgress adds the check R3 to a lab that Workload.Complete has completed, unless there are no quorums. R3 is not in
-// the tier of guarantees, because a set must be able to pass without a fault that outlasts the limit.
-func (w Workload) AddProgress(lab *labs.Lab, p Progress) {
+// LongestWait returns the length of a fault in which a majority that serves no request is certain to violate R3. Beyond
+// the limit, a client may still wait for an earlier request, pause before the next one, and wait for that request too.
+func (p Progress) LongestWait() time.Duration {
+	return cmp.Or(p.FailoverWithin, p.RecoverWithin) + 3*p.Timeout + 2*time.Second
+}
+
+// AddProgress adds the guarantee R3 to a lab that Workload.Complete has completed, unless there are no quorums. members are
+// those of the quorums that a fault may take down.
+func (w Workload) AddProgress(lab *labs.Lab, p Progress, members []nodes.ID) {
 	if len(p.Quorums) == 0 {
 		return
 	}
+	p.classOf, p.members = w.definition.class, members
 	p.limitName, p.shortest = "failover_within", p.FailoverWithin
 	if p.FailoverWithin == 0 {
 		p.FailoverWithin = p.RecoverWithin
@@ -44,40 +54,53 @@ func (w Workload) AddProgress(lab *labs.Lab, p Progress) {
 		"writes within %s.", judging.Limit(p.FailoverWithin))
 	demanded := lab.Internal.Demanded
 	lab.Internal.Demanded = func(t nodes.Topology, d labs.Demands) []labs.Guarantee {
-		g := liveness("R3", "majority-serves", statement,
-			checker.Func(func(h *history.History) history.Result { return p.check(h, t, w.definition.class) }))
-		g.Tier = labs.TierImplementation
-		return append(demanded(t, d), g)
+		check := checker.Func(func(h *history.History) history.Result { return p.check(h, t) })
+		return append(demanded(t, d), liveness("R3", "majority-serves", statement, check))
 	}
-	lab.Gaps.Warnings = append(lab.Gaps.Warnings, func(run *labs.Run) []labs.Warning { return p.neverServed(run, w.definition.class) })
+	lab.Internal.Served = func(h *history.History, since time.Duration, except []string) bool {
+		return p.serves(h, since, func(op *history.Op) bool { return !slices.Contains(except, op.Node) })
+	}
+	lab.Gaps.Warnings = append(lab.Gaps.Warnings, p.neverJudged)
 }
 
-// neverServed returns a gap if the default faults never showed a majority that serves, even during a fault that is too
-// short for R3. A system that needs all nodes has that gap in every run.
-func (p Progress) neverServed(run *labs.Run, classOf func(any) class) []labs.Warning {
+// neverJudged returns a gap if the default faults did not test R3, although they take down each member in turn.
+func (p Progress) neverJudged(run *labs.Run) []labs.Warning {
 	unjudged := func(j labs.Judged) bool {
 		return j.ID == "R3" && j.Verdict == history.NotJudged && j.Tier != labs.TierAdvisory
 	}
-	if !slices.Equal(run.Options.Nemesis, []string{"all"}) || !slices.ContainsFunc(run.Judged, unjudged) {
+	if len(p.members) == 0 || !slices.Equal(run.Options.Nemesis, []string{"all"}) || !slices.ContainsFunc(run.Judged, unjudged) {
 		return nil
 	}
-	p.shortest = time.Second / 2
-	byClass := underLoad(run.History, classOf)
-	for _, period := range p.periods(run.History) {
-		settled := period
-		settled.from += p.shortest / 2 // requests may still get through while the fault starts
-		if slices.ContainsFunc(p.sentToMajority(settled, byClass[writes]), answered) {
-			return nil
+	const clause = "the faults did not show that a majority serves without each member of x-lab.quorums; " +
+		"allow pause or partition, or raise --time"
+	return []labs.Warning{{Kind: labs.WarningGap, Clause: clause, IfAllRuns: true}}
+}
+
+// serves reports whether the selected operations that were sent since a time show a working system. One of them must be an
+// answered write, and one an answered read if reads were sent. A workload that has never written needs only the read.
+func (p Progress) serves(h *history.History, since time.Duration, selects func(*history.Op) bool) bool {
+	var sent, done [others + 1]bool // by class
+	for i := len(h.Ops) - 1; i >= 0 && h.Ops[i].Call >= since; i-- {
+		if op := &h.Ops[i]; isOrdinary(op) && selects(op) {
+			of := p.classOf(op.In)
+			sent[of], done[of] = true, done[of] || answered(op)
 		}
 	}
-	clause := "no majority served a write while only a minority was faulty; " + p.longerFault()
-	return []labs.Warning{{Kind: labs.WarningGap, Clause: clause, IfAllRuns: true}}
+	if done[writes] {
+		return done[reads] || !sent[reads]
+	}
+	return done[reads] && !slices.ContainsFunc(h.Ops, func(op history.Op) bool { return p.classOf(op.In) == writes })
+}
+
+// isOrdinary reports whether an operation belongs to the load, and no fault has changed its client.
+func isOrdinary(op *history.Op) bool {
+	return op.Phase != history.Final && !isState(op) && op.ClientFault == ""
 }
 
 // underLoad returns the ordinary operations before the final phase.
 func underLoad(h *history.History, classOf func(any) class) (byClass [others + 1][]*history.Op) {
 	for i := range h.Ops {
-		if op := &h.Ops[i]; op.Phase != history.Final && !isState(op) && op.ClientFault == "" {
+		if op := &h.Ops[i]; isOrdinary(op) {
 			of := classOf(op.In)
 			byClass[of] = append(byClass[of], op)
 		}
@@ -91,55 +114,96 @@ func answered(op *history.Op) bool {
 	return no || op.Outcome == history.OK
 }
 
-func (p Progress) check(h *history.History, t nodes.Topology, classOf func(any) class) history.Result {
-	byClass := underLoad(h, classOf)
-	judged := 0
+// check passes only if the majority has served requests without each of p.members, or without the known leader of that
+// member's quorum. The outage of a follower needs no failover.
+func (p Progress) check(h *history.History, t nodes.Topology) history.Result {
+	byClass := underLoad(h, p.classOf)
+	untested, served := slices.Clone(p.members), 0
 	var late, unended history.Result
 	for _, period := range p.periods(h) {
-		serving, silent := false, false
-		for of, noun := range []string{reads: "read", writes: "write"} {
-			ops := p.sentToMajority(period, byClass[of])
-			// A node of the minority may have served the request that started an idle period.
-			idle := findIdlePeriods(t, class(of), byClass[of])
-			for outage, length := range soften.Outages(ops, p.shortest, idle.longestOutage) {
-				first, last := outage[0], outage[len(outage)-1]
-				r := history.Refuted([]int{first.Index, last.Index},
-					"no %s succeeded on %s for %s from %s on (%s), although %s left a majority up and connected; %s is %s%s",
-					noun, judging.List(period.healthy), judging.Seconds(length), judging.Seconds(first.Call),
-					plural.Count(len(outage), "attempt"), describe(period.fault), p.limitName, judging.Limit(p.FailoverWithin),
-					errorsOf(outage))
-				servedLater := func(op *history.Op) bool { return op.Return > last.Call && answered(op) }
-				if length > p.FailoverWithin {
-					late = late.Or(r.Late(first.Call, last.Call, length-p.FailoverWithin))
-				} else if !slices.ContainsFunc(ops, servedLater) {
-					unended = history.Doubted("%s; the fault ended before that limit, so %s, or set x-lab.failover_within",
-						r.Reason, p.longerFault())
+		if period.to-period.from > p.shortest {
+			for _, r := range p.outagesIn(period, t, byClass) {
+				if r.Verdict == history.Fail {
+					late = late.Or(r)
+				} else {
+					unended = r
 				}
 			}
-			if slices.ContainsFunc(ops, answered) {
-				serving = true
-			} else if len(ops) > 0 {
-				silent = true
-			}
 		}
-		if serving && !silent {
-			judged++
+		inPeriod := func(op *history.Op) bool { return op.Return <= period.to && slices.Contains(period.healthy, op.Node) }
+		if p.serves(h, period.from+nemesis.RequestsPass, inPeriod) {
+			served++
+			untested = slices.DeleteFunc(untested, func(id nodes.ID) bool { return period.tests(string(id), p.Quorums) })
 		}
 	}
-	if late.Verdict == history.Fail {
+	switch {
+	case late.Verdict == history.Fail:
 		return late
-	}
-	if unended.Verdict == history.Undetermined {
+	case unended.Verdict == history.Undetermined:
 		return unended
+	case served == 0:
+		return judging.Inapplicable("no fault of a minority lasted until the majority served requests; %s", eachInTurn)
+	case len(untested) > 0:
+		return judging.Inapplicable("the majority was never seen to serve requests without %s, which may be the leader; %s",
+			untested[0], eachInTurn).Sampled(history.Samples{What: "periods with a faulty minority", Count: served})
 	}
-	if judged == 0 {
-		return history.Skipped("no fault of a minority lasted long enough; %s", p.longerFault())
-	}
-	return history.Passed("the majority served requests in %s with a faulty minority", plural.Count(judged, "period"))
+	return history.Passed("the majority served requests in %s with a faulty minority", plural.Count(served, "period"))
 }
 
-func (p Progress) longerFault() string {
-	return fmt.Sprintf("try --nemesis kill:one:for=%s", 2*p.FailoverWithin)
+const eachInTurn = "--nemesis all takes down each member in turn"
+
+// outagesIn returns a failure for each outage of the period that exceeds the limit, and an unknown result for each shorter
+// outage that only the end of the period ended.
+func (p Progress) outagesIn(period majorityPeriod, t nodes.Topology, byClass [others + 1][]*history.Op) (all []history.Result) {
+	report := func(noun string, outage []*history.Op, length time.Duration) history.Result {
+		first, last := outage[0], outage[len(outage)-1]
+		return history.Refuted([]int{first.Index, last.Index},
+			"no %s succeeded on %s for %s from %s on (%s), although %s left a majority up and connected; %s is %s%s",
+			noun, judging.List(period.healthy), judging.Seconds(length), judging.Seconds(first.Call),
+			plural.Count(len(outage), "attempt"), describe(period.fault), p.limitName, judging.Limit(p.FailoverWithin),
+			errorsOf(outage))
+	}
+	undecided := func(r history.Result, why string) history.Result {
+		return history.Doubted("%s; %s, so try --nemesis all, or a fault with for=%s", r.Reason, why, p.LongestWait())
+	}
+	var sent []*history.Op
+	var idle idlePeriods
+	for of, noun := range []string{reads: "read", writes: "write"} {
+		ops := p.sentToMajority(period, byClass[of])
+		// A node of the minority may have served the request that started an idle period.
+		own := findIdlePeriods(t, class(of), byClass[of])
+		sent, idle = append(sent, ops...), append(idle, own...)
+		for outage, length := range soften.Outages(ops, p.shortest, own.longestOutage) {
+			first, last := outage[0], outage[len(outage)-1]
+			servedLater := func(op *history.Op) bool { return op.Return > last.Call && answered(op) }
+			if r := report(noun, outage, length); length > p.FailoverWithin {
+				all = append(all, r.Late(first.Call, last.Call, length-p.FailoverWithin))
+			} else if !slices.ContainsFunc(ops, servedLater) {
+				all = append(all, undecided(r, "the fault ended before that limit"))
+			}
+		}
+	}
+	// Clients that wait for a reply send nothing, so an outage may have too few requests for a failure. One timeout does not
+	// count, because the clients cannot see a failover meanwhile.
+	silence := unansweredAtEnd(sent)
+	if len(all) == 0 && len(silence) > 0 && idle.busy(silence[0].Call, period.to) > p.shortest+p.Timeout {
+		r := report("request", silence, period.to-silence[0].Call)
+		all = append(all, undecided(r, "the fault ended before enough requests had failed"))
+	}
+	return all
+}
+
+// unansweredAtEnd returns the operations that were sent after the last answer to any of ops, in the order of their starts.
+func unansweredAtEnd(ops []*history.Op) []*history.Op {
+	var lastAnswer time.Duration
+	for _, op := range ops {
+		if answered(op) {
+			lastAnswer = max(lastAnswer, op.Return)
+		}
+	}
+	later := slices.DeleteFunc(slices.Clone(ops), func(op *history.Op) bool { return answered(op) || op.Call < lastAnswer })
+	slices.SortStableFunc(later, func(a, b *history.Op) int { return cmp.Compare(a.Call, b.Call) })
+	return later
 }
 
 // sentToMajority returns the operations among ops that the healthy nodes of a period had to serve. A system that has
@@ -159,110 +223,4 @@ func (p Progress) sentToMajority(period majorityPeriod, ops []*history.Op) (sent
 		}
 	}
 	return sent
-}
-
-// A majorityPeriod is an interval in which the same faults were active, and left a healthy majority of each quorum.
-type majorityPeriod struct {
-	from, to time.Duration
-	lastHeal time.Duration  // the last end of a fault, up to from
-	fault    history.Window // the newest of the active faults
-	healthy  []string
-}
-
-// periods returns the intervals with a healthy majority that are longer than p.shortest.
-func (p Progress) periods(h *history.History) (all []majorityPeriod) {
-	windows, end := disturbances(h), p.knownUntil(h)
-	var changes []time.Duration
-	for _, w := range windows {
-		changes = append(changes, w.Start, w.Surely().Start, w.Surely().End, w.End)
-	}
-	slices.Sort(changes)
-	for i := 1; i < len(changes); i++ {
-		period := majorityPeriod{from: changes[i-1], to: min(changes[i], end)}
-		if period.to-period.from <= p.shortest {
-			continue
-		}
-		var active []history.Window
-		for _, w := range windows {
-			if w.End <= period.from {
-				period.lastHeal = max(period.lastHeal, w.End)
-			} else if w.Start < period.to {
-				active = append(active, w)
-			}
-		}
-		if len(active) == 0 || slices.ContainsFunc(active, period.unsteady) {
-			continue
-		}
-		period.fault = slices.MaxFunc(active, func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) })
-		if period.healthy = healthyMajority(h.Members, p.Quorums, active); period.healthy != nil {
-			all = append(all, period)
-		}
-	}
-	return all
-}
-
-// unsteady reports whether a fault may do anything else in the period than keep nodes down or links cut.
-func (m majorityPeriod) unsteady(w history.Window) bool {
-	if sure := w.Surely(); m.from < sure.Start || sure.End < m.to {
-		return true
-	}
-	return !w.Steady() || !slices.Contains([]string{"kill", "power-loss", "pause", "partition"}, w.Kind)
-}
-
-// knownUntil returns the time from which a node without an active fault may be unable to vote: the node may have exited
-// or lost its data, or a user-defined fault may have changed the membership.
-func (p Progress) knownUntil(h *history.History) time.Duration {
-	until := h.End
-	if i := slices.IndexFunc(h.Events, p.Exited); i >= 0 {
-		until = h.Events[i].At
-	}
-	for _, w := range h.Windows {
-		if w.Kind == nemesis.Custom || w.Kind == "wipe" || w.Kind == "disk" && w.Form != "slow" {
-			until = min(until, w.Start)
-		}
-	}
-	return until
-}
-
-// healthyMajority returns the services that are up and fully connected under the faults. They include a majority of each
-// quorum, and every service outside the quorums. It returns nil if there are no such services, or if a link joins them
-// to another running member of a quorum, because such a member can disrupt a correct leader.
-func healthyMajority(members []history.Member, quorums [][]string, faults []history.Window) []string {
-	down, cut := map[string]bool{}, map[history.Link]bool{}
-	for _, w := range faults {
-		for _, id := range w.Down {
-			down[id] = true
-		}
-		for _, link := range w.Cuts {
-			cut[link] = true
-		}
-	}
-	reaches := func(a, b string) bool { return !down[a] && !down[b] && !cut[history.Link{From: a, To: b}] }
-	var healthy []string
-	for _, m := range members {
-		inMinority := func(quorum []string) bool {
-			peers := slices.DeleteFunc(slices.Clone(quorum), func(id string) bool { return !reaches(m.ID, id) })
-			return slices.Contains(quorum, m.ID) && 2*len(peers) <= len(quorum)
-		}
-		if !slices.ContainsFunc(quorums, inMinority) {
-			healthy = append(healthy, m.ID)
-		}
-	}
-	isHealthy := func(id string) bool { return slices.Contains(healthy, id) }
-	for _, a := range healthy {
-		if slices.ContainsFunc(healthy, func(b string) bool { return !reaches(a, b) }) {
-			return nil
-		}
-	}
-	for _, quorum := range quorums {
-		minority := slices.DeleteFunc(slices.Clone(quorum), isHealthy)
-		linked := func(a string) bool {
-			eitherWay := func(b string) bool { return reaches(a, b) || reaches(b, a) }
-			return isHealthy(a) && slices.ContainsFunc(minority, eitherWay)
-		}
-		if 2*len(minority) >= len(quorum) || slices.ContainsFunc(quorum, linked) {
-			return nil
-		}
-	}
-	return healthy
 }

@@ -10,18 +10,18 @@ import (
 	"faultlab/nodes"
 )
 
-// progressCheck returns R3 for the quorum of a, b and c.
-func progressCheck(failoverWithin time.Duration) labs.Guarantee {
-	return progressCheckIn(nodes.Topology{}, failoverWithin)
+// progressCheck returns R3 for the quorum of a, b and c. A pass needs an outage of each of the given members.
+func progressCheck(failoverWithin time.Duration, members ...nodes.ID) labs.Guarantee {
+	return progressCheckIn(nodes.Topology{}, failoverWithin, members...)
 }
 
-func progressCheckIn(topology nodes.Topology, failoverWithin time.Duration) labs.Guarantee {
+func progressCheckIn(topology nodes.Topology, failoverWithin time.Duration, members ...nodes.ID) labs.Guarantee {
 	var lab labs.Lab
 	lab.Internal.Demanded = func(nodes.Topology, labs.Demands) []labs.Guarantee { return nil }
 	lock().workload().AddProgress(&lab, Progress{
 		Quorums: [][]string{{"a", "b", "c"}}, FailoverWithin: failoverWithin, RecoverWithin: 30 * time.Second,
-		Exited: func(history.Event) bool { return true },
-	})
+		Timeout: 2 * time.Second, Exited: func(history.Event) bool { return true },
+	}, members)
 	return lab.Promises(topology, labs.Demands{})[0]
 }
 
@@ -49,7 +49,7 @@ func TestMajorityMustServeWithinRecoverWithinByDefault(t *testing.T) {
 			h.Ops = append(h.Ops, op)
 		}
 		g := progressCheck(0)
-		if r := g.Checker.Check(h); r.Verdict != c.want || g.Tier == labs.TierAdvisory {
+		if r := g.Checker.Check(h); r.Verdict != c.want || g.Tier != labs.TierGuarantee {
 			t.Errorf("%+v: %s in tier %v: %s", c, r.Verdict, g.Tier, r.Reason)
 		}
 	}
@@ -164,5 +164,53 @@ func TestIdlePeriodsDoNotSplitAnOutage(t *testing.T) {
 	got := progressCheckIn(topology, 10*s).Checker.Check(h)
 	if got.Verdict != history.Fail || !strings.Contains(got.Reason, "for 20.500 s from 11.500 s on") {
 		t.Errorf("%s (%s)", got.Verdict, got.Reason)
+	}
+}
+
+func TestProgressPassesOnlyAfterTheLeaderMayHaveBeenDown(t *testing.T) {
+	const s = time.Second
+	down := func(id, role string, from time.Duration) history.Window {
+		return history.Window{Kind: "kill", Nodes: []string{id}, Down: []string{id}, Role: role, Start: from, End: from + s, Took: true}
+	}
+	for name, c := range map[string]struct {
+		faults []history.Window
+		want   history.Verdict
+	}{
+		"one of two members": {[]history.Window{down("a", "", s)}, history.NotJudged},
+		"both members":       {[]history.Window{down("a", "", s), down("c", "", 3*s)}, history.Pass},
+		"the known leader":   {[]history.Window{down("a", "leader", s)}, history.Pass},
+	} {
+		h := &history.History{Members: []history.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}, Windows: c.faults, End: 5 * s}
+		for at := time.Duration(0); at < h.End; at += s / 2 {
+			h.Ops = append(h.Ops, history.Op{Node: "b", In: acquire{}, Call: at, Return: at + 1, Outcome: history.OK})
+		}
+		if got := progressCheck(2*s, "a", "c").Judge(h); got.Verdict != c.want {
+			t.Errorf("%s: %s (%s), want %s", name, got.Verdict, got.Reason, c.want)
+		}
+	}
+}
+
+func TestProgressCountsSilenceAsAnOutage(t *testing.T) {
+	const s = time.Second
+	for _, c := range []struct {
+		fault    time.Duration
+		attempts []time.Duration // each times out after 2 s
+		want     history.Verdict
+	}{
+		{3 * s, []time.Duration{s}, history.NotJudged}, // the client could not see a failover
+		{6 * s, []time.Duration{s}, history.Undetermined},
+		{6 * s, []time.Duration{s, s + 1, 4 * s}, history.Fail},
+	} {
+		h := &history.History{
+			Members: []history.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}, End: 10 * s,
+			Windows: []history.Window{{Kind: "pause", Down: []string{"a"}, Start: s, End: s + c.fault, Took: true}},
+			Ops:     []history.Op{{Node: "b", In: acquire{}, Return: 1, Outcome: history.OK}},
+		}
+		for _, at := range c.attempts {
+			h.Ops = append(h.Ops, history.Op{Index: len(h.Ops), Node: "b", In: acquire{}, Call: at, Return: at + 2*s, Outcome: history.Unknown})
+		}
+		if got := progressCheck(2*s, "a").Judge(h); got.Verdict != c.want {
+			t.Errorf("%+v: %s (%s)", c, got.Verdict, got.Reason)
+		}
 	}
 }
