@@ -208,8 +208,15 @@ func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drill
 	return why
 }
 
-// shadowed reports whether all targets of a fault were already down because of other faults. Such a fault counts as effective.
+// shadowed reports whether all targets of a fault were already down because of other faults, or whether its links were idle
+// during another fault's outage. Such a fault counts as effective.
 func shadowed(w history.Window, windows []history.Window) bool {
+	outage := func(v history.Window) bool {
+		return v.Took && len(v.Down)+len(v.Cuts) > 0 && v.Start < w.End && w.Start < v.End
+	}
+	if w.Idle && slices.ContainsFunc(windows, outage) {
+		return true
+	}
 	for _, id := range w.Nodes {
 		if !slices.ContainsFunc(windows, func(v history.Window) bool {
 			return v.Start <= w.Start && w.Start < v.End && slices.Contains(v.Down, id) && (v.Took || v.Start < w.Start && shadowed(v, windows))

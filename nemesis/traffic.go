@@ -52,7 +52,7 @@ func (p *Player) aimAtTraffic(a *activeFault) Fault {
 	if f.Kind == httpFault.Name {
 		return p.t.aimAtHTTP(f)
 	}
-	if len(f.Links) == 0 || !p.mayMove(a) { // a plan may set the field in any fault
+	if len(f.Links) == 0 { // a plan may set the field in any fault
 		return f
 	}
 	now := p.t.packets()
@@ -69,7 +69,7 @@ func (p *Player) aimAtTraffic(a *activeFault) Fault {
 			return f
 		}
 		for _, moved := range g.alternatives(f) {
-			if !now.idleSince(since, moved.Links) {
+			if !now.idleSince(since, moved.Links) && p.tolerates(a, moved) {
 				return moved
 			}
 		}
@@ -129,12 +129,19 @@ func (g Ground) alternatives(f Fault) (all []Fault) {
 	return append(near, all...)
 }
 
-// mayMove reports whether the consensus groups tolerate the faults beside a, whatever the targets of a are.
-func (p *Player) mayMove(a *activeFault) bool {
-	return !slices.ContainsFunc(p.active, func(other *activeFault) bool {
+// tolerates reports whether the consensus groups tolerate moved, which replaces a, together with the faults beside a. The
+// answer does not depend on the links of those faults, which may move later, and have already moved in a replay.
+func (p *Player) tolerates(a *activeFault, moved Fault) bool {
+	g := p.t.Ground
+	return !moved.cuts() || !slices.ContainsFunc(p.active, func(other *activeFault) bool {
 		f := other.fault
-		overlaps := other != a && f.Kind != Client && f.At < a.fault.end() && a.fault.At < f.end()
-		return overlaps && (f.takes() == Promises || !p.t.Ground.policy().DeclaredQuorums)
+		if other == a || f.At >= moved.end() || moved.At >= f.end() || f.mild() {
+			return false
+		}
+		if f.cuts() {
+			return !g.policy().DeclaredQuorums
+		}
+		return !fits(g, f, moved)
 	})
 }
 
@@ -148,14 +155,15 @@ func (p *Player) noteIdleLinks(a *activeFault) {
 	if !now.idleSince(a.packets, links) {
 		return
 	}
+	silent := now.idleSince(nil, only(slices.Collect(maps.Keys(now)), betweenNodes))
 	// A workload such as unique-ids has correct solutions whose nodes send each other no message. No choice of links
 	// could test those better.
-	if a.fault.SeeksTraffic && p.t.Ground.Stdio && now.idleSince(nil, only(slices.Collect(maps.Keys(now)), betweenNodes)) {
+	if a.fault.SeeksTraffic && p.t.Ground.Stdio && silent {
 		w.Why = "the nodes have sent each other no message"
 		return
 	}
 	unused := now.idleSince(nil, links)
-	w.Took, w.Idle = false, a.fault.SeeksTraffic || !unused
+	w.Took, w.Idle = false, !unused || a.fault.SeeksTraffic && !silent
 	w.Why = "no packet was sent on its links while it lasted"
 	if unused {
 		w.Why = "its links have carried no packet"
