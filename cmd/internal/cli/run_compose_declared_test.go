@@ -10,7 +10,7 @@ import (
 
 // The runs have no fault that could exercise the checks, and the simulator stands in for the containers.
 func TestUnjudgedDeclarationsAppearInTheTextAndTheSummary(t *testing.T) {
-	const drains, majority = "G1 drains not judged: lab cannot see the requests", "R3 majority-serves not judged: no fault"
+	const drains, majority = "G1 drains not judged: lab cannot see the requests", "no fault of a minority lasted"
 	for _, c := range []struct {
 		declared, flags string
 		status          int

@@ -193,7 +193,7 @@ func TestAPlanOfAComposeFileIsPrintedWithoutContainers(t *testing.T) {
 
 func TestAFailedComposeRunFitsOnAScreenAndItsCommandsWork(t *testing.T) {
 	shop(t)
-	out := typeShop(t, Failed, losingRun+" --timeout 3s")
+	out := typeShop(t, Failed, losingRun+" --timeout 1s")
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	wide := func(line string) bool {
 		return utf8.RuneCountInString(line) > 80 && !strings.HasPrefix(line, "repeat it:")
@@ -203,7 +203,7 @@ func TestAFailedComposeRunFitsOnAScreenAndItsCommandsWork(t *testing.T) {
 		t.Errorf("%d lines:\n%s", len(lines), out)
 	}
 	again := lineAfter(t, out, "repeat it:")
-	wantAll(t, again, "lab run app ", "--timeout 3s", "--set durable=no")
+	wantAll(t, again, "lab run app ", "--timeout 1s", "--set durable=no")
 	typeShop(t, Failed, again)
 	wantAll(t, typeShop(t, Failed, "lab replay"), "the same faults", "durable=no")
 
