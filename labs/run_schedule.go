@@ -206,6 +206,9 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 	}
 	g.Stdio = traits.Stdio
 	g.FollowsTraffic = o.followsTraffic(traits)
+	if traits.Services && policyOf(g).OwnFaults && !o.presetChoosesFaults() { // the user has chosen the HTTP faults
+		g.Services.AssumedHTTP = nil
+	}
 	if traits.Foreign {
 		g.Roles = nil
 	}

@@ -86,19 +86,13 @@ func drawHTTP(r *rand.Rand, g Ground, form string) Fault {
 	return f
 }
 
-// aimAtHTTP returns an http fault without the targets that have received only other protocols. If that leaves none and lab
-// has assumed the protocol, the result is a silent connection, which tests the callers' timeouts with any protocol.
+// aimAtHTTP returns an http fault unchanged, unless its targets have received only other protocols. The result is then a
+// silent connection, which tests the callers' timeouts with any protocol.
 func (t Target) aimAtHTTP(f Fault) Fault {
 	c, able := t.Cluster.(gateways)
-	if !able {
-		return f
-	}
-	assumed := len(f.Nodes) == 1 && slices.Contains(t.Ground.services().AssumedHTTP, f.Kind+":"+string(f.Nodes[0]))
-	switch readable := only(f.Nodes, func(id nodes.ID) bool { return !c.Gateway(id).Opaque() }); {
-	case len(readable) > 0:
-		f.Nodes = readable
-	case assumed:
-		f.Kind, f.Form, f.Outlast, f.Status, f.PerMille, f.SeeksTraffic = halfOpen.Name, formOne, true, 0, 0, false
+	if able && len(f.Nodes) > 0 && !slices.ContainsFunc(f.Nodes, func(id nodes.ID) bool { return !c.Gateway(id).Opaque() }) {
+		f.Kind, f.Form, f.Outlast = halfOpen.Name, formOne, true
+		f.Status, f.PerMille, f.SeeksTraffic = 0, 0, false
 	}
 	return f
 }

@@ -94,8 +94,8 @@ type Fault struct {
 	// later faults wait meanwhile, and for one more second in which the targets rejoin.
 	UntilServed time.Duration `json:"until_served_ns,omitempty"`
 
-	// SeeksTraffic moves a fault on links or on HTTP requests to other targets if its own have no such traffic. The run
-	// records the targets that the fault hit.
+	// SeeksTraffic moves a fault on links to other links if its own carry no traffic. It turns an http fault into a
+	// silent connection if its targets get only other protocols. The run records the fault that was injected.
 	SeeksTraffic bool `json:"seeks_traffic,omitempty"`
 
 	// Operator is the habit of the operator who requests an admin operation: [Abandons], [Repeats] or [Hurries]. Without

@@ -266,7 +266,7 @@ func DrawOne(r *rand.Rand, g Ground, spec string, cluster any) (Fault, error) {
 	if err != nil {
 		return Fault{}, err
 	}
-	d := &deck{g: g, cluster: cluster, exact: true}
+	d := &deck{g: g, cluster: cluster}
 	f, why := d.pick(r, k, form)
 	if why != "" {
 		return Fault{}, fmt.Errorf("%s: %s", spec, why)

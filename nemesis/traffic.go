@@ -16,7 +16,7 @@ func (d *deck) seeksTraffic(f Fault, x *source) bool {
 		return false
 	}
 	if f.Kind == httpFault.Name {
-		return !x.kind.targeted || !d.exact && slices.Contains(d.g.services().AssumedHTTP, x.spec)
+		return slices.Contains(d.g.services().AssumedHTTP, x.spec)
 	}
 	choosesMessages := len(f.Types) > 0 || f.Form == formMessage
 	return !x.kind.targeted && !choosesMessages && slices.ContainsFunc(f.Links, betweenNodes)

@@ -142,6 +142,8 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 var explained = []string{
 	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
 	"variable | effect",
+	"id | guarantee | needs",
+	"model | faults that suspend C2",
 	"operator | requests",
 	"mistake | the designs | details",
 	"task | mistakes that it exposes | stages",

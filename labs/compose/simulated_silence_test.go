@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/internal/gateway"
 	"faultlab/labs"
 	"faultlab/nodes"
 )
@@ -41,15 +40,15 @@ func TestOnlyDependenciesThatAreNotSparedGetSilentConnections(t *testing.T) {
 	}
 }
 
-func TestDependencyWithoutHTTPPassesUnderAPresetWithAWarning(t *testing.T) {
+func TestDependencyWithoutHTTPGetsNoHTTPFaultUnderAPreset(t *testing.T) {
 	const services = "services: {a: &node {x-lab-go: bin/server, command: '-peers a,b'}, b: *node}"
 	s, _ := loadSimulated(t, services+setClient+"  dependencies: [b]\n  nemesis: [slow]\n", nil)
 	set := mustDoSet(t, s.Lab(), labs.Options{
 		Seed: 1, Time: 4 * time.Second, On: "sim", Nemesis: []string{"adversary"},
 		Start: func(spec nodes.Spec) (labs.Cluster, error) { return s.Start(t.Context(), spec) },
 	}, 4, nil)
-	if set.Verdict != history.Pass || set.Sum.Warnings["x-lab.dependencies: b"+gateway.NotPlain] == 0 {
-		t.Errorf("the verdict is %s, and the warnings are %v", set.Verdict, set.Sum.Warnings)
+	if set.Verdict != history.Pass || set.Sum.Faults["half-open:one"].Took == 0 || len(set.Sum.MissedFaults()) > 0 {
+		t.Errorf("the verdict is %s, and the faults are %v", set.Verdict, set.Sum.Faults)
 	}
 }
 
