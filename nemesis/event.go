@@ -225,7 +225,7 @@ func (p *Player) awaitEvent(ctx context.Context, a *activeFault, start time.Dura
 		return
 	}
 	a.unmet = "the event " + f.Step.Name + " did not happen"
-	if p.failoversPending() { // the fault could take down a second member
+	if p.awaitsFailovers(f) { // the fault could take down a second member
 		p.t.After(failoverPoll, func() { p.awaitEvent(ctx, a, start) })
 		return
 	}

@@ -70,9 +70,11 @@ func (s Schedule) WithFailovers(r *rand.Rand, g Ground, specs []string, over tim
 	return a.s
 }
 
-// failoversPending reports whether a fault with [Fault.UntilServed] or its rest has not ended yet.
-func (p *Player) failoversPending() bool {
-	return p.t.Now() < p.restUntil || slices.ContainsFunc(p.active, func(a *activeFault) bool { return a.fault.UntilServed > 0 })
+// awaitsFailovers reports whether a fault with [Fault.UntilServed] that was planned to end before f has not ended yet, or
+// whether the rest after such a fault has not.
+func (p *Player) awaitsFailovers(f Fault) bool {
+	precedes := func(a *activeFault) bool { return a.fault.UntilServed > 0 && a.fault.end() <= f.At }
+	return p.t.Now() < p.restUntil || slices.ContainsFunc(p.active, precedes)
 }
 
 // awaitFailover makes a fault that has just been injected last as [Fault.UntilServed] says.

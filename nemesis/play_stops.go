@@ -62,8 +62,10 @@ func (p *Player) awaitsExit(ctx context.Context, a *activeFault) bool {
 // waitsForStop reports whether a stop holds back the later faults.
 func (p *Player) waitsForStop() bool {
 	// On containers, the injection of an outage may take longer than the planned time until the next one.
-	failingOver := func(a *activeFault) bool { return p.cued == nil && a.struck && a.fault.UntilServed > 0 }
-	return p.hasOverdue() || p.t.Now() < p.restUntil || slices.ContainsFunc(p.active, failingOver)
+	failingOver := func(a *activeFault) bool {
+		return a.struck && a.fault.UntilServed > 0 && p.t.Now() >= a.window.Origin+a.fault.For
+	}
+	return p.hasOverdue() || p.t.Now() < p.restUntil || p.cued == nil && slices.ContainsFunc(p.active, failingOver)
 }
 
 // hasOverdue reports whether a stop has outlasted its planned time, and is still in progress.

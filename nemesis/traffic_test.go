@@ -141,3 +141,12 @@ func TestEachMemberOfAQuorumIsDownUntilTheOthersServe(t *testing.T) {
 		t.Errorf("the faults were %q", got)
 	}
 }
+
+func TestFaultWithinThePlannedTimeOfAFailoverKeepsItsLength(t *testing.T) {
+	g := services("a b")
+	got, _ := playSlowStops(t, g, planned(t, g,
+		"[{kind: pause, nodes: [a], at: 1s, for: 10s, until_served: 40s}, {kind: pause, nodes: [b], at: 3s, for: 2s}]"))
+	if want := "1s pause a; 3s pause b; 5s resume b; 11s resume a"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
