@@ -66,7 +66,8 @@ func holdMessage(ctx context.Context, t Target, f Fault) (func(context.Context) 
 	}
 	late := func(w *Strike) {
 		if len(held) == 0 {
-			w.Took, w.Idle, w.Why = false, true, "no message was sent on its links while it lasted"
+			w.Took, w.Why = false, "no message was sent on its links while it lasted"
+			w.Idle = !t.packets().idleSince(nil, links)
 			return
 		}
 		w.Hurts = held

@@ -57,6 +57,8 @@ func TestPartitionThatMeetsNoPacketHasNoEffect(t *testing.T) {
 		run := mustSimulate(t, s, 4*time.Second, faults...)
 		expectText(t, run.Verdict.String()+run.Reason, "unknown", "partition:link was scheduled and never took effect")
 	}
+	unused := mustSimulate(t, s, 4*time.Second, "clog:message:db3:for=1s", "clog:link:api+db1:for=1s")
+	expectText(t, unused.Verdict.String()+unused.Reason, "unknown", "clog:message was scheduled and never took effect")
 	plan := nemesis.Schedule{
 		{Kind: "pause", Nodes: []nodes.ID{"db3"}, For: time.Second},
 		{Kind: "partition", Form: "link", Nodes: []nodes.ID{"db2", "db3"}, At: time.Second, For: time.Second},
