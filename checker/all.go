@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/soften"
 )
 
@@ -17,19 +18,17 @@ type All []Checker
 // Check runs each checker in order and combines the results.
 func (all All) Check(h *history.History) history.Result {
 	results := make([]history.Result, len(all))
-	worst := history.NotJudged
+	var worst history.Verdict
 	for i, c := range all {
 		results[i] = soften.Scarce(c.Check(h))
 		worst = max(worst, results[i].Verdict)
 	}
-	r := history.Result{Verdict: worst, Chance: worst == history.Undetermined, Evidence: map[string]any{}}
+	r := history.Result{Verdict: worst, Evidence: map[string]any{}}
 	var reasons, anomalies []string
 	var violations history.Result
-	summarized := false
+	summarized, why := false, cause.None
 	for i, one := range results {
 		r.Brief = r.Brief || one.Brief
-		r.Doubt = r.Doubt || one.Doubt && worst == history.Undetermined
-		r.Inapplicable = r.Inapplicable || one.Inapplicable && worst == history.NotJudged
 		violations = violations.Or(one)
 		r.Shares = append(r.Shares, one.Shares...)
 		if one.Verdict != history.NotJudged || worst == history.NotJudged {
@@ -43,7 +42,7 @@ func (all All) Check(h *history.History) history.Result {
 				r.Summary = one.Summary
 				summarized = one.Summary != "" || len(one.Samples) > 0
 			}
-			r.Chance = r.Chance && one.Chance
+			why = max(why, one.Cause())
 			r.Background = mergedBackground(r, one)
 			r.Ops = append(r.Ops, one.Ops...)
 			if worst == history.Fail || one.Doubt {
@@ -70,6 +69,9 @@ func (all All) Check(h *history.History) history.Result {
 	}
 	if slices.ContainsFunc(results, func(one history.Result) bool { return one.Chance && !soften.Countable(one) }) {
 		r.Samples = nil // more of these samples would not make a pass
+	}
+	if why != cause.None {
+		r = r.Because(why)
 	}
 	r.Delay, r.Further = violations.Delay, violations.Further
 	slices.Sort(r.Ops)

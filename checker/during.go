@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/plural"
 )
 
@@ -15,8 +16,8 @@ const (
 
 // faultAbsent replaces r with the verdict "not judged", because the run lacked the fault that the guarantee is about.
 func faultAbsent(r history.Result, format string, args ...any) history.Result {
-	absent := history.Skipped(format, args...)
-	absent.Evidence, absent.Inapplicable = r.Evidence, true
+	absent := history.Skipped(format, args...).Because(cause.NoClaim)
+	absent.Evidence = r.Evidence
 	return absent
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/cause"
 	"faultlab/internal/plural"
 )
 
@@ -100,7 +101,7 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 	slices.Sort(r.Ops)
 	r.Ops = slices.Compact(r.Ops)
 	if least := or(c.AtLeast, 50); known < least && (r.Verdict == history.Pass || r.Verdict == history.NotJudged) {
-		r.Verdict, r.Chance = history.Undetermined, true
+		r = r.Because(cause.FewSamples)
 		r.Reason = fmt.Sprintf("only %s succeeded; the minimum is %d", plural.Count(known, "operation"), least)
 	}
 	r.Evidence = map[string]any{"succeeded": known, "resolved": resolved, "never_read": dropped}

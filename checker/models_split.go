@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/plural"
 )
 
@@ -316,7 +317,7 @@ func (s *splitter) worst() Judgement {
 			return one
 		}
 		if one.Verdict == history.NotJudged {
-			one.Verdict = history.Undetermined
+			one.Result = one.Because(cause.Untested)
 		}
 		for _, assumption := range one.Assumptions {
 			if !assumed[assumption] {

@@ -6,16 +6,19 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
 // Judge judges a run by its schedule and history alone, so that a run loaded from disk can be judged again. It
-// sets the fields Judged, Verdict, Whole, Reason, Chance, Ineffective and Warnings. Advisory results affect no verdict.
+// sets the fields Judged, Verdict, Whole, Reason, Chance, Unmet, Ineffective and Warnings. Advisory results affect no verdict.
 func (run *Run) Judge(lab Lab) {
-	run.Judged, run.Verdict, run.Whole, run.Chance = nil, history.NotJudged, history.NotJudged, false
+	run.Judged, run.Unmet, run.Chance = nil, nil, false
+	run.Verdict, run.Whole = history.NotJudged, history.NotJudged // nothing has been judged yet
 	run.Ineffective = ""
 	if run.abort != "" {
 		why, _, _ := strings.Cut(run.abort, "\n")
@@ -23,7 +26,7 @@ func (run *Run) Judge(lab Lab) {
 		run.collectWarnings(lab)
 		return
 	}
-	run.unserved = run.findUnservedTypes(lab)
+	run.unserved = lab.unservedTypes(run)
 	j := &judgment{run: run, lab: lab, excess: run.beyond(lab), failedFault: run.failedFault()}
 	j.history = run.confirming(run.checked())
 	j.late = run.lateViolations(lab, j.history)
@@ -93,7 +96,7 @@ func (j *judgment) whySkipped(g Guarantee) string {
 		return "this check needs a run that has ended normally"
 	}
 	if g.WholeRun && run.lostNodes() && !g.readsSurvivors() {
-		return needsAllNodes
+		return verdict.NeedsAllNodes
 	}
 	return ""
 }
@@ -106,11 +109,11 @@ func (j *judgment) check(g Guarantee) history.Result {
 		result = violation
 	}
 	if result.Verdict == history.Fail && run.unfinished && (panicked != "" || judging.CitesUnsettled(j.history, result)) {
-		result, panicked = history.Doubted("%s, but the rest of the history is missing", result.Reason), ""
+		result, panicked = history.Doubted("%s, but the rest of the history is missing", result.Reason).Because(cause.Incomplete), ""
 	}
 	if result.Verdict == history.Pass && g.Untested != nil {
 		if why := g.Untested(run); why != "" {
-			result = history.Doubted("%s", why)
+			result = history.Doubted("%s", why).Because(cause.Untested)
 		}
 	}
 	result = run.withDoubt(g, result)
@@ -125,7 +128,7 @@ func (j *judgment) check(g Guarantee) history.Result {
 		if run.Options.thirdParty() {
 			text = fmt.Sprintf("the checker of %s %s cannot read the nodes' replies: %s", g.ID, g.Name, panicked)
 		}
-		j.object(objection{verdict: result.Verdict, text: text})
+		j.object(result.Cause(), text)
 	}
 	return result
 }
@@ -155,8 +158,14 @@ func waivesLiveness(f nemesis.Fault) bool { return f.Anytime || isJSON(f.Request
 func (run *Run) RuleOutPass(reason string) {
 	run.noPass = reason
 	if reason != "" && run.Verdict == history.Pass {
-		run.Verdict, run.Whole, run.Reason = history.Undetermined, history.Undetermined, reason
+		run.overrule(cause.Untested, reason)
 	}
+}
+
+// overrule replaces the verdict and the reason of the run, whatever its guarantees say.
+func (run *Run) overrule(c cause.Cause, reason string) {
+	run.Verdict, run.Whole = history.Undecided(c), history.Undecided(c)
+	run.Reason, run.Chance = reason, c.Row().ByChance
 }
 
 // complete reruns the checkers that returned abbreviated results, to add the evidence that they omitted.
@@ -195,29 +204,10 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 			r = history.Refuted(nil, "%s: %s", blame, why).As("unreadable")
 		}
 	}()
-	lost := run.lostNodes()
-	if lost {
+	if run.lostNodes() {
 		h = run.viewAfterLoss(g, h)
 	}
-	r = run.confirmed(g, h)
-	disputed := r.Porcupine != nil && r.Porcupine.Disagreement != ""
-	switch open := r.Verdict == history.Undetermined && !r.Doubt && !disputed; {
-	case open && lost && !g.AfterLoss && !(g.Required && g.Safety()):
-		r.Verdict, r.Chance, r.Reason, r.Ops, r.Inapplicable = history.NotJudged, false, needsAllNodes, nil, true
-	case r.Chance && r.Verdict == history.Undetermined:
-		r = run.applyChanceRule(g, r)
-	case r.Verdict == history.NotJudged && !lost:
-		r = run.checkPrevented(g, r)
-	}
-	// A partial load lacks samples and final reads by design.
-	if r.Verdict == history.Undetermined && run.Options.load.partial() && !r.Doubt {
-		r.Verdict, r.Chance = history.NotJudged, false
-	}
-	// So does an interrupted run, which is unknown as a whole. A checker's reason would blame the system for the gap.
-	if r.Verdict == history.Undetermined && run.Stopped && !r.Doubt && !disputed {
-		r.Verdict, r.Chance, r.Reason, r.Ops = history.NotJudged, false, "the run was interrupted", nil
-	}
-	return r, ""
+	return run.settled(g, run.confirmed(g, h)), ""
 }
 
 // beyond describes how the schedule exceeds the system's fault tolerance, in which case no guarantee applies. It
@@ -287,7 +277,7 @@ func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 	for _, f := range s {
 		if !g.appliesUnder(f) {
 			return fmt.Sprintf("the guarantee does not apply under %s, which is among this run's faults",
-				faultName(f.Kind, f.Form))
+				verdict.FaultName(f.Kind, f.Form))
 		}
 	}
 	if g.Exercised == nil {

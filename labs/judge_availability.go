@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/verdict"
 )
 
 // Availability counts the outcomes that the clients of one region saw while one kind and form of fault was active. It is for
@@ -32,7 +33,7 @@ const (
 func Available(h *history.History) []Availability {
 	faults := []string{Calm}
 	for _, w := range h.Windows {
-		if name := faultName(w.Kind, w.Form); w.Took && !slices.Contains(faults, name) {
+		if name := verdict.FaultName(w.Kind, w.Form); w.Took && !slices.Contains(faults, name) {
 			faults = append(faults, name)
 		}
 	}
@@ -78,7 +79,7 @@ func Available(h *history.History) []Availability {
 		}
 		for len(waiting) > 0 && waiting[0].Start <= op.Call {
 			if w := waiting[0]; w.Took {
-				active = append(active, span{w.End, slices.Index(faults, faultName(w.Kind, w.Form))})
+				active = append(active, span{w.End, slices.Index(faults, verdict.FaultName(w.Kind, w.Form))})
 			}
 			waiting = waiting[1:]
 		}

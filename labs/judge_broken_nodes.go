@@ -6,22 +6,23 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/soften"
 	"faultlab/nodes"
 )
 
-// breakage returns the verdict and the reason for a run with node failures (see nodes.Broken). The verdict is unknown
-// if all those failures are excused or doubted.
-func (run *Run) breakage() (history.Verdict, string) {
-	verdict, b, how := history.Undetermined, run.Broken[0], "was stopped"
+// breakage returns the reason for a run with node failures (see nodes.Broken). The cause is cause.None, which stands for a
+// failure, unless all those failures are excused or doubted.
+func (run *Run) breakage() (cause.Cause, string) {
+	why, b, how := cause.Incomplete, run.Broken[0], "was stopped"
 	blamed := func(b *nodes.Broken) bool { return !b.Excused() }
-	certain := func(b *nodes.Broken) bool { return blamed(b) && run.doubtOfCrash(b) == "" }
+	certain := func(b *nodes.Broken) bool { return blamed(b) && interferenceOf(run).WithCrash(b) == "" }
 	doubt := ""
 	if i := slices.IndexFunc(run.Broken, certain); i >= 0 {
-		verdict, b, how = history.Fail, run.Broken[i], "broke"
+		why, b, how = cause.None, run.Broken[i], "broke"
 	} else if i := slices.IndexFunc(run.Broken, blamed); i >= 0 {
-		b, how = run.Broken[i], "broke"
-		doubt = run.doubtOfCrash(b)
+		why, b, how = cause.Interference, run.Broken[i], "broke"
+		doubt = interferenceOf(run).WithCrash(b)
 	}
 	text := fmt.Sprintf("node %s %s at %d.%03d s: %s", b.Node, how, b.At/time.Second, b.At%time.Second/time.Millisecond, b.What)
 	if n := len(run.Broken); n > 1 {
@@ -34,7 +35,7 @@ func (run *Run) breakage() (history.Verdict, string) {
 	if b.Advice != "" {
 		text += "; " + b.Advice
 	}
-	return verdict, text
+	return why, text
 }
 
 // checked returns the history that the checkers read. It has no stalls; see [soften.Judge].

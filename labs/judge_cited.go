@@ -11,6 +11,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/plural"
 	"faultlab/internal/spelling"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
@@ -115,7 +116,7 @@ func (run *Run) CitedFaults(n int) (lines []string) {
 		if i == n {
 			return append(lines, fmt.Sprintf("later faults: %d", len(windows)-n))
 		}
-		line := fmt.Sprintf("fault from %.3f s to %.3f s: %s", w.Start.Seconds(), w.End.Seconds(), faultName(w.Kind, w.Form))
+		line := fmt.Sprintf("fault from %.3f s to %.3f s: %s", w.Start.Seconds(), w.End.Seconds(), verdict.FaultName(w.Kind, w.Form))
 		if len(w.Nodes) > 0 {
 			line += " on " + spelling.Targets(w.Kind, w.Nodes)
 		}

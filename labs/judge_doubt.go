@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/excerpt"
 	"faultlab/internal/stops"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -15,15 +17,18 @@ import (
 // This file decides whether a system call that the simulator lacks, a failed user-defined fault or a person's action could
 // have caused a failure. Such a failure is doubted: its verdict is unknown, but it keeps its evidence and signature.
 
-// doubtLead starts the clause that says why a failure is doubted.
-const doubtLead = "; this failure is doubted, because "
-
 // Doubted reports whether the run has failures, and all of them are doubted. Its verdict is then unknown.
 func (run *Run) Doubted() bool {
 	violation := func(j Judged) bool { return j.Doubt && j.violated() }
-	crash := func(b *nodes.Broken) bool { return !b.Excused() && run.doubtOfCrash(b) != "" }
+	crash := func(b *nodes.Broken) bool { return !b.Excused() && interferenceOf(run).WithCrash(b) != "" }
 	found := slices.ContainsFunc(run.Judged, violation) || slices.ContainsFunc(run.Broken, crash)
 	return found && run.Verdict == history.Undetermined
+}
+
+// BlamesStalls reports whether the run's main failure is doubted because the machine was busy.
+func (run *Run) BlamesStalls() bool {
+	all := run.Violations()
+	return run.Doubted() && len(all) > 0 && all[0].Cause() == cause.Stalled
 }
 
 // Failed reports whether the run has a failure, doubted or not. Such a run can be shrunk and explained.
@@ -33,29 +38,18 @@ func (run *Run) Failed() bool { return run.Verdict == history.Fail || run.Doubte
 func (j Judged) Failed() bool { return j.Verdict == history.Fail || j.Doubt }
 
 // withDoubt returns the result of a guarantee, changed to a doubted violation if the test itself could have caused it.
-// A critical call or a failed fault can cause a later violation of safety. A fatal call only takes a node down, which safety
-// guarantees must tolerate. Either kind of call puts violations of other guarantees in doubt, whenever they occur.
 func (run *Run) withDoubt(g Guarantee, r history.Result) history.Result {
 	if r.Verdict != history.Fail {
 		return r
 	}
-	safety, evident := g.Safety(), run.evidentAt(Judged{g, r})
+	evident := run.evidentAt(Judged{g, r})
 	r.Reason = excerpt.AddClause(r.Reason, run.killedStopBefore(evident))
-	doubt := run.doubt(func(c nodes.UnsupportedCall) bool {
-		if safety {
-			return c.Critical && c.At <= evident
-		}
-		return c.Critical || c.Fatal
-	})
-	failedBefore := func(w history.Window) bool { return w.Failed && w.Start <= evident }
-	if doubt == "" && safety && slices.ContainsFunc(run.History.Windows, failedBefore) {
-		doubt = doubtLead + "a user-defined fault had failed, and may have left the system in an unintended state"
-	}
+	doubt := interferenceOf(run).WithViolation(g.Safety(), evident)
 	if doubt == "" && !run.survivesActions(g) {
 		doubt = run.doubtOfActions(g)
 	}
 	if doubt != "" {
-		r.Verdict, r.Doubt = history.Undetermined, true
+		r = r.Because(cause.Interference)
 		r.Reason += doubt
 	}
 	return r
@@ -100,26 +94,16 @@ func (run *Run) doubtOfActions(g Guarantee) string {
 	if r, _ := before.check(g, before.checked()); r.Verdict == history.Fail && g.holdsOnPrefixes() {
 		return ""
 	}
-	return doubtLead + doubt
+	return verdict.DoubtLead + doubt
 }
 
-// doubtOfCrash is like [Run.doubt] for a node that broke.
-func (run *Run) doubtOfCrash(b *nodes.Broken) string {
-	return run.doubt(func(c nodes.UnsupportedCall) bool {
-		return c.At <= b.At && (c.Critical || c.Fatal && c.Node == b.Node)
-	})
-}
-
-// doubt returns the clause to append to the reason of a failure if one of the run's unsupported calls could have caused
-// it, and otherwise "".
-func (run *Run) doubt(couldCause func(nodes.UnsupportedCall) bool) string {
-	if i := slices.IndexFunc(run.UnsupportedCalls, couldCause); i >= 0 {
-		return doubtLead + run.UnsupportedCalls[i].String()
+// interferenceOf returns the events of the test itself that could have caused a failure of a run.
+func interferenceOf(run *Run) verdict.Interference {
+	i := verdict.Interference{Calls: run.UnsupportedCalls, Use: run.unsupportedUse}
+	if run.History != nil {
+		i.Windows = run.History.Windows
 	}
-	if run.UnsupportedCalls == nil && run.unsupportedUse != "" { // an earlier version did not record what the call did
-		return doubtLead + run.unsupportedUse
-	}
-	return ""
+	return i
 }
 
 // Unsupported returns the sorted names of the run's unsupported calls.

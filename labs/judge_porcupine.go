@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/nemesis"
 )
 
@@ -207,8 +208,7 @@ func (run *Run) voidIfDisputed() {
 	run.disputeRejections()
 	for _, j := range run.Judged {
 		if j.Porcupine != nil && j.Porcupine.Disagreement != "" {
-			run.Verdict, run.Whole, run.Chance = history.Undetermined, history.Undetermined, false
-			run.Reason = fmt.Sprintf("internal error in the check of %s %s: %s", j.ID, j.Name, j.Porcupine.Disagreement)
+			run.overrule(cause.Ambiguous, fmt.Sprintf("internal error in the check of %s %s: %s", j.ID, j.Name, j.Porcupine.Disagreement))
 			return
 		}
 	}

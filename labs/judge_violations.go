@@ -76,7 +76,7 @@ func (run *Run) FailedAt() time.Duration {
 
 func (run *Run) earliest() (id string, at time.Duration) {
 	crashAt := time.Duration(math.MaxInt64)
-	if crash := run.FirstCrash(); crash != nil && (run.Verdict != history.Fail || run.doubtOfCrash(crash) == "") {
+	if crash := run.FirstCrash(); crash != nil && (run.Verdict != history.Fail || interferenceOf(run).WithCrash(crash) == "") {
 		crashAt = crash.At
 	}
 	at = math.MaxInt64
@@ -101,7 +101,7 @@ func (run *Run) FirstCrash() (first *nodes.Broken) {
 	for _, b := range run.Broken {
 		switch {
 		case b.Excused():
-		case run.doubtOfCrash(b) == "":
+		case interferenceOf(run).WithCrash(b) == "":
 			return b
 		case first == nil:
 			first = b

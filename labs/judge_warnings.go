@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/errorcount"
 	"faultlab/internal/warning"
 	"faultlab/labs/internal/judging"
@@ -92,7 +93,7 @@ func (j *judgment) judgeWarnings() {
 			reasons = append(reasons, call.String()+", so the run did not test how it stores data on Linux; use a real kernel")
 		}
 	}
-	j.inconclusive(strings.Join(reasons[:min(len(reasons), maxNamed)], "; "))
+	j.object(cause.Untested, strings.Join(reasons[:min(len(reasons), maxNamed)], "; "))
 }
 
 // warningText returns the text as one line of bounded length.

@@ -169,6 +169,7 @@ type Defaults struct {
 	MostNodes int           // the highest --nodes that is tested and accepted; 0 if the lab has no limit of its own
 	WarmUp    time.Duration // time before the safety phase, in which the cluster elects its leaders
 	Calm      time.Duration // length of the recovery phase
+	DiskModel string        // of a simulated program, if lab run is not given one; "" means "ext4"
 	// Over is how long a real-time run may take beyond Options.Time, whatever its nodes do. Starting an image's
 	// containers is not counted. If start-up, warm-up and recovery need more than Over, the fault phase is shortened;
 	// see Run.Shortened. The recovery phase ends early when a [Settler] says so, and is extended, within the limit, by
@@ -221,6 +222,8 @@ type Guarantee struct {
 	// samples by chance is not judged. A lab's first safety guarantee without Exercised or Inside is always required.
 	Required bool
 	main     bool // see Options.requireMain
+	// Needed, if not nil, reports whether a pass of the run needs a verdict of the guarantee, whatever prevented one.
+	Needed func(*Run) bool
 	// Asserted means that the guarantee is an assertion in the code of the system under test; see [Assertions].
 	Asserted bool
 	// Once means that the guarantee needs to hold for only one seed of a multi-seed run. If it holds for none, the

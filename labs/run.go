@@ -13,6 +13,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/pool"
 	"faultlab/labs/internal/diagnose"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -109,6 +110,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 	var faults nemesis.Schedule
 	generate := sync.OnceValue(func() (err error) {
 		faults, e.run.Skipped, err = finalSchedule(lab, o, e.ground, target)
+		e.run.omissions.PowerLoss = verdict.SkippedPowerLoss(e.run.Skipped)
 		return err
 	})
 	spec.StartCrashes = func(cluster any) []nodes.ID {
@@ -141,7 +143,8 @@ func (e *engine) record(ctx context.Context) (err error) {
 	e.run.Schedule = faults
 	e.run.withoutActions = slices.ContainsFunc(faults, abandons)
 	if len(e.run.Schedule) == 0 && lab.requestsFaults(o) {
-		e.run.Skipped = append(e.run.Skipped, noFaults)
+		e.run.Skipped = append(e.run.Skipped, verdict.NoFaults)
+		e.run.omissions.AllFaults = true
 	}
 	if lab.Internal.PollsLeader {
 		awaitLeader(e.run.Schedule)

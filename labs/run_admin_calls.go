@@ -140,33 +140,6 @@ func undoStuck(h *history.History) bool {
 		slices.ContainsFunc(h.Windows, followed) || !slices.ContainsFunc(h.Ops, served)
 }
 
-// disturbedFor is how long after its end a fault is still accepted as the cause of a failed admin operation.
-const disturbedFor = 15 * time.Second
-
-// excused returns the fault windows, adjusted for [ineffectiveFaults]. An admin fault counts as effective if its calls
-// succeeded, or if another fault explains their failure: an operation that a partition made fail also tests the system.
-// Unless the faults come from a plan, a fault that found no leader also counts as effective if it follows an admin
-// fault, which may have deposed the leader.
-func excused(g nemesis.Ground, windows []history.Window, plan bool) []history.Window {
-	administrative := func(w history.Window) bool { return g.Administrative(nemesis.Fault{Kind: w.Kind, Form: w.Form}) }
-	all := slices.Clone(windows)
-	for i, w := range windows {
-		disturbs := func(v history.Window) bool {
-			other := v.Kind != w.Kind || v.Form != w.Form
-			return other && v.Took && v.Start <= w.Felt().End && w.Start < v.Felt().End+disturbedFor
-		}
-		tried := len(w.Nodes) > 0 || w.Role != "" // otherwise its event did not happen
-		switch {
-		case tried && w.Why != "" && administrative(w):
-			// Two functions that always fail must not excuse each other.
-			all[i].Took = slices.ContainsFunc(windows, func(v history.Window) bool { return disturbs(v) && (v.Why == "" || !administrative(v)) })
-		case !plan && !w.Took && w.Role != "" && len(w.Nodes) == 0:
-			all[i].Took = slices.ContainsFunc(windows, func(v history.Window) bool { return administrative(v) && disturbs(v) })
-		}
-	}
-	return all
-}
-
 // AdminNeverWorked is the event that is recorded at the end of a run if no call of an admin function succeeded.
 type AdminNeverWorked struct {
 	Function string `json:"function"`
@@ -179,17 +152,17 @@ func (a AdminNeverWorked) Warning() string {
 	return fmt.Sprintf("was the last target of %s, which never succeeded in %d calls: %s", a.Function, a.Calls, a.Error)
 }
 
-// WarningKind returns WarningGap. The function's faults count as faults without effect; see [Run.callsNeverWorked].
+// WarningKind returns WarningGap. The function's faults count as faults without effect; see [callsNeverWorked].
 func (AdminNeverWorked) WarningKind() WarningKind { return WarningGap }
 
 // callsNeverWorked reports whether a fault called a function that failed in several calls and succeeded in none. No other
 // fault excuses that, because a broken function would otherwise go unnoticed.
-func (run *Run) callsNeverWorked(w history.Window) bool {
+func callsNeverWorked(h *history.History, w history.Window) bool {
 	if w.Kind != nemesis.Custom || w.Why == "" {
 		return false
 	}
 	called := map[string]bool{}
-	for _, e := range run.History.Events {
+	for _, e := range h.Events {
 		switch event := e.Event.(type) {
 		case AdminCall:
 			called[event.Function] = called[event.Function] || w.Start <= event.Called && event.Called <= w.End

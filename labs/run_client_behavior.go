@@ -2,7 +2,6 @@ package labs
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -190,13 +189,6 @@ func (c *client) endBehavior(b *behavior) {
 }
 
 func isClientFault(w history.Window) bool { return w.Kind == nemesis.Client }
-
-// hitsSystem reports whether a fault took effect, and did more than change the load.
-func hitsSystem(w history.Window) bool {
-	return w.Took && !isClientFault(w) && faultName(w.Kind, w.Form) != nemesis.ManualIdle
-}
-
-func namesClientFault(spec string) bool { return strings.HasPrefix(spec+":", nemesis.Client+":") }
 
 // withoutClientFaults returns h without the windows of nemesis.Client, so that no checker can take one for an excuse.
 func withoutClientFaults(h *history.History) *history.History {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -44,7 +45,7 @@ func (f clientFaults) contend(targets []nodes.ID) (who []nodes.ID, heal func()) 
 
 // missedConflicts returns a reason if the user chose the preset "conflicts" and no clients contended, and otherwise "".
 func (run *Run) missedConflicts() string {
-	name := faultName(nemesis.Client, nemesis.Conflict)
+	name := verdict.FaultName(nemesis.Client, nemesis.Conflict)
 	if !slices.Contains(run.Options.Nemesis, "conflicts") || !slices.Contains(run.MissedFaults(), name) {
 		return ""
 	}

@@ -13,6 +13,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/sites"
 	"faultlab/internal/spelling"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
@@ -83,38 +84,19 @@ func (e *engine) recordCued(interrupted bool) {
 	}
 }
 
-// These texts start entries of Run.Skipped. Run folders store them, so they must not change.
-const (
-	unreachedFaults = "the fault phase ended before the cues led to the plan's last fault: raise --time"
-	stoppedAtCue    = "the plan stopped: "
-	missedStep      = "no trigger for fault "
-)
-
-// missedCues returns why a run without a violation did not get to the end of the user's plan, or "".
-func (run *Run) missedCues() string {
-	i := slices.IndexFunc(run.Skipped, func(s string) bool { return s == unreachedFaults || strings.HasPrefix(s, stoppedAtCue) })
-	if i < 0 || run.Verdict == history.Fail || !slices.Equal(run.Options.Nemesis, []string{planned}) {
-		return ""
-	}
-	return run.Skipped[i]
-}
-
-// withMissedSteps adds the missed steps to the result of [ineffectiveFaults]. They replace it if they explain all of it.
-func (run *Run) withMissedSteps(why []string) []string {
-	missed := slices.DeleteFunc(slices.Clone(run.Skipped), func(s string) bool { return !strings.HasPrefix(s, missedStep) })
-	if len(why) > len(missed) {
-		return append(missed, why...)
-	}
-	return missed[:len(why)]
-}
-
-// missedTriggers returns the entries of Run.Skipped at the end of the fault phase. played is nil without cues.
+// missedTriggers returns the entries of Run.Skipped at the end of the fault phase, and records what they mean. played is nil
+// without cues.
 func (e *engine) missedTriggers(played nemesis.Schedule) (notes []string) {
 	plan := slices.Equal(e.o.Nemesis, []string{planned}) && e.o.focus == nil
 	unreached := played != nil && len(played) < len(e.run.Schedule)
+	omitted := &e.run.omissions
+	stopped := func(why string) []string {
+		omitted.Cues = why
+		return []string{why}
+	}
 	switch cue, since, events := e.injector.player.PendingCue(); {
 	case e.o.missedCues != "":
-		return []string{e.o.missedCues}
+		return stopped(e.o.missedCues)
 	case plan && cue != "":
 		if slices.ContainsFunc(strings.Fields(cue), sites.StartsPattern) {
 			events = e.sitesLike("", cue)
@@ -122,13 +104,14 @@ func (e *engine) missedTriggers(played nemesis.Schedule) (notes []string) {
 		waited := (e.cluster.Now() - since).Round(time.Millisecond)
 		note := fmt.Sprintf("the cue %.100q did not come within %s%s", cue, waited, nearestNames(cue, events))
 		if unreached {
-			return []string{stoppedAtCue + note}
+			return stopped(verdict.StoppedAtCue + note)
 		}
 		return []string{"a fault lasted until the end of the fault phase: " + note}
 	case unreached && len(played) == 0:
-		return []string{noFaults}
+		omitted.AllFaults = true
+		return []string{verdict.NoFaults}
 	case unreached && e.o.Plan != nil && e.o.focus == nil:
-		return []string{unreachedFaults}
+		return stopped(verdict.UnreachedFaults)
 	}
 	for i, f := range e.run.Schedule {
 		if _, missed := e.injector.missed[i]; !plan || !missed || f.Step == nil || e.run.Taken[i] != "" {
@@ -139,8 +122,9 @@ func (e *engine) missedTriggers(played nemesis.Schedule) (notes []string) {
 			times = fmt.Sprintf(" %d times", f.Step.Nth)
 		}
 		notes = append(notes, fmt.Sprintf("%s%d: the step %.100q did not come%s during the wait%s",
-			missedStep, i+1, f.Step.Name, times, nearestNames(f.Step.Name, e.stepsLike(f.Step.Name))))
+			verdict.MissedStep, i+1, f.Step.Name, times, nearestNames(f.Step.Name, e.stepsLike(f.Step.Name))))
 	}
+	omitted.Steps = notes
 	return notes
 }
 

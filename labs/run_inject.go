@@ -32,7 +32,7 @@ func (e *engine) startFaults(ctx context.Context, began time.Duration) *injector
 	}
 	s := &injector{cluster: e.cluster, missed: map[int]int{}}
 	e.run.Struck = make([][]nodes.ID, len(e.run.Schedule))
-	if stepTriggered(e.run.Schedule) {
+	if e.run.Schedule.StepTriggered() {
 		e.run.Taken = make([]string, len(e.run.Schedule))
 	}
 	target := nemesis.Target{Cluster: e.cluster, After: e.cluster.After, Now: e.cluster.Now, Resolve: e.resolve}
@@ -100,6 +100,7 @@ func (e *engine) window(w nemesis.Window) history.Window {
 		ClockOffset: w.Fault.Offset, ClockDriftPPM: w.Fault.DriftPPM, Every: w.Fault.Every, Thin: w.Fault.Thin,
 		Backoff: e.backoff(w), Stopped: e.stoppedBy(w),
 		LinkDelay: q.Delay + q.Jitter, LossPerMille: q.LossPerMille + q.CorruptPerMille, Types: w.Strike.Types,
+		Unread: names(w.Strike.Unread), Missed: names(w.Strike.Missed), Requested: w.Strike.Requested,
 	}
 }
 

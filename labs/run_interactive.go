@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -207,7 +208,7 @@ func (h *Helm) Strike(f nemesis.Fault) error {
 	// The fault has already ended without any effect, so remove it from the record of the run.
 	h.e.run.Schedule, h.e.run.Struck, h.e.injector.windows = all[:i], h.e.run.Struck[:i], windows[:len(windows)-1]
 	delete(h.e.injector.missed, i)
-	return errors.New(faultName(f.Kind, f.Form) + " had no effect: " + windows[len(windows)-1].Why)
+	return errors.New(verdict.FaultName(f.Kind, f.Form) + " had no effect: " + windows[len(windows)-1].Why)
 }
 
 // Draw generates a fault with a random target, as --nemesis does. Examples of spec are "kill" and "slow:region:delay=200ms".

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 )
 
 // gracePeriod is how long an interrupted run waits for its simulation, and then again for its checkers.
@@ -51,8 +52,8 @@ func (run *Run) unjudged(lab Lab, why string) { run.unjudgedAs(lab, why, "interr
 
 // unjudgedAs is like unjudged. The parameter each is the reason of every guarantee.
 func (run *Run) unjudgedAs(lab Lab, why, each string) {
-	run.Verdict, run.Whole, run.Reason = history.Undetermined, history.Undetermined, why
+	run.overrule(cause.Incomplete, why)
 	for _, g := range run.guarantees(lab) {
-		run.Judged = append(run.Judged, Judged{g, history.Result{Verdict: history.Undetermined, Reason: each}})
+		run.Judged = append(run.Judged, Judged{g, history.Result{Reason: each}.Because(cause.Incomplete)})
 	}
 }

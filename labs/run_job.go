@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 )
 
@@ -82,40 +83,50 @@ func (e *engine) stopJob(ctx context.Context, end time.Duration) error {
 	return nil
 }
 
-// dropOvertaken removes from the run the faults that had no effect because the job ended first. If this applies to all
-// faults, the first one is kept, so that the saved run shows that faults were requested and never took effect.
+// dropOvertaken removes from the run the faults that had no effect because the job ended first. It keeps one fault for each
+// kind that the user named and that was never injected, and at least one fault. The saved run then shows them as unmet.
 func (e *engine) dropOvertaken() {
 	if e.job == nil || len(e.job.overtaken) == 0 {
 		return
 	}
-	run, dropped := e.run, e.job.overtaken
+	run, all, dropped := e.run, e.run.Schedule, e.job.overtaken
 	slices.Sort(dropped)
-	cause := "the command ended"
+	why := "the command ended"
 	if len(e.job.suppressed) > 0 {
-		cause = "a command stopped the faults"
+		why = "a command stopped the faults"
 	}
-	if len(dropped) == len(run.Schedule) {
-		f, now := run.Schedule[0], e.cluster.Now()
-		w := history.Window{Kind: f.Kind, Form: f.Form, Start: now, End: now, Why: cause + " first"}
-		e.h.Windows = append(e.h.Windows, w)
-		dropped = dropped[1:]
+	keep := func(matches func(nemesis.Fault) bool) {
+		first := slices.IndexFunc(dropped, func(i int) bool { return matches(all[i]) })
+		if first < 0 || slices.ContainsFunc(without(all, dropped), matches) {
+			return
+		}
+		f, now := all[dropped[first]], e.cluster.Now()
+		e.h.Windows = append(e.h.Windows, history.Window{Kind: f.Kind, Form: f.Form, Start: now, End: now, Why: why + " first"})
+		dropped = slices.Delete(dropped, first, first+1)
 	}
-	all := run.Schedule
+	for _, name := range e.namedFaults() {
+		keep(func(f nemesis.Fault) bool { return f.Is(name) })
+	}
+	keep(func(nemesis.Fault) bool { return true })
 	run.Schedule, run.Struck, run.Taken = without(all, dropped), without(run.Struck, dropped), without(run.Taken, dropped)
 	if e.o.Plan != nil && len(dropped) > 0 {
-		note := fmt.Sprintf("%s before %d of the %d planned faults", cause, len(dropped), len(all))
-		run.Skipped = append(run.Skipped, note)
-		return
+		run.Skipped = append(run.Skipped, fmt.Sprintf("%s before %d of the %d planned faults", why, len(dropped), len(all)))
 	}
-	if !e.o.named() {
-		return
-	}
-	for _, spec := range e.o.Nemesis {
-		k, form, _ := e.ground.Parse(spec)
-		if !slices.ContainsFunc(run.Schedule, func(f nemesis.Fault) bool { return f.Is(faultName(k.Name, form)) }) {
-			run.Skipped = append(run.Skipped, spec+": "+cause+" before this fault was injected")
+}
+
+// namedFaults returns the kinds of fault that --nemesis or the plan names, with their forms if those are named too.
+func (e *engine) namedFaults() (names []string) {
+	if slices.Equal(e.o.Nemesis, []string{planned}) {
+		for _, f := range e.run.Schedule {
+			names = append(names, verdict.FaultName(f.Kind, f.Form))
+		}
+	} else if e.o.named() {
+		for _, spec := range e.o.Nemesis {
+			k, form, _ := e.ground.Parse(spec) // the schedule was generated from it
+			names = append(names, verdict.FaultName(k.Name, form))
 		}
 	}
+	return names
 }
 
 // without returns a copy of list without the elements at the sorted indexes.

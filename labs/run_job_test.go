@@ -59,11 +59,13 @@ func TestAShortJobMeetsAFaultAndEndsTheRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		phase, injected := run.Injected()
-		if run.Verdict != history.Pass || injected == 0 || injected != len(run.Schedule) || phase > 2*time.Second {
-			t.Fatalf("seed %d: %s (%s), %d of %v in %s", seed, run.Verdict, run.Reason, injected, run.Schedule, phase)
+		took := slices.DeleteFunc(slices.Clone(run.History.Windows), func(w history.Window) bool { return !w.Took })
+		if injected == 0 || phase > 2*time.Second {
+			t.Fatalf("seed %d: %d of %v in %s", seed, injected, run.Schedule, phase)
 		}
-		if len(run.Schedule) == 1 && len(run.Skipped) != 1 {
-			t.Errorf("seed %d: the fault that had no turn is not named: %q", seed, run.Skipped)
+		both := slices.ContainsFunc(took, func(w history.Window) bool { return w.Kind != took[0].Kind })
+		if (run.Verdict == history.Pass) != both || (len(run.Unmet) == 0) != both {
+			t.Errorf("seed %d: %s (%s) with the faults %v", seed, run.Verdict, run.Reason, took)
 		}
 		if !job.closed || job.stoppedAt != 0 || len(run.History.Ops) > 0 {
 			t.Errorf("seed %d: job %+v, %d operations", seed, job, len(run.History.Ops))

@@ -109,11 +109,15 @@ type workBudget struct {
 
 // lengthen extends the fault phase to the end of a generated schedule.
 func (e *engine) lengthen() {
-	phase := min(e.run.Schedule.Phase(e.o.Time), maxTime)
-	if e.o.Plan == nil && phase > e.o.Time {
-		e.budget = &workBudget{usual: e.o.Time, startUp: e.run.workOn(e.cluster)}
-		e.o.Time, e.run.Options.Time = phase, phase
+	if e.o.Plan != nil {
+		return
 	}
+	usual := e.o.Time + e.run.Schedule.FailoverTime(e.o.Time)
+	phase := min(e.run.Schedule.Phase(usual), maxTime)
+	if phase > usual {
+		e.budget = &workBudget{usual: usual, startUp: e.run.workOn(e.cluster)}
+	}
+	e.o.Time, e.run.Options.Time = phase, phase
 }
 
 // limitWork ends a lengthened fault phase once its faults are over or its budget is spent, and returns the new phases.

@@ -84,8 +84,6 @@ func (run *Run) unreadAfterLoss() string {
 	return "durability was not tested, because no final read succeeded after the permanent loss"
 }
 
-const needsAllNodes = "this check needs all nodes to recover, and the run lost some permanently"
-
 // readsSurvivors reports whether g is judged on the phases that follow a permanent loss.
 func (g Guarantee) readsSurvivors() bool { return g.AfterLoss || g.Safety() }
 

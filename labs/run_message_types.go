@@ -5,11 +5,9 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 
-	"faultlab/checker/history"
 	"faultlab/internal/spelling"
-	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
@@ -99,38 +97,10 @@ func (e *engine) messageTyper() func(nodes.Link, any) nemesis.MessageType {
 	}
 }
 
-// blockedByTypes reports whether w is an admin operation that overlaps a fault that hit some types of message. The
-// operation then need not complete.
-func blockedByTypes(w history.Window, windows []history.Window) bool {
-	blocks := func(v history.Window) bool { return len(v.Types) > 0 && v.Took && v.Start < w.End && w.Start < v.End }
-	return (judging.Administers | judging.Reconfigures).Has(w.Kind) && slices.ContainsFunc(windows, blocks)
-}
-
-// samplesTypes reports whether w names only random samples of message types, which may all be absent from the traffic.
-func samplesTypes(w history.Window) bool {
-	named := func(text string) bool { return !strings.Contains(text, spelling.SampleSeparator) }
-	return len(w.Types) > 0 && !slices.ContainsFunc(w.Types, named)
-}
-
-// withoutSamples returns s without the faults whose message types a preset chose. They need not take effect, even if
-// the user listed their kind, because correct nodes may send each other no messages of these types. [Run.MissedFaults]
-// still lists them.
-func (o Options) withoutSamples(s nemesis.Schedule) nemesis.Schedule {
-	presetSamples := slices.Contains(o.Nemesis, "all") || slices.Contains(o.Nemesis, "message-types")
-	if !presetSamples || o.namesTypes() {
-		return s
-	}
-	return slices.DeleteFunc(slices.Clone(s), func(f nemesis.Fault) bool { return len(f.Types) > 0 })
-}
-
-func (o Options) namesTypes() bool {
-	return slices.ContainsFunc(o.Nemesis, func(spec string) bool { return strings.Contains(spec, ":types=") })
-}
-
 // delayServices extends the generated delays in s to the replies of services, but only under the preset "message-types".
 // Under the other presets, a program may assume that no fault affects a service.
 func (o Options) delayServices(s nemesis.Schedule, g nemesis.Ground) {
-	if o.Nemesis[0] != "message-types" || len(g.Helpers) == 0 || o.namesTypes() {
+	if o.Nemesis[0] != "message-types" || len(g.Helpers) == 0 || verdict.NamesTypes(o.Nemesis) {
 		return
 	}
 	for i, f := range s {

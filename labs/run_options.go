@@ -7,6 +7,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/coverage"
 	"faultlab/internal/sites"
+	"faultlab/labs/internal/verdict"
 	"faultlab/labs/tools/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -181,6 +182,8 @@ type Run struct {
 	Chance   bool            // Reason has only gaps that another seed may not have; see history.Result.Chance
 	Unfit    []string        // ids of the guarantees whose checkers panicked on the nodes' replies or events
 
+	Unmet []Obligation // the faults and checks that a pass needs, and that the run lacks
+
 	Warnings []Warning // from the checkers and from Lab.Gaps.Warnings; events of History may add others
 
 	// Ineffective says which faults of a preset had no effect, if the run would be unknown had the user named them. It
@@ -234,8 +237,9 @@ type Run struct {
 
 	hitTypes map[int][]string // nemesis.Strike.Types, by the index of the fault in Schedule
 
-	unserved unservedTypes // set by Judge
-	omitted  int           // the requests that became due while the load was thinned or stopped
+	omissions verdict.Omissions // the meaning of some entries of Skipped
+	unserved  verdict.Unserved  // set by Judge
+	omitted   int               // the requests that became due while the load was thinned or stopped
 }
 
 // A Judged pairs a guarantee with its result in one run.

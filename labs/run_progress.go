@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/internal/runwatch"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 )
 
@@ -118,7 +119,7 @@ func reportedName(f nemesis.Fault) string {
 	if f.Kind == nemesis.Custom {
 		return f.Form
 	}
-	return faultName(f.Kind, f.Form)
+	return verdict.FaultName(f.Kind, f.Form)
 }
 
 // reportedFault describes a fault with the nodes that it hit, and without its planned times.

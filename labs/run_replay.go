@@ -17,7 +17,10 @@ func (run *Run) Again() Options {
 	o.Start, o.Hooks.Tick, o.Hooks.Steer, o.Plan, o.Requests = nil, nil, nil, run.Schedule, nil
 	o.Record.Trace, o.Branch, o.focus, o.inSet = nil, nil, nil, false
 	o.FailFast, o.Hooks.Fits, o.Record.Journal, o.Hooks.Pause = false, nil, nil, nil
-	o.drewNoFaults, o.missedCues = run.drewNoFaults(), run.missedCues()
+	o.drewNoFaults, o.missedCues = run.omissions.AllFaults, ""
+	if run.Verdict != history.Fail && slices.Equal(o.Nemesis, []string{planned}) {
+		o.missedCues = run.omissions.Cues
+	}
 	o.ExactClients = true
 	o.Fingerprint = ""                    // the programs may have changed
 	o.Knobs = KnobsDefault                // Settings has all the knobs of the run

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -70,10 +71,6 @@ func finalSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis
 	return s, skipped, err
 }
 
-// noFaults is the entry of Run.Skipped for a run that requested faults and got none. Run folders store this text, so it
-// must not change.
-const noFaults = "none of the requested faults was scheduled: raise --time, or name other faults"
-
 // requestsFaults reports whether a run with an empty schedule fails to test what the user asked for.
 func (lab Lab) requestsFaults(o Options) bool {
 	if o.Plan != nil {
@@ -81,8 +78,6 @@ func (lab Lab) requestsFaults(o Options) bool {
 	}
 	return o.Nemesis[0] != "none" && (o.Nemesis[0] != "all" && o.Nemesis[0] != "timed" || len(lab.Faults) > 0)
 }
-
-func (run *Run) drewNoFaults() bool { return slices.Contains(run.Skipped, noFaults) }
 
 // CheckFaults returns an error if o.Nemesis is invalid for the lab on this topology, whatever the runtime.
 func (lab Lab) CheckFaults(t nodes.Topology, o Options) error {
@@ -150,25 +145,9 @@ func mutated(lab Lab, o Options, g nemesis.Ground, cluster any, s nemesis.Schedu
 	return nemesis.Vary(generator(seed, "vary"), g, specs, lab.faultPhase(o), cluster, s)
 }
 
-// drawsSteps reports whether the seed, and not the user, may have chosen triggers of the run's faults. Many such
-// triggers never occur.
-func (run *Run) drawsSteps() bool {
-	o := run.Options
-	if run.Traits().policy().Events {
-		return !o.named() && exploring(run.Schedule)
-	}
-	return !o.named() || len(o.Vary) > 0 || len(o.Nemesis) == 0 || o.Nemesis[0] == planned
-}
-
 // exploring reports whether s has cues, or a fault whose trigger matches many types of step (node action).
 func exploring(s nemesis.Schedule) bool {
 	return s.Cued() || slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Step.Explores() })
-}
-
-// stepTriggered reports whether s has cues or a step-triggered fault. Such schedules seldom leave fault-free periods, so
-// they are not expected to exercise the guarantees that need one.
-func stepTriggered(s nemesis.Schedule) bool {
-	return s.Cued() || slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Step != nil })
 }
 
 // supportedFaults returns s without the network faults that the cluster's machine cannot inject, and the reasons. The remaining faults
@@ -185,7 +164,7 @@ func supportedFaults(s nemesis.Schedule, cluster any) (left nemesis.Schedule, sk
 		}
 		if why := c.Refuses(f.Links, q); why == "" {
 			left = append(left, f)
-		} else if why = faultName(f.Kind, f.Form) + ": " + why; !slices.Contains(skipped, why) {
+		} else if why = verdict.FaultName(f.Kind, f.Form) + ": " + why; !slices.Contains(skipped, why) {
 			skipped = append(skipped, why)
 		}
 	}
@@ -242,7 +221,7 @@ func (lab Lab) skewsClocks(t nodes.Topology, o Options) bool {
 	g := lab.ground(t, o)
 	var specs []string
 	for _, f := range o.Plan {
-		specs = append(specs, f.Kind, faultName(f.Kind, f.Form))
+		specs = append(specs, f.Kind, verdict.FaultName(f.Kind, f.Form))
 	}
 	if o.Plan == nil && (o.named() || len(o.Nemesis) > 1) {
 		specs = o.Nemesis
@@ -275,10 +254,3 @@ func Plan(lab Lab, o Options) (s nemesis.Schedule, skipped []string, err error) 
 
 // covers reports whether f matches an entry of list. An entry is a kind, or a kind with a form.
 func covers(list []string, f nemesis.Fault) bool { return slices.ContainsFunc(list, f.Is) }
-
-func faultName(kind, form string) string {
-	if form == "" {
-		return kind
-	}
-	return kind + ":" + form
-}

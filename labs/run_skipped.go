@@ -10,11 +10,10 @@ import (
 // powerLossEntry returns the entry of Run.Skipped for a power loss that a preset left out, or "". A named fault that cannot be
 // injected is refused instead.
 func (run *Run) powerLossEntry() string {
-	i := slices.IndexFunc(run.Skipped, func(entry string) bool { return strings.HasPrefix(entry, "power-loss") })
-	if i < 0 || run.Options.named() {
+	if run.Options.named() {
 		return ""
 	}
-	return run.Skipped[i]
+	return run.omissions.PowerLoss
 }
 
 // skippedPowerLoss returns a reason if a preset could not cut the power of an image, a database or a process that has
@@ -23,10 +22,11 @@ func (run *Run) skippedPowerLoss(lab Lab) string {
 	hasData := func(d history.DiskSize) bool { return d.Bytes > 0 }
 	traits, entry := run.Traits(), run.powerLossEntry()
 	server := traits.Foreign && !traits.Stdio || lab.System.Server != nil
+	spec, _, _ := strings.Cut(entry, ": ")
 	switch {
 	case entry == "", !server && !(traits.Stdio && slices.ContainsFunc(run.History.Disks, hasData)):
 		return ""
-	case strings.Contains(entry, "no room"):
+	case strings.Contains(spec, ":at="): // the schedule had no room for a fault that waits
 		return "durability was not tested: " + entry
 	case server:
 		return "durability was not tested, because this machine cannot inject a power loss: " +

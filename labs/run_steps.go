@@ -86,7 +86,7 @@ type programLine interface{ Type() string }
 // watch starts to report steps to the nemesis, if the schedule has step-triggered faults.
 func (e *engine) watch(t *nemesis.Target) {
 	c, able := e.cluster.(nemesis.Watched)
-	if !able || !stepTriggered(e.run.Schedule) || e.ground.Simulated() && !exploring(e.run.Schedule) {
+	if !able || !e.run.Schedule.StepTriggered() || e.ground.Simulated() && !exploring(e.run.Schedule) {
 		return
 	}
 	s := &steps{codec: e.lab.codec(), marks: map[string]*mark{}}

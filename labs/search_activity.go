@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/sites"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 	"faultlab/nodes/raftlog"
 )
@@ -108,7 +109,7 @@ func (a *Activity) plus(b *Activity) *Activity {
 func coveredFaults(untried, specs []string) (covered []string) {
 	for _, name := range untried {
 		covers := func(spec string) bool {
-			return strings.HasPrefix(spec+":", name+":") || name == spec+onAllNodes || name == faultName(nemesis.Custom, spec)
+			return strings.HasPrefix(spec+":", name+":") || name == spec+onAllNodes || name == verdict.FaultName(nemesis.Custom, spec)
 		}
 		if slices.ContainsFunc(specs, covers) {
 			covered = append(covered, name)
@@ -226,11 +227,11 @@ func (s *Set) untriedFaults(lab Lab, o Options) (untried []string) {
 	ground := lab.ground(topology, o)
 	if policyOf(ground).OwnFaults {
 		for _, name := range slices.Sorted(maps.Keys(ground.Services.Faults)) {
-			candidates = append(candidates, faultName(nemesis.Custom, name))
+			candidates = append(candidates, verdict.FaultName(nemesis.Custom, name))
 		}
 	}
 	for _, kind := range nemesis.Kinds {
-		if !slices.Contains(candidates, faultName(nemesis.Custom, kind.Name)) { // a user's fault hides the built-in one
+		if !slices.Contains(candidates, verdict.FaultName(nemesis.Custom, kind.Name)) { // a user's fault hides the built-in one
 			candidates = append(candidates, kind.Name)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/guidance"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 )
 
@@ -135,7 +136,7 @@ func (p *planner) next(known []Line, own []uint64) []uint64 {
 	p.fits = append(p.fits, p.candidate(best.vary, best.base, best.schedule, all).fits)
 	for i, f := range best.schedule {
 		if isolated(best.schedule, i) {
-			p.tried[faultName(f.Kind, f.Form)]++
+			p.tried[verdict.FaultName(f.Kind, f.Form)]++
 			p.tried[faultTarget(f)]++
 		}
 	}
@@ -207,7 +208,7 @@ func (p *planner) weight(s nemesis.Schedule, i int) int {
 	}
 	f := s[i]
 	tenths := int(min(f.For, longEnough) / (100 * time.Millisecond))
-	return tenths * tenths / (1 + p.tried[faultName(f.Kind, f.Form)] + 4*p.tried[faultTarget(f)])
+	return tenths * tenths / (1 + p.tried[verdict.FaultName(f.Kind, f.Form)] + 4*p.tried[faultTarget(f)])
 }
 
 // fit estimates how likely a run with schedule s is to judge g. It is 0 if s does not exercise g. If the loss of one

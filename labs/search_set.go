@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/coverage"
 	"faultlab/internal/soften"
 )
@@ -43,7 +44,8 @@ type Set struct {
 	Struck     []string        `json:"struck,omitempty"`    // faults that took effect, by kind and form
 	Sum        *Sum            `json:"sum,omitempty"`       // the form in which sets are added up
 
-	Doubted int `json:"doubted,omitempty"` // see [Sum.Doubted]
+	Doubted int          `json:"doubted,omitempty"` // see [Sum.Doubted]
+	Unmet   []Obligation `json:"unmet,omitempty"`   // see [Sum.Unmet]
 
 	Grouped []Group `json:"groups,omitempty"` // Sum.Groups, for the readers of summary.json
 
@@ -91,7 +93,7 @@ func (c Count) Verdict(runs int) history.Verdict {
 	case c.Fail > 0:
 		return history.Fail
 	case c.Unknown > c.Chance, c.Chance > 0 && !c.enough(runs), c.Unmet():
-		return history.Undetermined
+		return history.Undecided(cause.FewSamples)
 	case c.Pass > 0, c.Pooled > 0:
 		return history.Pass
 	}
@@ -117,6 +119,7 @@ type Line struct {
 	Signatures []string `json:"signatures,omitempty"` // see Run.Signatures
 	Known      bool     `json:"known,omitempty"`      // the run failed, but only as Options.Known expects
 	Doubted    bool     `json:"doubted,omitempty"`    // see [Run.Doubted]
+	Stalled    bool     `json:"stalled,omitempty"`    // see [Run.BlamesStalls]
 	Faults     int      `json:"faults,omitempty"`     // the length of the schedule
 
 	Errors ErrorCounts `json:"errors,omitempty"` // only if the run is unknown, or violates availability or recovery
@@ -139,7 +142,7 @@ type Line struct {
 	interrupted   bool                         // see Run.Stopped
 	chance        bool                         // Reason says only that generated faults never took effect
 	faults        map[string]bool              // by scheduled kind and form: whether such a fault took effect
-	missed        []string                     // see Run.missedRequiredFaults
+	missed        []string                     // see verdict.Faults.MissedNamed
 	ineffective   bool                         // see Run.Ineffective
 	needed        []string                     // the ids for which Run.needsVerdict holds
 	partlyTested  []string                     // the ids that are inapplicable, although they held in some samples
@@ -159,21 +162,21 @@ type Line struct {
 func (run *Run) line(lab Lab, o Options, planned bool) Line {
 	line := Line{
 		Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason,
-		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
+		Operations: run.operations(), chance: run.Chance, faults: faultsOf(run).Effects(),
 		Signatures: run.Signatures(), Faults: len(run.Schedule), interrupted: run.Stopped,
-		Doubted: run.Doubted(), unsupported: run.Unsupported(), skipped: run.Skipped,
+		Doubted: run.Doubted(), Stalled: run.BlamesStalls(), unsupported: run.Unsupported(), skipped: run.Skipped,
 		warnings: run.countedWarnings(), warningCases: run.warningCases(), warningErrors: run.warningErrors(),
 	}
 	line.common = run.clauses(func(w Warning) bool { return w.IfAllRuns })
 	line.gaps = run.clauses(func(w Warning) bool { return w.Kind == WarningGap })
-	line.missed = run.missedRequiredFaults(lab)
+	line.missed = lab.requestedFaults(run).MissedNamed()
 	line.ineffective = run.Ineffective != ""
 	line.whyNotJudged = map[string]string{}
 	line.activity = run.activity()
 	line.Errors = run.errorCounts()
 	line.Known = o.Known.Covers(line.Signatures)
 	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
-	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned
+	line.First, line.stepTriggered = run.firstViolation(), run.Schedule.StepTriggered() && !planned
 	fresh := o.Known.New(line.Signatures)
 	crash := slices.IndexFunc(fresh, func(s string) bool { return signatureID(s) == crashID }) // violations are listed first
 	if crash == 0 && run.Whole == history.Fail || crash >= 0 && run.Earliest() == "" {

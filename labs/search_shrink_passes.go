@@ -72,7 +72,7 @@ func (s *shrinker) reducePlan() {
 			more = pass() || more
 		}
 	}
-	if o := s.current(); stepTriggered(o.Plan) && !o.Plan.Cued() && !s.real { // name the steps at which the faults were injected
+	if o := s.current(); o.Plan.StepTriggered() && !o.Plan.Cued() && !s.real { // name the steps at which the faults were injected
 		o.Plan = s.least.Named()
 		s.Budget = 0
 		s.try(1, o)

@@ -1,13 +1,16 @@
 package labs
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/spelling"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nemesis"
 )
 
@@ -62,7 +65,7 @@ func (s *Set) judge(guarantees []Guarantee, stopped bool) {
 	}
 	s.Sum.Stopped = stopped
 	s.Sum.Known = s.known
-	s.Doubted = s.Sum.Doubted()
+	s.Doubted, s.Unmet = s.Sum.Doubted(), s.Sum.Unmet()
 	s.Verdict, s.Reason = s.Sum.Judge(s.Seeds)
 	for i := range s.Runs {
 		s.Runs[i].Excused = s.Sum.excuses(s.Runs[i].kind())
@@ -97,7 +100,7 @@ func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
 	case len(failures) > 0:
 		return history.Fail, reason
 	case len(reasons) > 0 || s.Runs == 0:
-		return history.Undetermined, reason
+		return history.Undecided(cause.Unmet), reason
 	}
 	return history.Pass, ""
 }
@@ -123,8 +126,8 @@ func (s *Set) Upheld(id string) (runs int) {
 
 // excuses reports whether the runs in k are unknown only by chance, and the other runs make up for them. That requires:
 //   - Enough runs judged each guarantee that these runs left unknown.
-//   - Each required fault that never took effect in these runs did so in most runs that scheduled it. For step-triggered faults,
-//     whose steps may not occur in a short run, it suffices that some fault took effect in most such runs.
+//   - Each required fault that never took effect in these runs did so in another run. For step-triggered faults, whose
+//     steps may not occur in a short run, some fault must have taken effect in most such runs.
 //   - If no fault took effect in these runs, one did in another run.
 //   - If the system may have kept a preset's fault from taking effect, it served most requests of the set, or 5% of the runs passed.
 func (s *Sum) excuses(k *Kind) bool {
@@ -143,7 +146,35 @@ func (s *Sum) excuses(k *Kind) bool {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(k.Missed, func(spec string) bool { return 2*s.Faults[spec].Took <= s.Faults[spec].Had })
+	return !slices.ContainsFunc(k.Missed, func(spec string) bool { return s.Faults[spec].Took == 0 })
+}
+
+// Unmet returns the obligations that no run has met: the named faults that never took effect, and the required checks that
+// too few runs have judged.
+func (s *Sum) Unmet() (unmet []Obligation) {
+	for _, name := range s.MissedFaults() {
+		if slices.ContainsFunc(s.Kinds, func(k Kind) bool { return slices.Contains(k.Missed, name) }) {
+			unmet = append(unmet, Obligation{Name: verdict.FaultPrefix + name, Reason: "it took effect in no run"})
+		}
+	}
+	if i := slices.IndexFunc(s.Kinds, func(k Kind) bool { return k.MissedSteps && !s.excuses(&k) }); i >= 0 {
+		unmet = append(unmet, Obligation{Name: verdict.AllFaults, Reason: s.Kinds[i].Whole})
+	}
+	for _, p := range s.Guarantees {
+		if !s.Stopped && (s.tooRare(p) || p.counted(Guarantee{}).Unmet()) {
+			why := cmp.Or(p.WhyNotJudged, "too few runs had enough samples")
+			unmet = append(unmet, Obligation{Name: spelling.Guarantee(p.ID, p.Name), Reason: why})
+		}
+	}
+	return unmet
+}
+
+// tooRare reports whether a guarantee is required, and was judged in under 5% of the runs.
+func (s *Sum) tooRare(p Part) bool {
+	if len(s.Known) > 0 { // a known failure hides that its run left other guarantees undecided
+		p.Chance = p.Unknown
+	}
+	return p.Should && p.Could && !p.enough(max(1, s.Runs-s.Drilled))
 }
 
 // MissedFaults returns the sorted kinds and forms of the scheduled faults that took effect in no run.
@@ -200,10 +231,7 @@ func (s *Sum) causes(v history.Verdict, doubted bool) (clauses []string) {
 func (s *Sum) coverageGaps() (reasons []string) {
 	var rare, never []string
 	for _, p := range s.Guarantees {
-		if len(s.Known) > 0 { // a known failure hides that its run left other guarantees undecided
-			p.Chance = p.Unknown
-		}
-		if p.Should && p.Could && !p.enough(max(1, s.Runs-s.Drilled)) {
+		if s.tooRare(p) {
 			rare = append(rare, spelling.Guarantee(p.ID, p.Name))
 		} else if s.neverSampled(p) {
 			never = append(never, spelling.Guarantee(p.ID, p.Name))
@@ -216,7 +244,7 @@ func (s *Sum) coverageGaps() (reasons []string) {
 		const text = "%s not judged in any of %d runs (use a longer --time or other faults, or select guarantees with --check)"
 		reasons = append(reasons, fmt.Sprintf(text, strings.Join(never, ", "), s.Runs))
 	}
-	changesLoad := func(spec string) bool { return namesClientFault(spec) || spec == nemesis.ManualIdle }
+	changesLoad := func(spec string) bool { return verdict.NamesClientFault(spec) || spec == nemesis.ManualIdle }
 	faults := slices.DeleteFunc(slices.Collect(maps.Keys(s.Faults)), changesLoad)
 	took := func(spec string) bool { return s.Faults[spec].Took > 0 }
 	if s.Runs >= largeSet && len(faults) > 0 && !slices.ContainsFunc(faults, took) {

@@ -195,15 +195,3 @@ func TestMainGuaranteeIsOneThatClientsObserve(t *testing.T) {
 	lab := Lab{Guarantees: func(nodes.Topology) []Guarantee { return all }}
 	expectAloneAndInSets(t, "internal events first", lab, &Run{History: &history.History{}}, history.Pass)
 }
-
-func TestPlanMayMissASampleOfTypesIfAnotherFaultHit(t *testing.T) {
-	for _, c := range []struct {
-		types           string
-		otherTook, want bool
-	}{{"25%/7", true, true}, {"25%/7", false, false}, {"vote", true, false}} {
-		windows := []history.Window{{Kind: "loss", Types: []string{c.types}}, {Kind: "loss", Types: []string{"25%/8"}, Took: c.otherTook}}
-		if why := ineffectiveFaults(nil, windows, true, false); (len(why) == 0) != c.want {
-			t.Errorf("%+v: %q", c, why)
-		}
-	}
-}

@@ -15,6 +15,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/plural"
 	"faultlab/labs/internal/compact"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nodes"
 )
 
@@ -145,6 +146,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 			Leaders: j.Leaders, Healed: j.Healed, End: j.End,
 		},
 	}
+	run.omissions = verdict.Restore(run.Skipped, run.History.Windows)
 	if err := run.validate(); err != nil {
 		return fail("%s: %w", path, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/spelling"
 	"faultlab/labs/internal/logs"
+	"faultlab/labs/internal/verdict"
 	"faultlab/nodes"
 )
 
@@ -63,7 +64,7 @@ func faultLines(windows []history.Window) (lines []mergedLine) {
 		if !w.Took {
 			continue
 		}
-		name := fmt.Sprintf("fault %d, %s", i+1, faultName(w.Kind, w.Form))
+		name := fmt.Sprintf("fault %d, %s", i+1, verdict.FaultName(w.Kind, w.Form))
 		start := name + ", starts"
 		if len(w.Nodes) > 0 {
 			start += " on " + spelling.Targets(w.Kind, w.Nodes)

@@ -37,7 +37,8 @@ type Results struct {
 	Broken       []Break           `json:"broken,omitempty"`
 	Stalls       []history.Stall   `json:"stalls,omitempty"` // times in which the machine was too busy
 
-	MissedFaults []string `json:"missed_faults,omitempty"` // see [Run.MissedFaults]
+	MissedFaults []string     `json:"missed_faults,omitempty"` // see [Run.MissedFaults]
+	Unmet        []Obligation `json:"unmet,omitempty"`         // see Run.Unmet
 
 	Porcupine *history.Confirmation `json:"porcupine,omitempty"` // the sum over the guarantees
 
@@ -85,7 +86,7 @@ func (run *Run) Results() Results {
 		Knobs: run.Knobs(), Impact: run.Impact, Statistics: run.Statistics,
 		Verdict: run.Verdict, Reason: run.Reason, Guarantees: []GuaranteeResult{},
 		Availability: Available(run.History), Reached: run.Reached, Broken: run.breaks(), Stalls: run.History.Stalls, Operations: run.operations(),
-		Doubted: run.Doubted(), UnsupportedCalls: run.UnsupportedCalls, MissedFaults: run.MissedFaults(),
+		Doubted: run.Doubted(), UnsupportedCalls: run.UnsupportedCalls, MissedFaults: run.MissedFaults(), Unmet: run.Unmet,
 	}
 	for i := range r.Broken {
 		r.Broken[i].Cause = "" // so that the replay of an older run has the same results

@@ -30,7 +30,7 @@ func (g Ground) sparedPeers(kind string, targets []nodes.ID) []nodes.ID {
 type trafficFault func(id nodes.ID, spared ...nodes.ID) (heal func() int, err error)
 
 // hitTraffic starts a fault at each target of f. If it hits nothing, it has no effect, and whyNone gives the reason.
-func (t Target) hitTraffic(f Fault, noun string, start trafficFault, whyNone func([]nodes.ID) string) (func(context.Context) error, Strike, error) {
+func (t Target) hitTraffic(f Fault, noun string, start trafficFault, whyNone func(*Strike) string) (func(context.Context) error, Strike, error) {
 	ids, why := t.aim(f)
 	var started, missed []nodes.ID
 	var heals []func() int // by index in started
@@ -46,12 +46,12 @@ func (t Target) hitTraffic(f Fault, noun string, start trafficFault, whyNone fun
 	hits := -1 // until the fault is healed
 	late := func(w *Strike) {
 		if hits > 0 {
-			w.Why = fmt.Sprintf("%s hit: %d", noun, hits)
+			w.Why, w.Missed = fmt.Sprintf("%s hit: %d", noun, hits), missed
 			if len(missed) > 0 {
 				w.Why += gateway.NoneHitAt + join(missed)
 			}
 		} else if hits == 0 && w.Took {
-			w.Took, w.Why = false, whyNone(ids)
+			w.Took, w.Why = false, whyNone(w)
 		}
 	}
 	return func(context.Context) error {

@@ -15,8 +15,8 @@ const (
 	shortestHarm = 500 * time.Millisecond // of a fault without for= in a packed schedule
 )
 
-// DrawExact is like [Draw], for specs that a user wrote. Every spec with options gets at least one fault, and every
-// such fault has exactly those options. If the usual spacing of faults leaves no room for that, each spec gets one
+// DrawExact is like [Draw], for specs that a user wrote. Every spec gets at least one fault, and every
+// fault has exactly the options of its spec. If the usual spacing of faults leaves no room for that, each spec gets one
 // fault. These faults run one after another if the phase is long enough, and overlap otherwise. DrawExact returns an
 // error if they still do not fit.
 func DrawExact(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string, err error) {
@@ -56,20 +56,18 @@ func (s *source) describes(f Fault) bool {
 	return s.names(f) && reflect.DeepEqual(f, s.kind.set.absolute().apply(f))
 }
 
-// honours reports whether the generated schedule s has a fault for each spec with options, and no fault that was
-// shortened.
+// honours reports whether the generated schedule s has a fault for each spec, and no fault that lacks an option of its spec.
 func (d *deck) honours(s Schedule, over time.Duration) bool {
-	optioned := only(d.sources, (*source).optioned)
-	for _, x := range optioned {
+	for _, x := range d.sources {
 		own := only(s, func(f Fault) bool { return f.from == x })
-		if len(own) == 0 || slices.ContainsFunc(own, func(f Fault) bool { return !x.describes(f) }) {
+		if len(own) == 0 || x.optioned() && slices.ContainsFunc(own, func(f Fault) bool { return !x.describes(f) }) {
 			return false
 		}
 	}
-	return len(optioned) == 0 || s.Validate(d.g, over) == nil
+	return !slices.ContainsFunc(d.sources, (*source).optioned) || s.Validate(d.g, over) == nil
 }
 
-// pack returns a schedule with one fault for each spec, or nil if the fault of a spec with options does not fit. If
+// pack returns a schedule with one fault for each spec, or nil if one of them does not fit. If
 // spaced is true, the spare time is spread before, between and after the faults.
 func (d *deck) pack(all []*source, over time.Duration, spaced bool) (s Schedule) {
 	var faults []Fault
@@ -92,7 +90,7 @@ func (d *deck) pack(all []*source, over time.Duration, spaced bool) (s Schedule)
 	if spaced && spare > 0 {
 		gap = (spare / time.Duration(len(faults)+1)).Truncate(time.Microsecond)
 	}
-	slices.SortFunc(faults, func(a, b Fault) int { // in random order, but those that may be left out come last
+	slices.SortFunc(faults, func(a, b Fault) int { // in random order, but those that adapt to the room come last
 		if a.from.optioned() == b.from.optioned() {
 			return cmp.Compare(a.from.turn, b.from.turn)
 		}
@@ -106,9 +104,7 @@ func (d *deck) pack(all []*source, over time.Duration, spaced bool) (s Schedule)
 			f.For = min(max(share, d.g.takes(f)), over)
 			f = d.brief(f.from.faults, f)
 		}
-		if next := d.place(s, f, over, gap); next != nil {
-			s = next
-		} else if f.from.optioned() {
+		if s = d.place(s, f, over, gap); s == nil {
 			return nil
 		}
 	}
@@ -156,7 +152,7 @@ func (d *deck) mayOverlap(f Fault, others []Fault) bool {
 func (d *deck) noRoom(over time.Duration) error {
 	var specs []string
 	var longest *source
-	for _, x := range only(d.sources, (*source).optioned) {
+	for _, x := range d.sources {
 		specs = append(specs, x.spec)
 		if longest == nil || x.duration() > longest.duration() {
 			longest = x
@@ -174,6 +170,10 @@ func (d *deck) noRoom(over time.Duration) error {
 		return fmt.Errorf("%s does not fit into the %s of the fault phase: shorten it, or use --time %s or more",
 			longest.spec, over, enough)
 	}
+	remedy := "shorten them"
+	if longest.duration() == 0 {
+		remedy = "name fewer faults"
+	}
 	return fmt.Errorf("%s do not fit into %s one after another, and the nodes do not tolerate them together: "+
-		"shorten them, or use --time %s or more", strings.Join(specs, " and "), over, enough)
+		"%s, or use --time %s or more", strings.Join(specs, " and "), over, remedy, enough)
 }

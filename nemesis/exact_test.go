@@ -162,11 +162,27 @@ func TestScheduleThatDoesNotFitSuggestsSufficientTime(t *testing.T) {
 	}
 }
 
-func TestSpecsWithoutOptionsGiveSameScheduleAsDraw(t *testing.T) {
+func TestSpecsWithoutOptionsGiveTheScheduleOfDrawIfThatHasThemAll(t *testing.T) {
 	for seed := range uint64(20) {
-		s, _, err := drawExact(seed, nine(), strings.Join(names(), ","), time.Minute)
-		if want := drawn(seed, names(), time.Minute); err != nil || !reflect.DeepEqual(s, want) {
+		s, _, err := drawExact(seed, nine(), strings.Join(names(), ","), 10*time.Minute)
+		want := drawn(seed, names(), 10*time.Minute)
+		lacks := func(kind string) bool { return !slices.ContainsFunc(want, func(f Fault) bool { return f.Kind == kind }) }
+		if slices.ContainsFunc(names(), lacks) { // DrawExact makes room for it
+			continue
+		}
+		if err != nil || !reflect.DeepEqual(s, want) {
 			t.Fatalf("seed %d: %v, not %v (%v)", seed, s, want, err)
+		}
+	}
+}
+
+func TestEachNamedFaultIsScheduledInAShortRun(t *testing.T) {
+	for seed := range uint64(50) {
+		s, _, err := drawExact(seed, nine(), "partition,kill,power-loss,slow", 10*second)
+		for _, kind := range []string{"partition", "kill", "power-loss", "slow"} {
+			if err != nil || !slices.ContainsFunc(s, func(f Fault) bool { return f.Kind == kind }) {
+				t.Fatalf("seed %d: %v lacks %s (%v)", seed, s, kind, err)
+			}
 		}
 	}
 }
@@ -194,7 +210,7 @@ func TestUnusedOptionsAndFieldsAreReported(t *testing.T) {
 		"kill:hard=200":             "hard has no effect",
 		"slow:delay=100ms:hard=200": "hard has no effect",
 		"restart-all:for=3s":        "use kill:all",
-		"kill,pause,slow,loss":      "has no room for it",
+		"kill,pause,slow,loss":      "",
 		"slow:hard=200":             "",
 		"loss:hard=1,disk:hard=50":  "",
 	} {

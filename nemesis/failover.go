@@ -36,17 +36,13 @@ func (g Ground) FailoverMembers() []nodes.ID {
 }
 
 // WithFailovers returns s after an outage of each of [Ground.FailoverMembers], as far as the specs allow. The outages
-// have [Fault.UntilServed], so they delay the faults of s, and take none of their planned time. A schedule with cues
-// cannot outlast its phase, so it gets only the outages that fit into a third of the phase.
+// have [Fault.UntilServed], so they delay the faults of s, and take none of their planned time. But see [Schedule.FailoverTime].
 func (s Schedule) WithFailovers(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) Schedule {
 	members, limit := g.FailoverMembers(), g.services().FailoverWait
 	if limit == 0 || len(s) == 0 {
 		return s
 	}
 	r.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
-	if s.Cued() {
-		members = members[:min(len(members), int(over/3/usualTurn))]
-	}
 	a := newAdversary(seedOf(r), g, specs, over, cluster)
 	for _, id := range members {
 		for _, kind := range failoverKinds {
@@ -69,6 +65,19 @@ func (s Schedule) WithFailovers(r *rand.Rand, g Ground, specs []string, over tim
 	}
 	return a.s
 }
+
+// FailoverTime returns the time by which a fault phase must grow for the outages of [Schedule.WithFailovers]. A schedule
+// with cues cannot outlast its phase, and those outages may take at most a third of the time that the user has chosen.
+func (s Schedule) FailoverTime(phase time.Duration) time.Duration {
+	needed := usualTurn * time.Duration(len(only(s, Fault.TestsFailover)))
+	if !s.Cued() || needed <= phase/3 {
+		return 0
+	}
+	return needed
+}
+
+// TestsFailover reports whether f is an outage of [Schedule.WithFailovers].
+func (f Fault) TestsFailover() bool { return f.UntilServed > 0 }
 
 // awaitsFailovers reports whether a fault with [Fault.UntilServed] that was planned to end before f has not ended yet, or
 // whether the rest after such a fault has not.

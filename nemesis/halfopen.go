@@ -7,14 +7,15 @@ import (
 )
 
 var halfOpen = Kind{
-	Name:    "half-open",
-	Code:    "N3",
-	About:   "a simulated service loses its TCP connections, and its peers are not notified; new connections work",
-	OnlyGo:  true,
-	Works:   has[halfOpener],
-	Check:   needNodes,
-	Lacks:   lacksTCP,
-	Options: []Option{switchOption("outlast", func(f *Fault) *bool { return &f.Outlast })},
+	Name:         "half-open",
+	Code:         "N3",
+	About:        "a simulated service loses its TCP connections, and its peers are not notified; new connections work",
+	OnlyGo:       true,
+	NeedsTraffic: true,
+	Works:        has[halfOpener],
+	Check:        needNodes,
+	Lacks:        lacksTCP,
+	Options:      []Option{switchOption("outlast", func(f *Fault) *bool { return &f.Outlast })},
 	Refuses: func(cluster any, f Fault) string {
 		if f.Outlast && !has[silencer](cluster) {
 			return "this runtime cannot keep a connection silent after the fault: leave out outlast"
@@ -23,12 +24,12 @@ var halfOpen = Kind{
 	},
 	Inject: func(_ context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
 		if f.Outlast {
-			return t.hitTraffic(f, "connections", t.Cluster.(silencer).SilenceConnections, func(ids []nodes.ID) string {
-				return join(ids) + " got no TCP data from a service that is not spared"
+			return t.hitTraffic(f, "connections", t.Cluster.(silencer).SilenceConnections, func(w *Strike) string {
+				return join(w.Nodes) + " got no TCP data from a service that is not spared"
 			})
 		}
-		return t.hitTraffic(f, "connections", t.Cluster.(halfOpener).HalfOpen, func(ids []nodes.ID) string {
-			return join(ids) + " had no TCP connection"
+		return t.hitTraffic(f, "connections", t.Cluster.(halfOpener).HalfOpen, func(w *Strike) string {
+			return join(w.Nodes) + " had no TCP connection"
 		})
 	},
 }.with(form{"one", one}).named(form{"leader", leader})

@@ -24,9 +24,9 @@ var httpFault = Kind{
 	Code:   "N3",
 	About:  "plain HTTP/1 requests between simulated services get an error status, half a body, or no answer",
 	Forms:  httpForms,
-	OnlyGo: true,
-	Works:  has[gateways],
-	Lacks:  lacksTCP,
+	OnlyGo: true, NeedsTraffic: true,
+	Works: has[gateways],
+	Lacks: lacksTCP,
 	Options: []Option{
 		{"status", takesStatus, func(f *Fault, text string) bool {
 			f.Status, _ = number(text, 0, 999)
@@ -106,10 +106,11 @@ func failRequests(_ context.Context, t Target, f Fault) (func(context.Context) e
 			fault.Callers = append(fault.Callers, addresses[string(caller)])
 		}
 		return c.Gateway(id).Inject(fault), nil
-	}, func(ids []nodes.ID) string {
-		if opaque := only(ids, func(id nodes.ID) bool { return c.Gateway(id).Opaque() }); len(opaque) > 0 {
-			return join(opaque) + gateway.NotPlain
+	}, func(w *Strike) string {
+		w.Unread = only(w.Nodes, func(id nodes.ID) bool { return c.Gateway(id).Opaque() })
+		if len(w.Unread) > 0 {
+			return join(w.Unread) + gateway.NotPlain
 		}
-		return fmt.Sprintf("%s got no plain HTTP/1 request from a service that is not spared", join(ids))
+		return fmt.Sprintf("%s got no plain HTTP/1 request from a service that is not spared", join(w.Nodes))
 	})
 }

@@ -268,7 +268,10 @@ type Kind struct {
 	// OnlyGo means that the kind works only on Go programs in the simulator. Such a kind is left out of the lists of
 	// faults for other runtimes.
 	OnlyGo bool
-	Works  func(cluster any) bool
+	// NeedsTraffic means that the kind has an effect only on the requests or connections that its targets happen to get.
+	NeedsTraffic bool
+
+	Works func(cluster any) bool
 	// Lacks returns a sentence that says what the system lacks for this kind, or "". It is nil if the kind has no requirements.
 	Lacks func(g Ground) string
 	// Refuses returns why the cluster cannot inject f although it supports the kind, or "" if it can. It may be nil.
@@ -318,6 +321,10 @@ type Strike struct {
 	Took  bool         // it had an effect, even if it only kept a node down for longer
 	Why   string       // why it had no effect, or a note about it
 	Idle  bool         // it met no packet by chance, and not because the user had chosen links that are never used
+
+	Unread    []nodes.ID // see history.Window
+	Missed    []nodes.ID // see history.Window
+	Requested bool       // see history.Window
 
 	Failed    bool       // a step of a user-defined fault failed; Why has the error
 	Permanent []nodes.ID // the nodes that stay down or cut off after the fault

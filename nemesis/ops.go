@@ -127,7 +127,7 @@ func (g Ground) possible(f Fault) error {
 }
 
 // Requested is the prefix of Strike.Why for an admin operation that was sent to the system and did not complete. Run
-// folders store this text and checkers match it, so it must not change.
+// folders store this text, so it must not change.
 const Requested = "it was asked for"
 
 // operate requests the admin operation of f. Healing the fault requests that the operation be undone.
@@ -142,7 +142,7 @@ func operate(_ context.Context, t Target, f Fault) (func(context.Context) error,
 			t.After(0, t.end)
 		}
 	})
-	w := Strike{Nodes: f.Nodes, late: func(s *Strike) { s.Took, s.Why = took, because }}
+	w := Strike{Nodes: f.Nodes, late: func(s *Strike) { s.Took, s.Why, s.Requested = took, because, !took }}
 	if f.Kind == "membership" { // some of these nodes are not members of the group during the change
 		w.Down = f.Nodes
 	}

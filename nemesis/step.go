@@ -360,3 +360,9 @@ func (f Fault) counts(t Taken, met map[string]bool) bool {
 	}
 	return f.Step.Name == AnyStep || t.Rare && (f.Step.Name == RareStep || f.Step.Name == RareMessage && between)
 }
+
+// StepTriggered reports whether s has cues or a step-triggered fault. Such schedules seldom leave fault-free periods, so
+// they are not expected to exercise the guarantees that need one.
+func (s Schedule) StepTriggered() bool {
+	return s.Cued() || slices.ContainsFunc(s, func(f Fault) bool { return f.Step != nil })
+}

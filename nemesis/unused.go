@@ -9,18 +9,15 @@ import (
 	"faultlab/internal/gateway"
 )
 
-// Ignored returns one warning for each part of the user's input that has no effect in s: a fault spec that produced no
-// fault, an option that does not affect its fault kind, or a field that its fault kind does not use. specs are the
-// fault specs that s was generated from, or nil if s is a plan.
+// Ignored returns one warning for each part of the user's input that has no effect in s: an option that does not affect
+// its fault kind, or a field that its fault kind does not use. specs are the fault specs that s was generated from, or nil
+// if s is a plan.
 func (s Schedule) Ignored(g Ground, specs []string) (notes []string) {
 	for i, spec := range specs {
 		if _, _, err := g.Parse(spec); err != nil || slices.Contains(specs[:i], spec) {
 			continue
 		}
 		x := sources(g, seed{}, specs[i:i+1])[0]
-		if !slices.ContainsFunc(s, x.names) {
-			notes = append(notes, spec+": this seed's schedule has no room for it; raise --time, or run more seeds")
-		}
 		if x.kind.set.has(nameHard) && !x.hardens(g) {
 			notes = append(notes, spec+": hard has no effect, because it scales only random message rates, delays and clock errors")
 		}

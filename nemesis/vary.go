@@ -15,7 +15,7 @@ func Vary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster an
 }
 
 // VaryExact is like [Vary] for a schedule from [DrawExact]. Every fault keeps the options of its spec, and at least one
-// fault remains for every spec that has options.
+// fault remains for every spec.
 func VaryExact(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, s Schedule) Schedule {
 	d := drill{seed: seedOf(r), g: g, specs: specs, cluster: cluster, over: over}
 	d.exact = sources(g, d.seed, only(specs, func(spec string) bool { _, _, err := g.Parse(spec); return err == nil }))
@@ -31,7 +31,7 @@ func (d *drill) vary(s Schedule) Schedule {
 	changes := []func(Schedule) Schedule{d.otherTime, d.without, d.repeated, d.further, d.further}
 	for range within(d.r, 1, 3) {
 		for range tries { // not every change can be made to every schedule
-			if next := changes[d.r.IntN(len(changes))](s); next != nil && d.keepsOptions(next) {
+			if next := changes[d.r.IntN(len(changes))](s); next != nil && d.keepsSpecs(next) {
 				s = next
 				break
 			}
@@ -40,11 +40,10 @@ func (d *drill) vary(s Schedule) Schedule {
 	return s
 }
 
-// keepsOptions reports whether s has a fault for each spec in d.exact that sets options, and whether s is still valid
-// with these options.
-func (d *drill) keepsOptions(s Schedule) bool {
+// keepsSpecs reports whether s has a fault for each spec in d.exact, and whether s is still valid with their options.
+func (d *drill) keepsSpecs(s Schedule) bool {
 	optioned := only(d.exact, func(x *source) bool { return len(x.kind.set) > 0 })
-	if slices.ContainsFunc(optioned, func(x *source) bool { return !slices.ContainsFunc(s, x.describes) }) {
+	if slices.ContainsFunc(d.exact, func(x *source) bool { return !slices.ContainsFunc(s, x.describes) }) {
 		return false
 	}
 	unchecked := len(optioned) == 0 && !d.g.policy().OwnFaults && !slices.ContainsFunc(s, d.g.awaitsEvent)

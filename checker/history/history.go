@@ -96,6 +96,11 @@ type Window struct {
 	Why   string        `json:"why,omitempty"`   // why it did not take effect
 	Idle  bool          `json:"idle,omitempty"`  // it did not take effect because it met no packet, by chance
 
+	// A run folder has the next three fields only in the text of Why.
+	Unread    []string `json:"-"` // the targets of an HTTP fault that hit nothing, and that got only other protocols
+	Missed    []string `json:"-"` // the targets at which a fault that took effect hit no request or connection
+	Requested bool     `json:"-"` // the admin operation was sent to the system, and did not complete
+
 	// Injecting and healing a fault takes time on real networks and processes. In that time the fault may or may not have an
 	// effect.
 	Struck  time.Duration `json:"struck_ns,omitempty"`  // when it was fully injected; 0: at Start

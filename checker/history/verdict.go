@@ -5,6 +5,8 @@ import (
 	"io"
 	"slices"
 	"time"
+
+	"faultlab/internal/cause"
 )
 
 // A Verdict is the judgement of one guarantee or of a run. When verdicts are combined, NotJudged is ignored and the worst of
@@ -87,6 +89,46 @@ type Result struct {
 	Picture func(io.Writer) error `json:"-"` // writes a view of the failure as a page of its own; nil if there is none
 
 	Brief bool `json:"-"` // some Evidence was left out, as History.Brief allows
+
+	cause cause.Cause // see [Result.Cause]
+}
+
+// Undecided returns the verdict of a check, a run or a test that has neither passed nor failed.
+func Undecided(c cause.Cause) Verdict {
+	if c.Row().Unknown {
+		return Undetermined
+	}
+	return NotJudged
+}
+
+// Because returns r as an undecided result with that cause. It sets Verdict, Chance, Doubt and Inapplicable.
+func (r Result) Because(c cause.Cause) Result {
+	row := c.Row()
+	r.cause, r.Verdict = c, Undecided(c)
+	r.Chance, r.Doubt, r.Inapplicable = row.ByChance, row.Doubted, row.Inapplicable
+	return r
+}
+
+// Cause returns why r is neither a pass nor a failure, or cause.None. A result whose fields a user's checker has set gets
+// the most general cause that fits them.
+func (r Result) Cause() cause.Cause {
+	row, unknown := r.cause.Row(), r.Verdict == Undetermined
+	fits := row == cause.Row{Name: row.Name, Unknown: unknown, ByChance: r.Chance, Doubted: r.Doubt, Inapplicable: r.Inapplicable}
+	switch {
+	case r.Verdict == Pass || r.Verdict == Fail:
+		return cause.None
+	case r.cause != cause.None && fits:
+		return r.cause
+	case unknown && r.Doubt:
+		return cause.Interference
+	case unknown && r.Chance:
+		return cause.FewSamples
+	case unknown:
+		return cause.Ambiguous
+	case r.Inapplicable:
+		return cause.NoClaim
+	}
+	return cause.Unexercised
 }
 
 // A Share is an observed proportion, Good of Total, for which a guarantee requires at least PerMille per 1,000.
@@ -167,21 +209,19 @@ func (r Result) Summarized(format string, args ...any) Result {
 }
 
 // Passed returns a result with the verdict Pass and a formatted reason.
-func Passed(format string, args ...any) Result { return result(Pass, format, args) }
+func Passed(format string, args ...any) Result {
+	return Result{Verdict: Pass, Reason: fmt.Sprintf(format, args...)}
+}
 
 // Doubted returns a plain result with the verdict Undetermined ("unknown"), as when the evidence is ambiguous or a budget
 // has run out. Use [Scarce] if the only cause is a lack of samples.
 //
 // Despite its name, Doubted does not set Result.Doubt. That field marks a suspected violation, which the manual and
 // labs.Run.Doubted call a doubted failure.
-func Doubted(format string, args ...any) Result { return result(Undetermined, format, args) }
+func Doubted(format string, args ...any) Result { return undecided(cause.Ambiguous, format, args) }
 
 // Scarce returns a result that is Undetermined for lack of samples. See Result.Chance.
-func Scarce(format string, args ...any) Result {
-	r := result(Undetermined, format, args)
-	r.Chance = true
-	return r
-}
+func Scarce(format string, args ...any) Result { return undecided(cause.FewSamples, format, args) }
 
 // Refuted returns a result with the verdict Fail, and the operations that show the violation. It takes Keys and Times
 // from the arguments, as [Phrasef] does.
@@ -197,8 +237,8 @@ func (r Result) As(anomaly string) Result {
 }
 
 // Skipped returns a result with the verdict NotJudged, for a run about which the guarantee makes no claim.
-func Skipped(format string, args ...any) Result { return result(NotJudged, format, args) }
+func Skipped(format string, args ...any) Result { return undecided(cause.Unexercised, format, args) }
 
-func result(v Verdict, format string, args []any) Result {
-	return Result{Verdict: v, Reason: fmt.Sprintf(format, args...)}
+func undecided(c cause.Cause, format string, args []any) Result {
+	return Result{Reason: fmt.Sprintf(format, args...)}.Because(c)
 }

@@ -14,6 +14,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/labs"
 	"faultlab/labs/compose"
 	"faultlab/labs/compose/composetest"
@@ -27,6 +28,18 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 		for _, name := range labs.Files() {
 			if !slices.ContainsFunc(rows, func(r []string) bool { return r[0] == name }) {
 				t.Errorf("no row describes %s", name)
+			}
+		}
+	},
+	"cause | what happened | example | verdict | covered": func(t *testing.T, rows [][]string) {
+		if len(rows) != len(cause.All()) {
+			t.Fatalf("the table has %d causes; lab has %d", len(rows), len(cause.All()))
+		}
+		for i, c := range cause.All() {
+			row, got := c.Row(), rows[i]
+			sameVerdict := strings.HasPrefix(got[3], history.Undecided(c).String()) && strings.Contains(got[3], "doubted") == row.Doubted
+			if got[0] != row.Name || !sameVerdict || (got[4] == "yes") != (row.Unknown && row.ByChance) {
+				t.Errorf("the table has %q; lab has %+v", got, row)
 			}
 		}
 	},
@@ -157,7 +170,7 @@ var explained = []string{
 	"change | your step",
 	"runtime | default `--budget` of `lab shrink` | search for faults that hit more often",
 	"situation | step",
-	"situation | reason",
+	"obligation | how lab meets it",
 	"input | refused",
 	"limit",
 	"lab | kinds",
@@ -165,7 +178,6 @@ var explained = []string{
 	"failure | signature | example",
 	"subject | the fingerprint covers",
 	"situation | result",
-	"situation | result | reason",
 	"you have | command | guide",
 	"tool | prefer it for | lab adds",
 	"field | meaning",

@@ -107,8 +107,7 @@ func namedSpecs(t *testing.T, design labs.Lab) (specs []string) {
 
 // hardIsIgnored reports whether a spec has the option hard, although its fault has no intensity.
 func hardIsIgnored(g nemesis.Ground, spec string) bool {
-	notes := nemesis.Schedule{}.Ignored(g, []string{spec}) // the first is that the schedule lacks the fault
-	return strings.Contains(spec, ":hard=") && len(notes) > 1
+	return strings.Contains(spec, ":hard=") && len(nemesis.Schedule{}.Ignored(g, []string{spec})) > 0
 }
 
 // namedTable returns every case once. The seed chooses the rates and the lengths of the runs.

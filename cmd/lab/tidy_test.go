@@ -125,6 +125,7 @@ func untidy(files []file) []string {
 		readsTraits(tree, f.name, say)
 		readsStalls(tree, f.name, say)
 		omitsWarningKind(tree, say)
+		assignsVerdict(tree, f.name, say)
 		if isSystem(folder) {
 			sansIO(tree, say)
 		}
@@ -187,6 +188,28 @@ func readsStalls(tree *ast.File, name string, say say) {
 	for n := range ast.Preorder(tree) {
 		if s, ok := n.(*ast.SelectorExpr); ok && s.Sel.Name == "Stalls" {
 			say(n.Pos(), "use Result.Late or package soften instead of Stalls")
+		}
+	}
+}
+
+// ownVerdicts lists the folders whose reports are no results of checks. Package checker converts the first two.
+const ownVerdicts = "checker/linear checker/txn labs/grade checker/history"
+
+// assignsVerdict reports each assignment that makes a result unknown, doubted or coverable without a cause.
+func assignsVerdict(tree *ast.File, name string, say say) {
+	if matchesAny(ownVerdicts, path.Dir(name)) {
+		return
+	}
+	for n := range ast.Preorder(tree) {
+		a, ok := n.(*ast.AssignStmt)
+		if !ok || a.Tok != token.ASSIGN || len(a.Lhs) != len(a.Rhs) {
+			continue
+		}
+		for i, left := range a.Lhs {
+			to, value := types.ExprString(left), types.ExprString(a.Rhs[i])
+			if value == "history.Undetermined" || value == "true" && (path.Ext(to) == ".Doubt" || path.Ext(to) == ".Chance") {
+				say(n.Pos(), "use Result.Because or history.Undecided instead of assigning %s", to)
+			}
 		}
 	}
 }
@@ -407,6 +430,8 @@ func TestRepositoryRuleViolationsAreDetected(t *testing.T) {
 			`import ("time"; "faultlab/nodes"; "faultlab/nodes/raftlog"); const Wait = time.Second // how long it waits`, ""},
 		{"a check that reads stalls", "labs/designs/queue/q.go", `var n = len(h.Stalls)`,
 			"labs/designs/queue/q.go:3: use Result.Late or package soften instead of Stalls"},
+		{"a verdict without a cause", "labs/designs/queue/q.go", `func f() { r.Verdict = history.Undetermined }`,
+			"labs/designs/queue/q.go:3: use Result.Because or history.Undecided instead of assigning r.Verdict"},
 		{"a warning without a kind", "nodes/designs/queue/q.go", `func (lost) Warning() string { return "" }`,
 			"nodes/designs/queue/q.go:3: a warning needs the method WarningKind"},
 		{"a system that opens files", "nodes/designs/queue/q.go", `import "os"`, "nodes/designs/queue/q.go:3: a system may not import os"},

@@ -6,10 +6,14 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 )
 
-// UnderFaults starts the reason of a result that is not judged because faults can prevent its samples.
-const UnderFaults = "under the faults of this run, "
+// Prevented returns r as the result of a check whose samples the run's faults have prevented.
+func Prevented(r history.Result) history.Result {
+	r.Reason = "under the faults of this run, " + r.Reason
+	return r.Because(cause.Prevented)
+}
 
 // Scarce returns r, unless r is a pass and one of its counts of samples is below the minimum. The verdict is then
 // unknown by chance, or not judged if only optional samples are missing.
@@ -23,10 +27,9 @@ func Scarce(r history.Result) history.Result {
 		}
 		r.Reason = fmt.Sprintf("too few %s (%d; the minimum is %d)", s.What, s.Count, s.Minimum)
 		if !s.Optional {
-			r.Verdict, r.Chance = history.Undetermined, true
-			return r
+			return r.Because(cause.FewSamples)
 		}
-		r.Verdict, r.Reason = history.NotJudged, UnderFaults+r.Reason
+		r = Prevented(r)
 	}
 	return r
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 )
 
 // A stall can cost more time than it lasts, because timeouts expire and leaders change. That aftereffect is a multiple
@@ -19,9 +20,6 @@ const (
 	aftereffectFactor = 3
 	aftereffectMax    = 3 * time.Second
 )
-
-// Overloaded starts the clause that [Judge] adds to the reason of a failure that stalls may have caused.
-const Overloaded = "; the machine was overloaded "
 
 // Judge checks h as if the machine had not stalled, so that no stall turns a failure into a pass. It doubts a failure
 // in two cases: the stalls cover the Delay of each violation, or the failure disappears when check is called again with
@@ -42,8 +40,8 @@ func Judge(check func(*history.History) history.Result, h *history.History, stal
 		}
 	}
 	if r.Verdict == history.Fail {
-		r.Verdict, r.Doubt = history.Undetermined, true
-		r.Reason += Overloaded + describe(h, r, stalls) + ", which may be the cause"
+		r = r.Because(cause.Stalled)
+		r.Reason += "; the machine was overloaded " + describe(h, r, stalls) + ", which may be the cause"
 	}
 	return r
 }

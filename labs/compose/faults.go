@@ -138,11 +138,10 @@ func (d description) dependenciesWithoutHTTP(run *labs.Run) (all []labs.Warning)
 
 // whyUnreadable returns a clause if an HTTP fault found only other protocols at a dependency, or "".
 func whyUnreadable(run *labs.Run, dependency string) string {
-	why := dependency + gateway.NotPlain
-	if !slices.ContainsFunc(run.History.Windows, func(w history.Window) bool { return w.Why == why }) {
+	if !slices.ContainsFunc(run.History.Windows, func(w history.Window) bool { return slices.Contains(w.Unread, dependency) }) {
 		return ""
 	}
-	return "x-lab.dependencies: " + why
+	return "x-lab.dependencies: " + dependency + gateway.NotPlain
 }
 
 func (d description) definesLeader() bool { return slices.Contains(d.Config.Defined, "leader") }

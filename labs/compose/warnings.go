@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/internal/gateway"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -97,10 +96,9 @@ func (d description) missedDependencies(run *labs.Run) (all []labs.Warning) {
 			if !slices.Contains(w.Nodes, name) {
 				continue
 			}
-			if w.Kind == "http" || w.Kind == "half-open" {
-				_, missed, _ := strings.Cut(w.Why, gateway.NoneHitAt)
+			if k, _ := nemesis.Find(w.Kind); k.NeedsTraffic {
 				tried = true
-				hit = hit || w.Took && !slices.Contains(strings.Fields(missed), name)
+				hit = hit || w.Took && !slices.Contains(w.Missed, name)
 			}
 			targeted = targeted || w.Took && (preset == "" || w.Kind == nemesis.Custom)
 		}

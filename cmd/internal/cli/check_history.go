@@ -23,6 +23,7 @@ import (
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/cause"
 	"faultlab/labs"
 )
 
@@ -231,7 +232,7 @@ func (a *app) judgeFiles(ctx context.Context, q *historyFlags, out *output.Write
 		case errors.As(err, &bad):
 			unreadable++
 			results = append(results, output.History{
-				File: strings.Join(names, " + "), Verdict: history.Undetermined, Reason: bad.Error(),
+				File: strings.Join(names, " + "), Verdict: history.Undecided(cause.Incomplete), Reason: bad.Error(),
 			})
 			fmt.Fprintf(a.err, "lab: %s\n", bad)
 			continue

@@ -13,6 +13,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/cause"
 	"faultlab/internal/plural"
 	"faultlab/labs"
 	"faultlab/nemesis"
@@ -211,7 +212,7 @@ func (r *regressionRun) savedOnContainers(lab labs.Lab) bool {
 func (c *confirmation) judgeRegression(t *regression.Result) {
 	switch dropped := strings.Join(c.dropped, "; "); {
 	case t.Outcome == regression.Holds && dropped != "", t.Outcome == regression.HoldsNow:
-		t.Verdict, t.Outcome = history.Undetermined, regression.TestsNothing
+		t.Verdict, t.Outcome = history.Undecided(cause.Untested), regression.TestsNothing
 		t.Reason = cmp.Or(dropped, "the open bug was not confirmed "+c.place())
 	case dropped != "":
 		t.Reason += "; " + dropped

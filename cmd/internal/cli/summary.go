@@ -21,6 +21,7 @@ import (
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/cause"
 	"faultlab/labs"
 	"faultlab/labs/tools/campaign"
 )
@@ -193,7 +194,7 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output.Writer, st 
 	}
 	c.Fill(sum, lab, lab.Promises(topology, labs.Demands{}))
 	if len(missing) > 0 {
-		c.Verdict = max(c.Verdict, history.Undetermined)
+		c.Verdict = max(c.Verdict, history.Undecided(cause.Incomplete))
 		c.Reason = strings.TrimPrefix(c.Reason+"; "+strings.Join(missing, "; "), "; ")
 	}
 	if err := st.Open(lab.Name); err != nil {

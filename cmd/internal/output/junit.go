@@ -29,6 +29,13 @@ func addResult(s *junit.Suite, class, name string, tier labs.Tier, v history.Ver
 	s.Add(class, name, v, reason, text)
 }
 
+// addUnmet adds an unknown case for each unmet obligation.
+func addUnmet(s *junit.Suite, class string, unmet []labs.Obligation) {
+	for _, o := range unmet {
+		s.Add(class, "unmet: "+o.Name, history.Undetermined, o.Reason, "")
+	}
+}
+
 // addKnown adds a skipped case for each group of known failures.
 func addKnown(s *junit.Suite, class string, groups []labs.Group, runs int) {
 	for _, g := range groups {
@@ -47,6 +54,7 @@ func junitRun(w io.Writer, _ terminal.Screen, r Run) error {
 		s.Add(r.Run.Lab, "the run as a whole", r.Run.Whole, r.Run.Reason, stackOf(r.Run)+"repeat it: "+r.Command)
 	}
 	addMissedFaults(s, r.Run.Lab, r.gaps())
+	addUnmet(s, r.Run.Lab, r.Run.Unmet)
 	var took time.Duration
 	if r.RealTime { // the report of a simulated run stays reproducible
 		took = r.Run.History.End
@@ -85,6 +93,7 @@ func junitSet(w io.Writer, _ terminal.Screen, r Set) error {
 		}
 	}
 	addMissedFaults(s, set.Lab, r.gaps())
+	addUnmet(s, set.Lab, set.Unmet)
 	addKnown(s, set.Lab, groups, len(set.Runs))
 	if unknownOrIncomplete(set) {
 		s.Add(set.Lab, "the set as a whole", history.Undetermined, set.Reason, labs.SetRule)
@@ -110,6 +119,7 @@ func junitCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 		}
 	}
 	addMissedFaults(s, r.Lab, r.gaps())
+	addUnmet(s, r.Lab, r.Unmet)
 	addKnown(s, r.Lab, r.Groups, r.Runs)
 	if why := r.unknownReason(); why != "" {
 		s.Add(r.Lab, "the campaign as a whole", history.Undetermined, why, "")

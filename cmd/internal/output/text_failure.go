@@ -9,8 +9,8 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/cause"
 	"faultlab/internal/excerpt"
-	"faultlab/internal/soften"
 	"faultlab/internal/spelling"
 	"faultlab/labs"
 	"faultlab/nemesis"
@@ -51,9 +51,6 @@ const (
 	busyRemedy = "repeat the run when the machine is idle"
 )
 
-// stalled reports whether the reason of a doubted violation blames stalls of the machine.
-func stalled(reason string) bool { return strings.Contains(reason, soften.Overloaded) }
-
 // tooBusy reports whether a busy machine made the verdict unknown: it starved a node, or may have caused each violation.
 func tooBusy(run *labs.Run) bool {
 	otherBreak := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Starved })
@@ -61,7 +58,7 @@ func tooBusy(run *labs.Run) bool {
 		return false
 	}
 	all := run.Violations()
-	otherDoubt := slices.ContainsFunc(all, func(j labs.Judged) bool { return !stalled(j.Reason) })
+	otherDoubt := slices.ContainsFunc(all, func(j labs.Judged) bool { return j.Cause() != cause.Stalled })
 	return len(all)+len(run.Broken) > 0 && !otherDoubt
 }
 

@@ -92,7 +92,7 @@ func (p *printer) failedRegression(t regression.Result) {
 		since = " (it had passed since " + t.Since + ")"
 	}
 	headline := t.File + " failed"
-	if t.Doubted && t.RealTime && stalled(t.Reason) {
+	if t.Stalled {
 		headline = busyLead + t.File
 	}
 	p.Text(fmt.Sprintf("%s with seed %d: %s%s", headline, t.Seed, t.Guarantee, since))

@@ -205,7 +205,7 @@ func (p *printer) failedRun(r Set, i int, g labs.Group) {
 	}
 	f := failureOfLine(l, r.Set.Guarantees)
 	f.stack, f.diagnostics = details.stack, details.diagnostics
-	f.busy = l.Doubted && stalled(f.seen) && !r.Set.Traits().Deterministic
+	f.busy = l.Stalled
 	p.failure(f, r.verbose)
 	if g.Runs > 1 {
 		shared := "a similar failure"

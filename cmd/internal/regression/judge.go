@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/cause"
 	"faultlab/internal/plural"
 )
 
@@ -39,7 +40,7 @@ func (r *File) Judge(t *Result, runs Runs) {
 		power, text = nil, "power unknown: the hit rate is that of another runtime"
 	}
 	if why := r.whyUntested(runs, power, text); why != "" {
-		t.Verdict, t.Outcome, t.Reason = history.Undetermined, TestsNothing, why
+		t.Verdict, t.Outcome, t.Reason = history.Undecided(cause.Untested), TestsNothing, why
 		return
 	}
 	t.Verdict, t.Outcome, t.Power, t.Reason = history.Pass, Holds, power, text
@@ -68,7 +69,7 @@ func (r *File) judgeFailure(t *Result, f *Failure) {
 		t.Verdict, t.Outcome = history.Fail, Breaks
 	}
 	if f.Kind == Doubted {
-		t.Verdict, t.Doubted = history.Undetermined, true
+		t.Verdict, t.Doubted, t.Stalled = history.Undecided(cause.Interference), true, f.Stalled
 	}
 }
 

@@ -32,6 +32,7 @@ type Result struct {
 	Command    string          `json:"command,omitempty"`
 
 	Doubted bool `json:"doubted,omitempty"` // it breaks, but a gap in the simulator could have caused the failure
+	Stalled bool `json:"-"`                 // see labs.Run.BlamesStalls
 
 	// Power is the probability that the runs of a regression that holds would have caught its bug; nil if unknown.
 	// Reason then has it in words.

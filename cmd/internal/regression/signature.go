@@ -125,6 +125,7 @@ type Failure struct {
 	Reason     string // "" if the run's own summary serves
 	Note       string // further clauses; see NotOpenFor and Caveat
 	Operations []string
+	Stalled    bool // see labs.Run.BlamesStalls
 }
 
 // Before reports whether f is reported rather than other, which may be nil.
@@ -189,7 +190,7 @@ func (r *File) Failure(run *labs.Run, lab labs.Lab) (f Failure) {
 	if !run.Doubted() {
 		f.Note += Caveat(run.Unsupported())
 	} else if f.Kind != Expected {
-		f.Kind = Doubted
+		f.Kind, f.Stalled = Doubted, run.BlamesStalls()
 	}
 	return f
 }

@@ -55,9 +55,7 @@ func (j *judge) retained(f *facts) (result history.Result) {
 	case automatic+renewed == 0 && due:
 		return history.Skipped("the run ended before a shard logged the compaction that was due")
 	case automatic+renewed == 0:
-		r = history.Skipped("the run was too short or its load too low for a compaction to be due")
-		r.Inapplicable = true
-		return r
+		return judging.Inapplicable("the run was too short or its load too low for a compaction to be due")
 	}
 	r = history.Passed("shards made %s in time, and %s for compacted entries verified under a later tree head",
 		plural.Count(automatic, "automatic compaction"), plural.Count(renewed, "receipt")).

@@ -3,14 +3,12 @@ package judging
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs/internal/exempt"
-	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"
@@ -36,7 +34,7 @@ func (d AdminDeadline) Check(h *history.History) history.Result {
 			done++
 			continue
 		}
-		overdue := strings.HasPrefix(w.Why, nemesis.Requested) && w.End > soften.Deadline(h, w.Start, time.Duration(d))
+		overdue := w.Requested && w.End > soften.Deadline(h, w.Start, time.Duration(d))
 		others := Harmful.Windows(slices.Concat(h.Windows[:i], h.Windows[i+1:]))
 		disturbed := slices.ContainsFunc(others, func(o history.Window) bool { return o.Start < w.End && o.End+grace > w.Start })
 		// The nemesis abandons a request when a later fault requests the same operation.

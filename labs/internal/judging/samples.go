@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/soften"
 )
 
@@ -45,16 +46,14 @@ func faulted(h *history.History) bool {
 // The verdict is "not judged" if a fault took effect. Otherwise it is unknown for lack of samples.
 func Missing(h *history.History, format string, args ...any) history.Result {
 	if faulted(h) {
-		return history.Skipped(soften.UnderFaults+format, args...)
+		return soften.Prevented(history.Skipped(format, args...))
 	}
 	return history.Scarce(format, args...)
 }
 
 // Inapplicable returns the result of a guarantee that makes no claim about a run; see [history.Result.Inapplicable].
 func Inapplicable(format string, args ...any) history.Result {
-	r := history.Skipped(format, args...)
-	r.Inapplicable = true
-	return r
+	return history.Skipped(format, args...).Because(cause.NoClaim)
 }
 
 // Supplementary wraps the check of a rare request type within a [checker.All] whose other checks decide whether the run had
@@ -63,7 +62,7 @@ func Supplementary(c checker.Checker) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := soften.Scarce(c.Check(h))
 		if r.Chance {
-			r.Verdict, r.Chance = history.NotJudged, false
+			return r.Because(cause.Unexercised)
 		}
 		return r
 	})

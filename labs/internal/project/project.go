@@ -156,7 +156,7 @@ func (s Stage) lab(name string) labs.Lab {
 		Guarantees:     func(t nodes.Topology) []labs.Guarantee { return on(t).guarantees() },
 		Faults:         s.faults(),
 		Scale:          nemesis.Scale{Outage: longestOutage},
-		Defaults:       labs.Defaults{Clients: s.Clients, Rate: s.Rate, WarmUp: warmUp, Calm: recovery},
+		Defaults:       labs.Defaults{Clients: s.Clients, Rate: s.Rate, WarmUp: warmUp, Calm: recovery, DiskModel: "strict"},
 	}
 }
 

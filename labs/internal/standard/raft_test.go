@@ -23,7 +23,7 @@ func TestRequestedAdminOperationMustComplete(t *testing.T) {
 	asked := func(took bool, others ...history.Window) *history.History {
 		w := history.Window{Kind: "ops", Form: "transfer", Start: 10 * time.Second, End: 15 * time.Second, Took: took}
 		if !took {
-			w.Why = "it was asked for, and never done" // as in saved runs
+			w.Requested = true
 		}
 		return &history.History{Windows: append(others, w)}
 	}

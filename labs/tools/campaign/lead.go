@@ -77,8 +77,9 @@ type Campaign struct {
 	Unsupported []string `json:"unsupported,omitempty"` // see labs.Sum
 	Skipped     []string `json:"skipped,omitempty"`     // see labs.Sum
 
-	MissedFaults []string `json:"missed_faults,omitempty"` // see labs.Sum.MissedFaults
-	Services     bool     `json:"services,omitempty"`      // see labs.Traits
+	MissedFaults []string          `json:"missed_faults,omitempty"` // see labs.Sum.MissedFaults
+	Unmet        []labs.Obligation `json:"unmet,omitempty"`         // see labs.Sum.Unmet
+	Services     bool              `json:"services,omitempty"`      // see labs.Traits
 
 	Warnings       map[string]int `json:"warnings,omitempty"`        // see labs.Sum
 	WarningCases   map[string]int `json:"warning_cases,omitempty"`   // see labs.Sum
@@ -102,7 +103,7 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	c.Activity = sum.Activity
 	c.Doubted, c.Unsupported = sum.Doubted(), sum.Unsupported
 	c.Skipped = sum.Skipped
-	c.MissedFaults = sum.MissedFaults()
+	c.MissedFaults, c.Unmet = sum.MissedFaults(), sum.Unmet()
 	c.Services = lab.Traits(labs.Options{}).Services
 	c.Warnings = maps.Clone(sum.Warnings)
 	c.CommonWarnings = sum.CommonWarnings

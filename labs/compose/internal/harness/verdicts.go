@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/excerpt"
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/sdk"
@@ -110,7 +111,9 @@ func (c Command) judge(h *history.History) history.Result {
 	for _, e := range h.Events {
 		if skipped, is := e.Event.(CommandSkipped); is && skipped.Command == c.Name {
 			result = history.Doubted("the command could not run, because %s", skipped.Why)
-			result.Chance = skipped.Chance
+			if skipped.Chance {
+				result = result.Because(cause.FewSamples)
+			}
 		}
 		switch end, is := e.Event.(CommandEnd); {
 		case !is || end.Command != c.Name:

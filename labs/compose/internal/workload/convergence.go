@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/plural"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 )
 
 // This file has the default form of the guarantee A1, which compares the final reads of the nodes that serve reads. The
@@ -37,7 +38,7 @@ func (d definition) convergence(s settings) []labs.Guarantee {
 		checker.Func(func(h *history.History) history.Result {
 			r := check(h)
 			if clause := s.exemptBackend(h); clause != "" && r.Verdict > history.Pass {
-				return inapplicable("a node may read from a service that need not catch up%s", clause)
+				return judging.Inapplicable("a node may read from a service that need not catch up%s", clause)
 			}
 			return r
 		}))
@@ -58,9 +59,9 @@ func (s settings) convergeWithin() time.Duration {
 func (v *verdicts) convergence() history.Result {
 	switch {
 	case len(v.nodes) == 0 || len(v.nodes) == 1 && v.window == 1:
-		return inapplicable("no two nodes are left to compare%s", v.excused)
+		return judging.Inapplicable("no two nodes are left to compare%s", v.excused)
 	case v.soleReader():
-		return inapplicable(onlyOneReader)
+		return judging.Inapplicable(onlyOneReader)
 	case v.allLack():
 		return noneComplete(v.excused)
 	}
@@ -91,12 +92,6 @@ func noneComplete(excused string) history.Result {
 		return history.Doubted("no node has every acknowledged write, except perhaps an exempt one%s", excused)
 	}
 	return history.Skipped(leftToW1)
-}
-
-func inapplicable(format string, args ...any) history.Result {
-	r := history.Skipped(format, args...)
-	r.Inapplicable = true
-	return r
 }
 
 // silentNode returns the result for a node that did not answer the final reads, although it should serve reads.

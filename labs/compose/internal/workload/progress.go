@@ -55,7 +55,9 @@ func (w Workload) AddProgress(lab *labs.Lab, p Progress, members []nodes.ID) {
 	demanded := lab.Internal.Demanded
 	lab.Internal.Demanded = func(t nodes.Topology, d labs.Demands) []labs.Guarantee {
 		check := checker.Func(func(h *history.History) history.Result { return p.check(h, t) })
-		return append(demanded(t, d), liveness("R3", "majority-serves", statement, check))
+		g := liveness("R3", "majority-serves", statement, check)
+		g.Needed = takesDownMembers
+		return append(demanded(t, d), g)
 	}
 	lab.Internal.Served = func(h *history.History, since time.Duration, except []string) bool {
 		return p.serves(h, since, func(op *history.Op) bool { return !slices.Contains(except, op.Node) })
@@ -63,16 +65,21 @@ func (w Workload) AddProgress(lab *labs.Lab, p Progress, members []nodes.ID) {
 	lab.Gaps.Warnings = append(lab.Gaps.Warnings, p.neverJudged)
 }
 
-// neverJudged returns a gap if the default faults did not test R3, although they take down each member in turn.
+// takesDownMembers reports whether lab has planned the outage of each member, so that a pass needs a verdict of R3.
+func takesDownMembers(run *labs.Run) bool {
+	preset, _, _ := nemesis.SplitPreset(run.Options.Nemesis) // a plan may leave the list empty
+	return preset == "all" && slices.ContainsFunc(run.Schedule, nemesis.Fault.TestsFailover)
+}
+
+// neverJudged returns a gap if the list of x-lab.nemesis has no fault that tests R3.
 func (p Progress) neverJudged(run *labs.Run) []labs.Warning {
 	unjudged := func(j labs.Judged) bool {
-		return j.ID == "R3" && j.Verdict == history.NotJudged && j.Tier != labs.TierAdvisory
+		return j.ID == "R3" && j.Verdict == history.NotJudged && j.Tier != labs.TierAdvisory && !takesDownMembers(run)
 	}
 	if len(p.members) == 0 || !slices.Equal(run.Options.Nemesis, []string{"all"}) || !slices.ContainsFunc(run.Judged, unjudged) {
 		return nil
 	}
-	const clause = "the faults did not show that a majority serves without each member of x-lab.quorums; " +
-		"allow pause or partition, or raise --time"
+	const clause = "the faults did not show that a majority serves without each member of x-lab.quorums; allow pause or partition"
 	return []labs.Warning{{Kind: labs.WarningGap, Clause: clause, IfAllRuns: true}}
 }
 
@@ -150,7 +157,7 @@ func (p Progress) check(h *history.History, t nodes.Topology) history.Result {
 	return history.Passed("the majority served requests in %s with a faulty minority", plural.Count(served, "period"))
 }
 
-const eachInTurn = "--nemesis all takes down each member in turn"
+const eachInTurn = "--nemesis all takes down each member in turn, within --time"
 
 // outagesIn returns a failure for each outage of the period that exceeds the limit, and an unknown result for each shorter
 // outage that only the end of the period ended.

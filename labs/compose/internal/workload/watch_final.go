@@ -199,7 +199,7 @@ func feedsAgree(s settings, h *history.History) history.Result {
 	}
 	switch {
 	case len(complete)+len(stale)+len(silent) < 2:
-		return inapplicable("no two nodes are left to compare%s", excused)
+		return judging.Inapplicable("no two nodes are left to compare%s", excused)
 	case len(complete) == 0:
 		return noneComplete(excused)
 	case len(stale) > 0:
@@ -211,7 +211,7 @@ func feedsAgree(s settings, h *history.History) history.Result {
 		}
 		return history.Refuted([]int{feeds[complete[0]].last.Index, f.last.Index}, "%s", reason)
 	case len(silent) > 0 && len(complete) == 1 && !sharesReads(h.Ops, feedClass):
-		return inapplicable(onlyOneReader)
+		return judging.Inapplicable(onlyOneReader)
 	case len(silent) > 0:
 		return silentNode(silent[0], []*history.Op{feeds[silent[0]].last})
 	}
