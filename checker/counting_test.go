@@ -48,7 +48,7 @@ func TestModelsCountRetriesDrainsAndOverlapsCorrectly(t *testing.T) {
 			"1 invoke read", "1 ok read 1"}, history.Pass, ""},
 		{"a snapshot is frozen in whatever order it is told", "bank", []string{"0 invoke read", "0 ok read {0 10 1 10}", "0 invoke transfer {:from 0 :to 1 :amount 5}",
 			"0 ok transfer {:from 0 :to 1 :amount 5}", "0 invoke read", "0 ok read {1 10 0 10}"}, history.Undetermined, "frozen"},
-		{"each key has a first value of its own", "register", []string{"0 invoke read [1 nil]", "0 ok read [1 0]", "0 invoke write [2 0]", "0 ok write [2 0]"}, history.Pass, ""},
+		{"each key has a first value of its own", "register", []string{"0 invoke read [1 nil]", "0 ok read [1 0]", "0 invoke write [2 0]", "0 ok write [2 0]", "0 invoke read [2 nil]", "0 ok read [2 0]"}, history.Pass, ""},
 		{"which is not 0 where 0 is written", "register", []string{"0 invoke read [1 nil]", "0 ok read [1 0]", "0 invoke write [1 0]", "0 ok write [1 0]"}, history.Fail, "0"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -74,7 +74,7 @@ func TestModelsValidateAndUseInitialValue(t *testing.T) {
 			{:type :invoke, :process 0, :f :transfer, :value {:from 1, :to 2, :amount 5}} {:type :ok, :process 0, :f :transfer}
 			{:type :invoke, :process 0, :f :read} {:type :ok, :process 0, :f :read, :value {1 45, 2 55}}`
 		once    = `{:type :ok, :process 0, :f :read, :value {1 50, 2 50}}`
-		strs    = `{:type :ok, :process 0, :f :read, :value "a"} {:type :invoke, :process 0, :f :cas, :value ["a" "b"]} {:type :ok, :process 0, :f :cas, :value ["a" "b"]}`
+		strs    = `{:type :ok, :process 0, :f :read, :value "a"} {:type :invoke, :process 0, :f :cas, :value ["a" "b"]} {:type :ok, :process 0, :f :cas, :value ["a" "b"]} {:type :ok, :process 0, :f :read, :value "b"}`
 		floats  = `{:type :ok, :process 0, :f :read, :value 1.0}`
 		store   = `{:type :ok, :process 0, :f :read, :value ["x" 1]} {:type :ok, :process 1, :f :read, :value ["y" 2]}`
 		several = `{:type :ok, :process 0, :f :txn, :value [[:r :x 1] [:r "y" :b]]}`

@@ -92,7 +92,7 @@ func TestPorcupinesResultsAreReadOrRefused(t *testing.T) {
 		t.Errorf("a version that returns to 0 is %v (%v): %s", j.Verdict, err, j.Reason)
 	}
 	touching := strings.Replace(file(put, get+`{"Value":""}`), `"Return":5`, `"Return":10`, 1)
-	if j, err := judge(t, "kv", touching, checker.Question{}); j.Verdict != history.Pass {
+	if j, err := judge(t, "kv", touching, checker.Question{}); !strings.Contains(j.Reason, "no reply shows") {
 		t.Errorf("a get that starts when a put returns is %v (%v): %s", j.Verdict, err, j.Reason)
 	}
 }
@@ -104,7 +104,7 @@ func TestAnOptionThatAModelCannotApplyIsAnError(t *testing.T) {
 		q     checker.Question
 		want  string
 	}{
-		{"rw-register", checker.Question{Initial: &five}, "cannot start in that state"},
+		{"list-append", checker.Question{Initial: &five}, "cannot start in that state"},
 		{"mutex", checker.Question{Mismatch: true}, "--failed-cas"},
 		{"register", checker.Question{NullRead: "never"}, "unknown --null-read"},
 		{"register", checker.Question{Txn: txn.Options{Models: several("serializable")}}, "are for transactions"},

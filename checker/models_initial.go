@@ -37,7 +37,7 @@ func (m Model) Begins(initial history.Value) error {
 // ignoresInitial reports whether the model would start in another state than the given one.
 func (m Model) ignoresInitial(initial history.Value) bool {
 	switch m.Name {
-	case "register", "cas-register", "multi-register", "kv", "counter", "linearizable-counter", "bank":
+	case "register", "cas-register", "multi-register", "kv", "counter", "linearizable-counter", "bank", "rw-register", "long-fork":
 		return false
 	case "mutex", "owned-mutex":
 		if slices.Contains([]string{"unlocked", "free", "released", "false", "0"}, strings.ToLower(named(initial))) {

@@ -48,6 +48,7 @@ type objects struct {
 	readsNull  bool           // a read of null counts as the initial value of a register or a counter
 	addsReturn bool           // some add of a counter returned a number other than its delta
 	lockNames  map[int]string // by Op.Index, the values in the invocations of acquire and release
+	blind      bool           // see [observesNothing]
 	otherLocks bool           // the history does not pass if those values name separate locks
 
 	registers registerFacts
@@ -209,6 +210,8 @@ func (o *objects) answer() (a Judgement) {
 	case a.Verdict == history.Pass && (valueless || o.answers() == 0):
 		a.Result = history.Doubted("%s cannot be checked: no read returned a value, "+
 			"and no other reply shows the state of the %s", plural.Count(len(o.ops), "operation"), o.name)
+	case a.Verdict == history.Pass && o.blind:
+		a.Result = nothingObserved()
 	case o.otherLocks:
 		a.doubt("the history does not pass if the values of acquire and release name separate locks: " +
 			"put the name of a lock into the field key, or remove the values")

@@ -181,6 +181,7 @@ func checkRegisters(model func(initial string) linear.Model[string]) func(o *obj
 // the reason can name a failed write of the value that was read. Other histories do not pay for sorting those writes.
 func (o *objects) checkEach(model func(key string) linear.Model[string]) linear.Report {
 	budget := o.q.budget()
+	o.blind = observesNothing(model, o.ops)
 	report := linear.CheckEach(model, o.ops, budget)
 	if report.Verdict != history.Fail || len(report.Ops) != 1 || len(o.rejected) == 0 {
 		return report
@@ -288,5 +289,7 @@ func checkMultiRegister(o *objects) linear.Report {
 			}
 		}
 	}
-	return linear.Check(linear.MultiRegister(all, rest), o.ops, q.budget())
+	model := linear.MultiRegister(all, rest)
+	o.blind = observesNothing(only(model), o.ops)
+	return linear.Check(model, o.ops, q.budget())
 }

@@ -62,7 +62,7 @@ func (r *setReader) checkElements(h *history.History, p *premises) history.Resul
 		case last == nil || op.In.(SetOp[string]).Read || op.Outcome != history.OK:
 		case op.Before(last):
 			covered = true
-		case r.full:
+		case r.full && (r.jepsen || !last.Before(op)):
 			p.assume("adds acknowledged after the last read started are not checked for loss")
 		default:
 			late = append(late, op)
@@ -73,7 +73,7 @@ func (r *setReader) checkElements(h *history.History, p *premises) history.Resul
 	case r.full && r.jepsen:
 		return checkJepsenSetFull(h, p)
 	case r.full:
-		return SetFull[string]{View: viewed[SetOp[string]], Strict: true}.Check(h)
+		result, covered = SetFull[string]{View: viewed[SetOp[string]], Strict: true}.Check(h), true
 	case r.jepsen && last != nil:
 		result = checkJepsenSet(h, last)
 	default:
@@ -91,7 +91,7 @@ func (r *setReader) checkElements(h *history.History, p *premises) history.Resul
 				"end the history with a read", name(last), e)
 		}
 	}
-	if reads > 1 {
+	if reads > 1 && !r.full {
 		p.assume("only the last read is checked for lost and unexpected elements (set-full checks every read)")
 	}
 	return result

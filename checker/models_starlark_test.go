@@ -225,7 +225,7 @@ def step(value, op, result):
 		"helper in a tuple": {deleting("return (forget(), 1)"), []string{remove}, history.NotJudged, "m.star:15: forget ended without"},
 		"method in a dict":  {deleting("return [{1: [].clear()}]"), []string{remove}, history.NotJudged, "m.star:10: clear changes"},
 		"named argument":    {deleting("return dict(a = [].clear())"), []string{remove}, history.NotJudged, "m.star:10: clear changes"},
-		"None in a tuple":   {deleting("[[].append(x) for x in [forget()]]; return (None, 1)"), []string{remove}, history.Pass, ""},
+		"None in a tuple":   {deleting("[[].append(x) for x in [forget()]]; return (None, 1)"), []string{write, read, remove}, history.Pass, ""},
 		"init":              {strings.Replace(explicit, "init = None", "def init(): pass", 1), []string{read}, history.NotJudged, "init ended"},
 		"None stays None":   {explicit, []string{readNull, write, remove, readNull}, history.Pass, ""},
 		"not executed":      {register, []string{write, read, "read|null|ok|2"}, history.Fail, ""},

@@ -131,13 +131,15 @@ func (o *objects) checkTexts(firsts map[string]string) linear.Report {
 		}
 		k.lengths = slices.Sorted(maps.Keys(lengths))
 	}
-	return linear.CheckEach(func(key string) linear.Model[textState] {
+	model := func(key string) linear.Model[textState] {
 		m := linear.Model[textState]{Name: "key-value", Key: keyOf, Say: sayText}
 		if k := keys[key]; k != nil {
 			m.Init, m.Step, m.Show, m.Binds = k.state(k.first, 0), k.step, k.show, k.binds
 		}
 		return m
-	}, o.ops, o.q.budget())
+	}
+	o.blind = observesNothing(model, o.ops)
+	return linear.CheckEach(model, o.ops, o.q.budget())
 }
 
 func (k *textKey) state(value string, version int64) textState {

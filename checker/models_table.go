@@ -55,7 +55,10 @@ func fails(m Model) Model {
 
 // plain returns a function that checks operations against a model that has no options.
 func plain[S comparable](model func() linear.Model[S]) func(o *objects) linear.Report {
-	return func(o *objects) linear.Report { return linear.Check(model(), o.ops, o.q.budget()) }
+	return func(o *objects) linear.Report {
+		o.blind = observesNothing(only(model()), o.ops)
+		return linear.Check(model(), o.ops, o.q.budget())
+	}
 }
 
 // checkCounter subtracts the initial value from reads, since a counter of checker/linear starts at 0.
@@ -71,6 +74,7 @@ func checkCounter(o *objects) linear.Report {
 		}
 	}
 	model := linear.BoundedCounter(math.MinInt64, math.MaxInt64)
+	o.blind = observesNothing(only(model), o.ops)
 	unconfirmed := o.q.budget()
 	unconfirmed.Confirm = nil // only the reading that decides the verdict is confirmed
 	ops, report := o.ops, linear.Check(model, o.ops, unconfirmed)

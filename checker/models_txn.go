@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
+	"faultlab/internal/cause"
 )
 
 // txns collects transactions from a stream for checker/txn. It keeps nothing else of the file.
@@ -152,11 +153,12 @@ func echoes(c call, i int) bool {
 
 // nullRead interprets a micro-operation of an ok completion that read null, and notes the assumption.
 func (t *txns) nullRead(op *txn.Op, c call, m history.Value) {
-	switch {
+	switch parts := m.List(); {
+	case len(parts) == 3 && parts[2].Kind != history.Nil: // it has read the initial value
 	case t.q.skipsNulls():
 		op.Unread = true
 		t.notes.note(c.at, assumeUnobserved)
-	case len(m.List()) < 3:
+	case len(parts) < 3:
 		t.notes.note(c.at, "a read without a result returned null")
 	case t.q.NullRead != "": // the user has said what null means
 	case !t.registers:
@@ -225,6 +227,10 @@ func (t *txns) step(op *txn.Op, c call, m history.Value) bool {
 	}
 	key := t.key(parts[1])
 	op.Key = key.name
+	if t.isInitial(parts[1], v) {
+		t.notes.note(c.at, "a read of the initial value is shown as a read of nothing")
+		v = history.Value{}
+	}
 	switch f := parts[0].Text(); {
 	case f == "append" && !t.registers && len(parts) == 3:
 		op.Kind, op.Value = txn.Append, t.values.of(v)
@@ -250,6 +256,14 @@ func (t *txns) step(op *txn.Op, c call, m history.Value) bool {
 		return v.Kind == history.List
 	}
 	return true
+}
+
+// isInitial reports whether v is the value that the user says a register starts with. It then stands for null.
+func (t *txns) isInitial(key, v history.Value) bool {
+	if t.q.Initial == nil || !t.registers || v.Kind == history.Nil {
+		return false
+	}
+	return slices.ContainsFunc(own(*t.q.Initial, shown(key)).Spellings(), func(first history.Value) bool { return alike(first, v) })
 }
 
 // list returns the result of a list read as numbers.
@@ -351,7 +365,7 @@ func (t *txns) check(opts txn.Options) txn.Report {
 		}
 	}
 	if r.Verdict == history.Pass {
-		r.Verdict, r.Holds = history.Undetermined, nil
+		r.Verdict, r.Holds = history.Undecided(cause.Ambiguous), nil
 		r.Reason = fmt.Sprintf("the history may pass only without its reads of null from %s, which can show a write of null "+
 			"or the initial state: write other values, or use --null-read unobserved", ambiguous[0].Key)
 	}
@@ -374,7 +388,7 @@ func (e Example) cycle(anomaly string) txn.Anomaly {
 
 func (t *txns) answer() Judgement {
 	opts := t.q.Txn
-	opts.Steps, opts.Registers = t.q.Steps, t.registers
+	opts.Steps, opts.Registers, opts.StartsEmpty = t.q.Steps, t.registers, t.q.Initial != nil
 	if len(t.values.text) > 0 {
 		opts.Word = t.values.say
 	}
@@ -394,6 +408,13 @@ func (t *txns) answer() Judgement {
 	}
 	if r.OutOfSteps {
 		a.Reason += "; raise --budget"
+	}
+	if a.Verdict == history.Pass && onlyUnknownWrites(t.txns) {
+		a.Result, a.Holds = nothingObserved(), nil
+	}
+	if t.registers && t.q.Initial == nil && r.Counts["garbage-read"] > 0 {
+		t.notes.assume("a value that no transaction wrote is gone once its key is written; if the keys start with a value, " +
+			"pass it with --initial")
 	}
 	if len(t.other) > 0 {
 		wrong := mismatchFailure(t.other)

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
+	"faultlab/internal/cause"
 	"faultlab/internal/plural"
 )
 
@@ -105,8 +106,11 @@ func (c Isolation) Check(h *history.History) history.Result {
 		r.Picture = report.Picture
 	}
 	if least := or(c.AtLeast, 50); r.Verdict == history.Pass && committed < least {
-		r.Verdict, r.Chance = history.Undetermined, true
+		r = r.Because(cause.FewSamples)
 		r.Reason = fmt.Sprintf("only %s committed; the minimum is %d", plural.Count(committed, "transaction"), least)
+	}
+	if r.Verdict == history.Pass && !slices.ContainsFunc(c.Of.all(h), readsOthers) {
+		return nothingObserved()
 	}
 	return r
 }

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -22,6 +23,13 @@ type process struct {
 	ended   time.Duration // when its last completed operation returned; 0 if unknown
 }
 
+// An uninvoked is a completion without an invocation.
+type uninvoked struct {
+	index  int // of its operation
+	at     SyntaxError
+	origin *Origin
+}
+
 // soleProcess is the name of the client of a history whose events have no process.
 const soleProcess = "0"
 
@@ -36,7 +44,8 @@ type pairing struct {
 	nameless *jepsenEvent // the first event of an operation without a process; nil if there was none
 	told     bool         // some event had a process
 	calls    int
-	free     []*running // yielded operations, for reuse
+	alone    map[string]uninvoked // by function, its last completion without an invocation
+	free     []*running           // yielded operations, for reuse
 
 	now      time.Duration
 	previous stamp // of the latest event that has a time
@@ -51,7 +60,9 @@ type pairing struct {
 }
 
 func newPairing(order Order, yield func(Op, error) bool) *pairing {
-	return &pairing{order: order, yield: yield, numbered: map[int64]*process{}, named: map[string]*process{}}
+	return &pairing{
+		order: order, yield: yield, numbered: map[int64]*process{}, named: map[string]*process{}, alone: map[string]uninvoked{},
+	}
 }
 
 // run yields the operations that the events make up, and returns the first error.
@@ -85,6 +96,11 @@ func (p *pairing) run(sources []eventSource) error {
 	slices.SortFunc(open, func(a, b *running) int { return cmp.Compare(a.Index, b.Index) })
 	for _, op := range open {
 		in := op.In.(Jepsen)
+		// As two operations with open ends, the halves of one operation could hide a violation.
+		if other, is := p.alone[in.F]; is && other.index > op.Index {
+			return other.origin.refuse(other.at, fmt.Sprintf("an invocation for this completion, or the process %s, whose "+
+				"invocation in line %d never completes", op.Client, in.Line))
+		}
 		in.Origin.note(unfinished, int(in.Line))
 		op.Return = p.now
 		if !p.yield(op.Op, nil) {
@@ -227,6 +243,7 @@ func (p *pairing) event(e *jepsenEvent, n int) error {
 	switch {
 	case op == nil:
 		op = p.begin(by, e, n, by.ended)
+		p.alone[e.f] = uninvoked{op.Index, e.at, e.origin}
 	case len(by.waiting) == 0:
 		by.last = nil
 	default:

@@ -106,7 +106,7 @@ func (r *registers) explainOrphans(reads []orphanRead, nilRead []bool) {
 	for _, o := range reads {
 		k, list := r.key[o.op], &first
 		switch {
-		case values[k] > 1 || nilRead[k] || ended[k] < int64(r.txns[o.txn].Call):
+		case r.found.opts.StartsEmpty || values[k] > 1 || nilRead[k] || ended[k] < int64(r.txns[o.txn].Call):
 			r.readers.add(o.version, o.txn, rw)
 			r.found.add("garbage-read", func() Anomaly {
 				return r.anomaly(fmt.Sprintf("%s read %s, which no transaction wrote", r.name(o.txn), r.valueAt(o.txn, o.op)), o.txn)

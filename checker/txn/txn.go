@@ -59,6 +59,7 @@ type Options struct {
 
 	Registers bool // judge as registers even if nothing was written
 
+	StartsEmpty      bool // registers: no value that was never written can be an initial value
 	LinearizableKeys bool // registers: a key's versions follow real time
 	SequentialKeys   bool // registers: a key's versions follow each session
 	WFRKeys          bool // registers: a write directly follows the version that its transaction read

@@ -14,6 +14,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/cause"
 	"faultlab/internal/starmeter"
 )
 
@@ -234,6 +235,11 @@ func (p *Program) Check(ops []linear.Op, b linear.Budget) (history.Result, error
 		}
 	}
 	c.confirm(ops, linear.Report{Verdict: worst.Verdict})
+	if worst.Verdict == history.Pass && !slices.ContainsFunc(c.order, (*object).tested) {
+		return history.Doubted("the history does not test the model %s: no reply shows the effect of another operation, or "+
+			"step also accepts wrong results; check that step handles the functions %s",
+			p.Name, functionsOf(ops)).Because(cause.Untested), nil
+	}
 	return worst, nil
 }
 
