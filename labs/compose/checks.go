@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -29,14 +28,15 @@ type checkCall struct {
 	name    string
 	args    json.RawMessage
 	final   bool
-	started int // the number of operations so far
+	altered bool // args has an altered history
+	started int  // the number of operations so far
 }
 
 // addChecks gives each check of the client a guarantee, and makes the runs evaluate the checks.
 func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 	checks := sdk.Checks{
 		Assertions: cmp.Or[labs.Assertions](lab.Internal.Assertions, sdk.Assertions{}),
-		Nodes:      d.Config.Nodes, Timeout: checkTimeouts * d.Config.Timeout, Retry: d.Config.RecoverWithin,
+		Timeout:    checkTimeouts * d.Config.Timeout, Retry: d.Config.RecoverWithin,
 	}
 	var guarantees []labs.Guarantee
 	takesOps := map[string]bool{}
@@ -44,7 +44,7 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 		if f.Kind == client.Operation || d.FaultsOnly {
 			continue
 		}
-		c := sdk.Check{Name: f.Name, Kind: sdk.Always, Nodes: len(d.Config.Nodes), Recovered: d.Config.Recovered, Exempt: d.Config.Exempt}
+		c := sdk.Check{Name: f.Name, Kind: sdk.Always, Nodes: d.Config.Nodes, Recovered: d.Config.Recovered, Exempt: d.Config.Exempt}
 		switch within := time.Duration(f.Within * float64(time.Second)); f.Kind {
 		case client.Eventually:
 			c.Kind = sdk.Eventually
@@ -52,6 +52,9 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 		case client.Final:
 			c.Kind = sdk.Final
 			c.Timeout = cmp.Or(within, finalTimeout)
+			if f.Ops {
+				c.Alterations = 2 * len(alterations)
+			}
 		}
 		checks.All = append(checks.All, c)
 		guarantees = append(guarantees, c.Guarantee())
@@ -61,10 +64,10 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 		return
 	}
 	checks.AfterLoad = w.DuplicateWait(d.Config)
-	checks.Request = func(c sdk.Check, h *history.History) any {
-		call := checkCall{name: c.Name, final: c.Kind == sdk.Final, started: len(h.Ops)}
+	checks.Request = func(c sdk.Check, h *history.History, alteration int) any {
+		call := checkCall{name: c.Name, final: c.Kind == sdk.Final, altered: alteration > 0, started: len(h.Ops)}
 		if takesOps[c.Name] {
-			call.args = opsArgument(lab, h, call.final)
+			call.args = opsArgument(alter(operations(lab, h, call.final), alteration))
 		}
 		return call
 	}
@@ -77,49 +80,15 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 	}
 }
 
-// opsArgument returns the arguments of a check that takes the writes so far, or all operations if it is a final check.
-// An operation in progress has an unknown outcome.
-func opsArgument(lab *labs.Lab, h *history.History, final bool) json.RawMessage {
-	type operation struct {
-		ID      int             `json:"id"`
-		Client  string          `json:"client"`
-		Node    string          `json:"node"`
-		F       string          `json:"f"`
-		Value   int64           `json:"value"`
-		Args    json.RawMessage `json:"args"`
-		Outcome client.Outcome  `json:"outcome"`
-		Result  json.RawMessage `json:"result"`
-		Call    time.Duration   `json:"call_ns"`
-		Return  time.Duration   `json:"return_ns"`
-	}
-	outcomes := map[history.Outcome]client.Outcome{history.OK: client.OK, history.Failed: client.Failed}
-	all := []operation{}
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		if !final && !lab.Writes(op) {
-			continue
-		}
-		o := operation{ID: op.Index, Client: op.Client, Node: op.Node, Call: op.Call, Return: op.Return}
-		o.F, o.Args, o.Result = lab.Display.AsCall(op)
-		var named struct{ Value int64 }
-		_ = json.Unmarshal(o.Args, &named) // a value that is not an integer is only in args
-		o.Value = named.Value
-		o.Outcome = cmp.Or(outcomes[op.Outcome], client.Unknown)
-		if o.Outcome == client.Unknown { // it may take effect at any later time
-			o.Return = math.MaxInt64
-		}
-		all = append(all, o)
-	}
-	text, err := json.Marshal(map[string]any{"ops": all})
-	if err != nil {
-		panic(err) // the raw JSON was decoded before
-	}
-	return text
-}
-
 // evaluation converts the reply of a check. A value such as a list of offenders must not count as true.
 func (c checkCall) evaluation(reply client.Reply) (any, error) {
+	if reply.Outcome == client.Exited {
+		return sdk.Evaluation{Details: reply.Text, Exited: true}, nil
+	}
 	value := cmp.Or(reply.Unencodable, string(reply.Value))
+	if c.altered {
+		return sdk.Evaluation{Condition: (value == "null" || value == "true") && reply.Violated == ""}, nil
+	}
 	if !slices.Contains([]string{"null", "true", "false"}, value) {
 		return nil, &ClientError{Problem: fmt.Sprintf("the client's check %q returned %s, but it must return true, false "+
 			"or nothing", c.name, client.Shorten(value, 80))}

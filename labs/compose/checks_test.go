@@ -158,6 +158,8 @@ func TestFinalCheckPassesOnlyIfItReturnsTrueInTime(t *testing.T) {
 		"flaky":    {history.Pass, "at-the-end pass", 3}, // errors soon after the start are excused
 		"error":    {history.Undetermined, "could not be evaluated at the end: planted error", 0},
 		"hang":     {history.Undetermined, "did not finish: no reply within 30s", 1},
+		"blind":    {history.Undetermined, "also accepts 8 altered histories", 1},
+		"memory":   {history.Undetermined, "did not finish: the client exited (its heap exceeded the limit of 1024 MiB", 1},
 		"verbs":    {history.Fail, "(#1), 7\nat-the-end cites [1 2]", 1},
 		"trailing": {history.Fail, "its details: seat 12\nat-the-end cites [1 2 5]", 1},
 	} {
@@ -166,12 +168,15 @@ func TestFinalCheckPassesOnlyIfItReturnsTrueInTime(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectText(t, rowsOf(run), want.text)
-		all := len(run.History.Events)
-		run.History.Events = slices.DeleteFunc(run.History.Events, func(e history.Event) bool {
-			_, is := e.Event.(sdk.Evaluation)
+		calls := 0
+		run.History.Events = slices.DeleteFunc(run.History.Events, func(event history.Event) bool {
+			e, is := event.Event.(sdk.Evaluation)
+			if is && !e.Altered {
+				calls++
+			}
 			return is
 		})
-		if calls := all - len(run.History.Events); run.Verdict != want.verdict || want.calls > 0 && calls != want.calls {
+		if run.Verdict != want.verdict || want.calls > 0 && calls != want.calls {
 			t.Errorf("%s: %s after %d calls", mode, run.Verdict, calls)
 		}
 		saved, err := restore(run.Description)
@@ -182,6 +187,14 @@ func TestFinalCheckPassesOnlyIfItReturnsTrueInTime(t *testing.T) {
 		if run.Verdict != history.Undetermined {
 			t.Errorf("%s: the verdict without a call is %s", mode, run.Verdict)
 		}
+	}
+}
+
+func TestChecksMustHoldOnEveryNode(t *testing.T) {
+	for functions, want := range map[string]string{"checks": "arrives fail/arrives: the check was false on b", "cites": "b is stale"} {
+		s, _ := loadSimulated(t, "services: {a: {command: server}, b: {command: server}}\nx-lab: {workload: set, client: bin/client "+
+			functions+", rate: 20, concurrency: 2, set: {check: only-a}}", nil)
+		expectText(t, rowsOf(mustSimulate(t, s, 2*time.Second, "none")), want)
 	}
 }
 

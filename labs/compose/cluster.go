@@ -129,7 +129,7 @@ func (s *System) request(t nodes.Topology, from, to nodes.ID, body any, wait tim
 	}
 	if call, is := body.(checkCall); is {
 		r.Function, r.Args = call.name, call.args
-		r.Administrative = true
+		r.Administrative, r.MayExit, r.Trial = true, call.final, call.altered
 		return string(from), r
 	}
 	r.Function, r.Args = s.workload.RequestIn(t, body)

@@ -54,7 +54,7 @@ func sentArguments(w workload.Workload) map[string][]json.RawMessage {
 	w.Complete(&lab, config)
 	for _, f := range config.Declared {
 		if f.Kind != client.Operation {
-			sent[f.Name] = append(sent[f.Name], opsArgument(&lab, h, false))
+			sent[f.Name] = append(sent[f.Name], opsArgument(operations(&lab, h, false)))
 		}
 	}
 	return sent

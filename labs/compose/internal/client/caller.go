@@ -52,6 +52,9 @@ func (c *caller) noHello(stderr string) error {
 // note records the result of a call. It returns an error if the client function has failed for so long that the run
 // should end.
 func (c *caller) note(now time.Time, session string, r Request, reply Reply) error {
+	if r.Trial {
+		return nil
+	}
 	isNew, err := c.health.record(now, r, reply)
 	if isNew {
 		c.log.add(session, r.String()+": "+reply.Detail())

@@ -56,6 +56,8 @@ func (d *dialog) receive(line []byte) (*Reply, error) {
 		err = fmt.Errorf("the id of the request is %d", id)
 	case reply.Outcome != bug:
 		d.pending = nil
+	case request.Trial:
+		d.pending, reply.Outcome = nil, Unknown
 	}
 	d.mu.Unlock()
 	switch {
@@ -82,6 +84,13 @@ func (d *dialog) outcome(r Request, reply Reply) Reply {
 		reply.Outcome, reply.Text = TimedOut, timedOut(r).Text
 	}
 	return reply
+}
+
+// mayExit reports whether the process is in a call with Request.MayExit.
+func (d *dialog) mayExit() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.pending != nil && d.pending.MayExit
 }
 
 func timedOut(r Request) Reply {

@@ -170,7 +170,7 @@ func (p *Pool) Call(ctx context.Context, session string, r Request) (Reply, erro
 	}
 	select {
 	case reply := <-c.replies:
-		slot <- c
+		slot <- c.unlessExited(reply)
 		reply = c.outcome(r, reply)
 		p.record(session, r, reply)
 		return reply, nil
@@ -210,7 +210,7 @@ func (p *Pool) recycle(c *process, r Request) *process {
 		select {
 		case late := <-c.replies:
 			p.health.hungAt(r.Function, late.Traceback)
-			return c
+			return c.unlessExited(late)
 		case <-time.After(r.Timeout + lateWait):
 		case <-p.ctx.Done():
 			return nil

@@ -70,7 +70,7 @@ func (c *process) send(r Request) error {
 }
 
 // read delivers the replies of the process until its output ends. It returns the reason for the end, or nil if
-// [process.stop] was called.
+// [process.stop] was called or the exit is the outcome of a call.
 func (c *process) read() error {
 	defer c.out.Close()
 	err := c.readLines()
@@ -100,7 +100,12 @@ func (c *process) readLines() error {
 	case <-time.After(exitWait):
 		return &Error{Problem: "the client closed its standard output " + c.when(), Detail: c.stderr.tail()}
 	}
-	return c.exitError(cmp.Or(c.status, errors.New("exit status 0")).Error())
+	status := cmp.Or(c.status, errors.New("exit status 0")).Error()
+	if c.mayExit() {
+		c.replies <- Reply{Outcome: Exited, Text: "the client exited (" + status + ")"}
+		return nil
+	}
+	return c.exitError(status)
 }
 
 // stack stops a hung process and returns its standard error. That output ends with a stack trace if the process can
@@ -122,4 +127,12 @@ func (c *process) stop(grace time.Duration) {
 		c.child.kill()
 		<-c.exited
 	}
+}
+
+// unlessExited returns the process, or nil if the reply says that it has exited.
+func (c *process) unlessExited(reply Reply) *process {
+	if reply.Outcome == Exited {
+		return nil
+	}
+	return c
 }

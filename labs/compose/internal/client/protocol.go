@@ -50,6 +50,10 @@ type Request struct {
 
 	// Administrative marks the call of a user-defined fault or of a check. Faults may make every such call fail.
 	Administrative bool
+	// MayExit marks a call that may use up the memory or the CPU time of its process. Its outcome is then Exited.
+	MayExit bool
+	// Trial marks a call with wrong arguments. A programming error in it is only an exception.
+	Trial bool
 }
 
 // String returns the request as a call, such as read("n1", key=3).
@@ -80,7 +84,7 @@ func (r Request) encode(id uint64) ([]byte, error) {
 	return append(line, '\n'), err
 }
 
-// An Outcome says how a call ended. Except for TimedOut, it is the name of a field of the reply.
+// An Outcome says how a call ended. Except for TimedOut and Exited, it is the name of a field of the reply.
 type Outcome string
 
 // The outcomes of a call.
@@ -89,7 +93,8 @@ const (
 	Failed   Outcome = "fail"    // the operation definitely had no effect
 	Unknown  Outcome = "unknown" // the function raised an exception
 	TimedOut Outcome = "timeout"
-	bug      Outcome = "bug" // a programming error, which the pool turns into an *Error
+	Exited   Outcome = "exited" // see Request.MayExit
+	bug      Outcome = "bug"    // a programming error, which the pool turns into an *Error
 )
 
 // A Reply is the result of a call.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"faultlab/nodes"
@@ -48,6 +49,7 @@ type simulatedProcess struct {
 	control
 	partial []byte       // an incomplete line of standard output
 	await   func(*Reply) // gets the next reply
+	gone    bool         // it has exited, and its session needs a new process
 }
 
 // A control is the handle of a simulated process: a [gosim.Client] or a [fork].
@@ -135,6 +137,9 @@ func (p *SimulatedPool) session(name string, machine nodes.Member) *session {
 // proceed starts the next action of an idle session. If the parameter "eager" is false, it starts a process only when a
 // call is waiting.
 func (p *SimulatedPool) proceed(s *session, eager bool) {
+	if !s.busy && s.process != nil && s.process.gone {
+		s.process = nil
+	}
 	switch {
 	case s.busy || p.err != nil:
 	case s.process == nil && (eager || len(s.waiting) > 0):
@@ -166,7 +171,7 @@ func (p *SimulatedPool) greet(s *session) error {
 		Member: s.member, Program: p.client.Program, Root: p.client.Root, Mounts: p.client.Mounts,
 		Stdout: func(data []byte) { p.fail(c.read(data)) },
 		Stderr: func(data []byte) { _, _ = c.stderr.Write(data) },
-		Exited: func(exit gosim.Exit) { p.fail(c.exited(exit)) },
+		Exited: func(exit gosim.Exit) { p.lose(exit, c.exited(exit), c) },
 	}
 	if p.client.SharesMachine {
 		c.control, err = p.startFork(options)
@@ -278,6 +283,20 @@ func (c *simulatedProcess) read(data []byte) error {
 		}
 	}
 	return nil
+}
+
+// lose handles the exit of processes. The error ends the run, unless one of them is in a call with Request.MayExit.
+func (p *SimulatedPool) lose(exit gosim.Exit, err error, processes ...*simulatedProcess) {
+	i := slices.IndexFunc(processes, (*simulatedProcess).mayExit)
+	if i < 0 {
+		p.fail(err)
+		return
+	}
+	for _, c := range processes {
+		c.gone = true
+	}
+	why := cmp.Or(exit.Why, fmt.Sprint("exit status ", exit.Status))
+	processes[i].await(&Reply{Outcome: Exited, Text: "the client exited (" + why + ")"})
 }
 
 func (c *simulatedProcess) exited(exit gosim.Exit) error {

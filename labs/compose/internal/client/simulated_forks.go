@@ -64,7 +64,16 @@ func (p *SimulatedPool) startFork(o gosim.ClientOptions) (_ *fork, err error) {
 		own := o
 		own.Stdout = func(data []byte) { p.fail(s.read(data)) }
 		own.Stderr = func(data []byte) { _, _ = s.stderr.Write(data) }
-		own.Exited = func(exit gosim.Exit) { p.fail(s.exited(exit)) }
+		own.Exited = func(exit gosim.Exit) {
+			var all []*simulatedProcess
+			for _, session := range p.sessions {
+				if session.process != nil {
+					all = append(all, session.process)
+				}
+			}
+			p.server = nil
+			p.lose(exit, s.exited(exit), all...)
+		}
 		if s.process, err = p.cluster.StartClient(own); err != nil {
 			return nil, err
 		}

@@ -87,14 +87,14 @@ func (c Check) errorsIn(h *history.History) (all callErrors) {
 	}
 	for _, event := range h.Events {
 		e, is := event.Event.(Evaluation)
-		if !is || e.Message != c.Name {
+		if !is || e.Message != c.Name || e.Altered || e.Exited {
 			continue
 		}
 		all.calls++
 		if !e.Hit {
 			round = append(round, event)
 		}
-		if e.Hit || len(round) >= c.Nodes {
+		if e.Hit || len(round) >= len(c.Nodes) {
 			endRound()
 		}
 		if e.Hit {

@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
 	"faultlab/labs"
+	"faultlab/nodes"
 )
 
 func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
@@ -46,7 +48,7 @@ func TestCheckWithErrorsPassesOnlyIfTheyAreExplained(t *testing.T) {
 			}
 		}
 		recovered := func(_ *history.History, start, _, _ time.Duration) bool { return start >= 4*time.Second }
-		check := Check{Name: "stock", Kind: Always, Nodes: c.nodes, Recovered: recovered}
+		check := Check{Name: "stock", Kind: Always, Nodes: slices.Repeat([]nodes.ID{"a"}, c.nodes), Recovered: recovered}
 		r := check.Guarantee().Checker.Check(h)
 		quoted := strings.Contains(r.Reason, `"GET 10.0.0.7:80/items/17: status 503"`)
 		if r.Verdict != c.want || r.Chance || quoted != c.unexplained {
@@ -72,7 +74,8 @@ func TestRepeatedErrorsOnOneNodeAreExplainedOnlyIfThatNodeIsExempt(t *testing.T)
 	}
 	for exempt, want := range map[bool]history.Verdict{false: history.Undetermined, true: history.Pass} {
 		check := Check{
-			Name: "stock", Kind: Always, Nodes: 2, Exempt: func(*history.History, string) bool { return exempt },
+			Name: "stock", Kind: Always, Nodes: []nodes.ID{"a", "b"},
+			Exempt:    func(_ *history.History, node string) bool { return exempt && node == "a" },
 			Recovered: func(_ *history.History, _, _, _ time.Duration) bool { return true },
 		}
 		if r := check.Guarantee().Checker.Check(h); r.Verdict != want {
@@ -90,7 +93,8 @@ func TestOneErrorOnANodeThatWasIdleIsExplained(t *testing.T) {
 		}
 		h.Events = append(h.Events, history.Event{At: time.Duration(i) * time.Second, Node: node, Event: e})
 	}
-	check := Check{Name: "stock", Kind: Always, Nodes: 3, Recovered: func(_ *history.History, _, _, _ time.Duration) bool { return true }}
+	check := Check{Name: "stock", Kind: Always, Nodes: []nodes.ID{"a", "b", "c"},
+		Recovered: func(_ *history.History, _, _, _ time.Duration) bool { return true }}
 	if r := check.Guarantee().Checker.Check(h); r.Verdict != history.Pass {
 		t.Errorf("%s: %s", r.Verdict, r.Reason)
 	}

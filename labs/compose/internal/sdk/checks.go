@@ -2,11 +2,13 @@ package sdk
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/plural"
 	"faultlab/internal/tracetext"
 	"faultlab/labs"
@@ -21,7 +23,10 @@ type Check struct {
 
 	Timeout time.Duration // of one call; 0 means Checks.Timeout
 
-	Nodes int // the number of nodes that lab tries in one round
+	Nodes []nodes.ID
+	// Alterations is the number of altered histories that a final check is tried on. It must reject one of them.
+	Alterations int
+
 	// Recovered reports whether no fault explains the error of a call. lastAnswer is when the check last answered.
 	Recovered func(h *history.History, start, end, lastAnswer time.Duration) bool
 	// Exempt reports whether a node need not serve again. It may be nil.
@@ -40,12 +45,27 @@ type Evaluation struct {
 	Took   time.Duration `json:"took_ns,omitempty"`   // the duration of a call that ended with an error
 	// Cites has the indexes of the operations that a false check names as its evidence.
 	Cites []int `json:"cites,omitempty"`
+
+	Exited  bool `json:"exited,omitempty"`  // the process of a final check ended, as it does without memory
+	Altered bool `json:"altered,omitempty"` // the check got an altered history, so the result says nothing about the system
+}
+
+// obliged returns the nodes on which the check must hold in the end.
+func (c Check) obliged(h *history.History) []nodes.ID {
+	left := slices.DeleteFunc(slices.Clone(c.Nodes), func(id nodes.ID) bool { return c.Exempt != nil && c.Exempt(h, string(id)) })
+	if len(left) == 0 {
+		return c.Nodes
+	}
+	return left
 }
 
 // Describe presents the event in a trace.
 func (e Evaluation) Describe() nodes.Description {
 	result := "holds"
 	switch {
+	case e.Altered:
+		text := fmt.Sprintf("%q is tried on an altered history", e.Message)
+		return nodes.Description{Type: tracetext.ClientCheck, Text: text, Routine: true}
 	case !e.Hit:
 		result = "was not evaluated"
 	case e.Violated():
@@ -88,14 +108,18 @@ func (c Check) Guarantee() labs.Guarantee {
 	}
 }
 
-// outOfTime reports whether a final check ended with an error so late that another call would probably time out too.
-func (c Check) outOfTime(e Evaluation) bool { return c.Kind == Final && !e.Hit && e.Took > c.Timeout/2 }
+// unfinished reports whether a final check ran out of memory, or ended with an error so late that another call would
+// probably time out too.
+func (c Check) unfinished(e Evaluation) bool {
+	return c.Kind == Final && !e.Hit && (e.Exited || e.Took > c.Timeout/2)
+}
 
 // judge uses the check's name as the anomaly, so that a signature is more than a hash.
 func (c Check) judge(h *history.History) history.Result {
-	var last Evaluation
+	last := map[string]Evaluation{} // by node
+	var unfinished *Evaluation
 	delay := ""
-	calls, held := 0, 0
+	calls, held, accepted := 0, 0, 0
 	for _, event := range h.Events {
 		e, is := event.Event.(Evaluation)
 		if !is || e.Message != c.Name {
@@ -103,27 +127,46 @@ func (c Check) judge(h *history.History) history.Result {
 		}
 		waited := e.Waited.Truncate(100 * time.Millisecond)
 		switch {
+		case e.Altered && e.Condition:
+			accepted++
+			continue
+		case e.Altered:
+			continue
+		case c.unfinished(e):
+			unfinished = &e
 		case e.Violated():
 			return e.refuted(h, history.Refuted(nil, "the check was false when lab called it for %s", When(event)))
 		case e.Condition:
 			held++
 		case e.Hit && e.Waited >= c.Wait:
-			r := history.Refuted(nil, "the check was false %s after the load%s", waited, c.Why)
+			r := history.Refuted(nil, "the check was false on %s %s after the load%s", event.Node, waited, c.Why)
 			r.Keys, r.Times = nil, []time.Duration{event.At} // the durations are no data of the system
 			return e.refuted(h, r).Late(event.At-e.Waited, event.At, c.Wait/2)
 		case e.Hit:
 			delay = fmt.Sprintf(", and was last false after %s", waited)
 		}
-		last = e
+		last[event.Node] = e
 		calls++
 	}
+	if unfinished != nil {
+		remedy := "raise its limit (within), or shorten the run"
+		if unfinished.Exited {
+			remedy = "make the check cheaper, or shorten the run"
+		}
+		return history.Doubted("the check did not finish: %s; %s", unfinished.Details, remedy)
+	}
+	for _, node := range c.obliged(h) {
+		switch e, called := last[string(node)]; {
+		case called && !e.Hit && e.Last:
+			return history.Doubted("the check could not be evaluated at the end: %s (on %s)", e.Details, node)
+		case !e.Last || !e.Condition:
+			return history.Doubted("the check was not called on %s at the end of the run", node).Because(cause.Incomplete)
+		}
+	}
 	switch {
-	case calls > 0 && c.outOfTime(last):
-		return history.Doubted("the check did not finish: %s; raise its limit (within), or shorten the run", last.Details)
-	case calls > 0 && !last.Hit:
-		return history.Doubted("the check could not be evaluated at the end: %s", last.Details)
-	case !last.Last || !last.Condition:
-		return history.Doubted("the run ended before the check's last evaluation")
+	case c.Alterations > 0 && accepted == c.Alterations:
+		return history.Doubted("the check also accepts %d altered histories, with wrong results, values and outcomes; "+
+			"make it judge ops, or remove that parameter", accepted).Because(cause.Untested)
 	case c.Kind == Always:
 		return history.Passed("the check was evaluated in %d of %s, and was never false", held, plural.Count(calls, "call"))
 	}

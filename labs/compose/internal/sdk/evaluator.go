@@ -16,14 +16,13 @@ import (
 type Checks struct {
 	labs.Assertions
 	All     []Check
-	Nodes   []nodes.ID
 	Timeout time.Duration // of one call
 	Retry   time.Duration // for how long lab repeats the last evaluation if it ends with an error
 	// AfterLoad is the least time from the end of the load to the last evaluation, in a run with faults.
 	AfterLoad time.Duration
-	// Request returns the request that calls a check. Its reply is an Evaluation with only Condition, Details and
-	// Cites set.
-	Request func(Check, *history.History) any
+	// Request returns the request that calls a check. The alteration is 0 for the true history. The reply is an Evaluation
+	// with only Condition, Details, Cites and Exited set.
+	Request func(c Check, h *history.History, alteration int) any
 }
 
 // An evaluator calls the checks of one run in rounds, one call at a time. The calls are events and not operations, so
@@ -38,10 +37,26 @@ type evaluator struct {
 	loadEnd, readsEnd time.Duration // at the start of the round
 	started, due      time.Duration // the starts of this round and of the next
 	rounds            int
-	isFalse           map[string]bool          // by check: its last result
-	erringSince       map[string]time.Duration // by check: the first of its consecutive errors after the final reads
-	finals            []Check                  // the final checks that lab has yet to call
-	waiting, done     bool                     // waiting: a result of this round requires another round
+	last              map[place]Evaluation    // the last call
+	isFalse           map[place]bool          // the last result
+	erringSince       map[place]time.Duration // the first of the consecutive errors after the final reads
+	finals            []task                  // the calls of final checks that lab has yet to make
+	finishing         bool                    // finals has been filled
+	waiting, done     bool                    // waiting: a result of this round requires another round
+}
+
+// A place is a check on one node.
+type place struct {
+	check string
+	node  nodes.ID
+}
+
+// A task is one call of a round.
+type task struct {
+	Check
+	node       nodes.ID
+	others     []nodes.ID // to try in turn after an error
+	alteration int        // see Checks.Request
 }
 
 const tick = 250 * time.Millisecond
@@ -52,9 +67,8 @@ const maxCites = 100
 // Evaluate implements the evaluator of package labs.
 func (c Checks) Evaluate(cluster labs.Cluster, h *history.History, o nodes.Observer,
 	ends func() (load, reads time.Duration)) (done func() bool) {
-	e := &evaluator{Checks: c, cluster: cluster, history: h, observer: o, ends: ends, isFalse: map[string]bool{}}
-	e.erringSince = map[string]time.Duration{}
-	e.finals = slices.DeleteFunc(slices.Clone(c.All), func(c Check) bool { return c.Kind != Final })
+	e := &evaluator{Checks: c, cluster: cluster, history: h, observer: o, ends: ends}
+	e.last, e.isFalse, e.erringSince = map[place]Evaluation{}, map[place]bool{}, map[place]time.Duration{}
 	cluster.After(tick, e.startRound)
 	return func() bool { return e.done }
 }
@@ -76,62 +90,87 @@ func (e *evaluator) startRound() {
 	if load > 0 {
 		e.due = now + (now-load)/2
 	}
-	var round []Check
+	var round []task
 	for _, c := range e.All {
+		refuted := func(node nodes.ID) bool { return e.isFalse[place{c.Name, node}] }
 		switch {
-		case c.Kind == Always && !e.isFalse[c.Name]:
-			round = append(round, c)
+		case c.Kind == Always && !slices.ContainsFunc(c.Nodes, refuted):
+			round = append(round, e.tasks(c)...)
 		case c.Kind == Eventually && load > 0: // it comes first, so that the invariants see the state in which it held
-			round = slices.Insert(round, 0, c)
+			round = slices.Insert(round, 0, e.tasks(c)...)
 			if now < load+c.Wait {
 				e.due = min(e.due, load+c.Wait)
 			}
 		}
 	}
-	e.call(round, 0)
+	e.call(round)
+}
+
+// mayBeLast reports whether this round is late enough to be the last one.
+func (e *evaluator) mayBeLast() bool {
+	return e.readsEnd > 0 && (len(e.history.Windows) == 0 || e.started >= e.loadEnd+e.AfterLoad)
+}
+
+// tasks returns the calls of a check in this round. The last round calls every node, and an eventual check calls every node
+// on which it does not hold yet. Otherwise the nodes take turns.
+func (e *evaluator) tasks(c Check) (all []task) {
+	turns := c.Nodes
+	if c.Kind != Always || e.mayBeLast() {
+		turns = c.obliged(e.history)
+	}
+	for _, node := range turns {
+		if e.mayBeLast() || c.Kind == Eventually && !e.last[place{c.Name, node}].Condition {
+			all = append(all, task{Check: c, node: node})
+		}
+	}
+	if all != nil {
+		return all
+	}
+	turn := e.rounds % len(turns)
+	return []task{{Check: c, node: turns[turn], others: slices.Concat(turns[turn+1:], turns[:turn])}}
 }
 
 // endRound schedules the next round. After the last round, it calls the final checks.
 func (e *evaluator) endRound() {
-	last := e.readsEnd > 0 && !e.waiting
-	earliest := e.loadEnd + e.AfterLoad
-	if last && len(e.history.Windows) > 0 && e.started < earliest {
-		last = false
-		e.due = min(e.due, earliest)
+	if e.readsEnd > 0 && !e.waiting && !e.mayBeLast() {
+		e.due = min(e.due, e.loadEnd+e.AfterLoad)
 	}
-	switch finals := e.finals; {
-	case !last:
+	if e.waiting || !e.mayBeLast() {
 		e.cluster.After(tick, e.startRound)
-	case len(finals) > 0:
-		e.finals = nil
-		e.call(finals, 0)
-	default:
-		e.done = true
+		return
+	}
+	for _, c := range e.All {
+		if c.Kind == Final && !e.finishing {
+			e.finals = append(e.finals, e.tasks(c)...)
+		}
+	}
+	finals := e.finals
+	e.finals, e.finishing = nil, true
+	if e.done = len(finals) == 0; !e.done {
+		e.call(finals)
 	}
 }
 
-// call evaluates the rest of a round. tried is the number of nodes on which its first check has ended with an error.
-func (e *evaluator) call(round []Check, tried int) {
+// call makes the remaining calls of a round.
+func (e *evaluator) call(round []task) {
 	if len(round) == 0 {
 		e.endRound()
 		return
 	}
-	c, node := round[0], e.Nodes[(e.rounds+tried)%len(e.Nodes)]
-	result := Evaluation{Kind: c.Kind, Message: c.Name, Last: e.readsEnd > 0}
+	t := round[0]
+	result := Evaluation{Kind: t.Kind, Message: t.Name, Last: e.readsEnd > 0, Altered: t.alteration > 0}
 	if e.loadEnd > 0 {
 		result.Waited = e.cluster.Now() - e.loadEnd
 	}
 	from := nodes.Member{ID: tracetext.Checks, Region: e.history.Members[0].Region, Zone: e.history.Members[0].Zone}
 	called := e.cluster.Now()
-	timeout := cmp.Or(c.Timeout, e.Timeout)
-	e.cluster.Call(from, node, e.Request(c, e.history), timeout, func(reply any, _ bool) {
+	timeout := cmp.Or(t.Timeout, e.Timeout)
+	e.cluster.Call(from, t.node, e.Request(t.Check, e.history, t.alteration), timeout, func(reply any, _ bool) {
 		switch reply := reply.(type) {
 		case Evaluation:
-			result.Hit = true
+			result.Hit, result.Exited = !reply.Exited, reply.Exited
 			result.Condition, result.Details = reply.Condition, cut(reply.Details, maxDetails)
 			result.Cites = reply.Cites[:min(len(reply.Cites), maxCites)]
-			e.isFalse[c.Name] = !reply.Condition
-			delete(e.erringSince, c.Name)
 		case wire.Error:
 			result.Details = cut(reply.Text, maxDetails)
 		default:
@@ -140,28 +179,48 @@ func (e *evaluator) call(round []Check, tried int) {
 		if !result.Hit {
 			result.Took = e.cluster.Now() - called
 		}
-		e.observer.Event(e.cluster.Now(), node, result)
-		repeat := !result.Hit && !c.outOfTime(result)
-		if repeat && tried+1 < len(e.Nodes) {
-			e.call(round, tried+1)
-			return
+		e.observer.Event(e.cluster.Now(), t.node, result)
+		e.call(e.next(t, result, round[1:]))
+	})
+}
+
+// next records the result of a task, and returns the calls that the round has left.
+func (e *evaluator) next(t task, result Evaluation, rest []task) []task {
+	if !result.Altered {
+		at := place{t.Name, t.node}
+		if e.last[at] = result; result.Hit {
+			e.isFalse[at] = !result.Condition
+			delete(e.erringSince, at)
 		}
-		mayHold := c.Kind == Eventually && e.isFalse[c.Name] && result.Waited < c.Wait
-		mayAnswer := repeat && result.Last && e.retry(c)
-		if mayAnswer && c.Kind == Final {
-			e.finals = append(e.finals, c)
+		if !result.Hit && len(t.others) > 0 {
+			t.node, t.others = t.others[0], t.others[1:]
+			return slices.Insert(rest, 0, t)
+		}
+		if result.Violated() || t.unfinished(result) { // another node would add nothing
+			return slices.DeleteFunc(rest, func(other task) bool { return other.Name == t.Name })
+		}
+		mayHold := t.Kind == Eventually && e.isFalse[at] && result.Waited < t.Wait
+		mayAnswer := !result.Hit && result.Last && e.retry(at)
+		if mayAnswer && t.Kind == Final {
+			e.finals = append(e.finals, t)
 		}
 		e.waiting = e.waiting || mayHold || mayAnswer
-		e.call(round[1:], 0)
-	})
+	}
+	// The altered histories come after all other calls, because they may upset the client.
+	pending := func(other task) bool { return other.Name == t.Name }
+	if result.Condition && t.alteration < t.Alterations && !slices.ContainsFunc(slices.Concat(rest, e.finals), pending) {
+		t.alteration++
+		e.finals = append(e.finals, t)
+	}
+	return rest
 }
 
 // retry schedules an early round after an error, and reports false if the errors have lasted too long. After a long
 // rest, a server may have closed the client's connection.
-func (e *evaluator) retry(c Check) bool {
+func (e *evaluator) retry(at place) bool {
 	now := e.cluster.Now()
-	e.erringSince[c.Name] = cmp.Or(e.erringSince[c.Name], now)
-	if now >= e.erringSince[c.Name]+e.Retry {
+	e.erringSince[at] = cmp.Or(e.erringSince[at], now)
+	if now >= e.erringSince[at]+e.Retry {
 		return false
 	}
 	e.due = min(e.due, now+time.Second)

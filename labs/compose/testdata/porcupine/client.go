@@ -7,6 +7,7 @@ import (
 	"net"
 	"regexp"
 	"strconv"
+	"time"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -25,10 +26,19 @@ func linearizable(_ string, ops []Op) (bool, error) {
 			return output == state, state
 		},
 	}
+	firstRead := map[string]time.Duration{} // by value, when a read first returned it
+	for _, op := range ops {
+		if at, seen := firstRead[string(op.Result)]; op.F == "read" && op.Outcome == "ok" && (!seen || op.Return < at) {
+			firstRead[string(op.Result)] = op.Return
+		}
+	}
 	var history []porcupine.Operation
 	for _, op := range ops {
-		if op.Outcome == "fail" || op.Outcome == "unknown" && op.F == "read" {
-			continue // it had no effect, and observed nothing
+		at, seen := firstRead[fmt.Sprint(op.Value)]
+		if op.F == "write" && op.Outcome == "unknown" && seen {
+			op.Return = max(op.Call, at) // it took effect before that read returned
+		} else if op.Outcome != "ok" {
+			continue // no read depends on it
 		}
 		history = append(history, porcupine.Operation{
 			Input: op, Output: string(op.Result), Call: int64(op.Call), Return: int64(op.Return),

@@ -37,15 +37,31 @@ func atTheEnd(node string, ops []Op) error {
 		fmt.Println(x)
 	case "error":
 		return errors.New("planted error")
+	case "blind":
+		return nil
+	case "only-a":
+		if node != "a" {
+			return Violated("%s is stale", node)
+		}
+	case "memory":
+		for {
+			hoard = append(hoard, make([]byte, 256<<20))
+		}
 	case "flaky":
 		if attempts++; attempts < 3 {
 			return errors.New("planted error")
 		}
 	}
+	if slices.ContainsFunc(ops, func(op Op) bool { return op.Value > 1e6 }) {
+		panic("the history is altered")
+	}
 	return nil
 }
 
-var attempts int
+var (
+	attempts int
+	hoard    [][]byte
+)
 
 func valuesStay(node string, ops []Op) error {
 	values, err := read(node)
@@ -77,7 +93,7 @@ func arrives(node string) (bool, error) {
 	switch {
 	case Set["check"] == "idle-timeout" && idle > 5*time.Second:
 		return false, errors.New("the server has closed the connection")
-	case Set["check"] == "idle-timeout", Set["check"] == "transient":
+	case Set["check"] == "idle-timeout", Set["check"] == "transient", Set["check"] == "only-a" && node != "a":
 		return false, nil
 	}
 	return elapsed(node)
