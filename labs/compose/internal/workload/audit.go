@@ -73,8 +73,11 @@ func (d definition) auditReplicas(s settings, h *history.History) audit {
 	best, unread := all[0], silent(s, h, all)
 	if best.lacks == 0 {
 		a.lacking = best.lacking
-		if doubt := best.findings[0].doubt; doubt != "" {
-			return a.undecided("%s", doubt)
+		if l.summed != nil {
+			if a.result = l.summed.settle(h, best.reads[0]); a.result.Verdict == history.Undetermined {
+				a.losses.Undecided = true
+				return a
+			}
 		}
 		return a.intact(staleNote(all, unread), "the final reads found no loss among %s",
 			plural.Count(l.acknowledged, "acknowledged write"))

@@ -265,7 +265,7 @@ func bankGuarantees(s settings) []labs.Guarantee {
 	return []labs.Guarantee{guarantee("C1", "constant-total", statement, checker.Func(check))}
 }
 
-// fewUnknownTransfers is the number of transfers with an unknown outcome, per account, that may explain a final read.
+// fewUnknownTransfers is the number of transfers with an unknown outcome, per account, that may remain unsettled.
 // They widen the range of a balance by about 9 times maxTransfer.
 const fewUnknownTransfers = 8
 
@@ -276,8 +276,25 @@ func bankLedger(s settings, ops []history.Op) ledger {
 	l := ledger{objects: 1, requests: []any{read{Accounts: accounts}},
 		bound: "balances do not identify transfers; a transfer that was applied twice has the same effect as a lost one"}
 	least := slices.Repeat([]int64{s.values["balance"]}, int(accounts))
-	most, exact := slices.Clone(least), slices.Clone(least)
-	unknown := 0
+	most := slices.Clone(least)
+	l.summed = &summed{
+		noun: "transfer", initial: slices.Clone(least), few: fewUnknownTransfers * int(accounts),
+		replicated: len(s.Nodes) > 1 || s.Backends > 1,
+		effect: func(in any) []term {
+			if in, ok := in.(transfer); ok && in.Amount != 0 && in.Source != in.Target {
+				return []term{{in.Source, -in.Amount}, {in.Target, in.Amount}}
+			}
+			return nil
+		},
+		state: func(out any) (all []int64) {
+			if b, ok := out.(balances); ok && b.complete(s) {
+				for account := range accounts {
+					all = append(all, b.Values[account])
+				}
+			}
+			return all
+		},
+	}
 	for i := range ops {
 		op := &ops[i]
 		in, ok := op.In.(transfer)
@@ -288,20 +305,13 @@ func bankLedger(s settings, ops []history.Op) ledger {
 		if ok && served(op) {
 			most[in.Source] -= in.Amount
 			least[in.Target] += in.Amount
-			exact[in.Source] -= in.Amount
-			exact[in.Target] += in.Amount
 			l.acknowledged++
-		}
-		if ok && op.Outcome == history.Unknown {
-			unknown++
 		}
 	}
 	compare := sinceHeal(ops, readOrWrite)
 	l.inspect = func(op *history.Op) []finding {
 		f := compare(op)
-		differs := false // from the sums of the acknowledged transfers
 		for account := range accounts {
-			differs = differs || op.Out.(balances).Values[account] != exact[account]
 			lacks, holds := 1, "no balance"
 			if balance, ok := op.Out.(balances).Values[account]; ok {
 				off := max(least[account]-balance, balance-most[account], 0)
@@ -318,8 +328,6 @@ func bankLedger(s settings, ops []history.Op) ledger {
 			f.detail = fmt.Sprintf("the final read has %s for account %d, but the transfers add up to %s",
 				holds, account, want)
 		}
-		unexplained := differs && unknown > fewUnknownTransfers*int(accounts)
-		f.doubt = doubtAbout("transfer", unknown, l.acknowledged, unexplained)
 		return []finding{f}
 	}
 	return l

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -90,25 +91,32 @@ func counterGuarantees(s settings) []labs.Guarantee {
 		}))}
 }
 
-// smallSurplus is the number of increments beyond the acknowledged ones that never casts doubt on a final read.
-// Requests that are in flight when a node crashes cause such a surplus.
-const smallSurplus = 5
-
-// fewUnknownIncrements returns the number of increments with an unknown outcome that may explain a final read.
-func fewUnknownIncrements(acknowledged int) int { return min(max(acknowledged/20, 20), 100) }
-
-func counterLedger(_ settings, ops []history.Op) ledger {
+func counterLedger(s settings, ops []history.Op) ledger {
 	l := ledger{objects: 1, requests: []any{read{}}}
-	unknown := 0
 	for i := range ops {
 		switch op := &ops[i]; {
 		case readOrWrite(op.In) == reads, op.In == add{0}:
 		case op.Outcome == history.OK:
 			l.acknowledged++
 		case op.Outcome == history.Unknown:
-			unknown++
 			l.bound = "each increment with an unknown outcome can hide a lost one"
 		}
+	}
+	l.summed = &summed{
+		noun: "increment", initial: []int64{0}, few: min(max(l.acknowledged/20, 20), 100),
+		replicated: len(s.Nodes) > 1 || s.Backends > 1,
+		effect: func(in any) []term {
+			if in, ok := in.(add); ok && in.Value != 0 {
+				return []term{{0, in.Value}}
+			}
+			return nil
+		},
+		state: func(out any) []int64 {
+			if out, ok := out.(found); ok {
+				return []int64{*cmp.Or(out.Value, new(int64))}
+			}
+			return nil
+		},
 	}
 	compare := sinceHeal(ops, readOrWrite)
 	l.inspect = func(op *history.Op) []finding {
@@ -116,10 +124,6 @@ func counterLedger(_ settings, ops []history.Op) ledger {
 		f := compare(op)
 		f.lacks = l.acknowledged - int(min(max(c.Value, 0), int64(l.acknowledged)))
 		f.detail = fmt.Sprintf("the final read returned %d", c.Value)
-		// Each increment beyond the acknowledged ones is either an applied unknown one or a repeated one.
-		surplus := c.Value - int64(l.acknowledged)
-		unexplained := unknown > fewUnknownIncrements(l.acknowledged) && surplus > smallSurplus
-		f.doubt = doubtAbout("increment", unknown, l.acknowledged, unexplained)
 		return []finding{f}
 	}
 	return l

@@ -51,6 +51,7 @@ type driver struct {
 	// The successful reads and writes of the whole run, and those of the recovery phase.
 	total, recovered [others]int
 	recoveryStart    time.Duration // when the first operation of the recovery phase started
+	sharers          []string      // see [settings.sharers]; set when the recovery phase starts
 	functions        functionHealths
 	keys             keyWrites     // in the recovery phase
 	lastWrite        time.Duration // when a write was last acknowledged
@@ -187,7 +188,7 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 	}
 	of := d.definition.class(op.In)
 	if op.Phase == history.Recovery && d.recoveryStart == 0 {
-		d.recoveryStart = op.Call
+		d.recoveryStart, d.sharers = op.Call, d.settings.sharers(d.ops)
 	}
 	if served(op) && of != others {
 		d.total[of]++
@@ -223,8 +224,8 @@ func (d *driver) FinalTime() time.Duration {
 
 const (
 	minRecovery = 2 * time.Second
-	// rejoinWithin is how long the recovery phase waits for the last nodes once the system serves requests. A node may
-	// stay down after a failover.
+	// rejoinWithin is how long the recovery phase waits for the last nodes once the system serves requests. A node that
+	// is not one of [settings.sharers] may stay down after a failover.
 	rejoinWithin = 10 * time.Second
 )
 
@@ -237,6 +238,10 @@ func (d *driver) Settled() bool {
 	writing := d.recovered[writes] >= minimumSamples && d.now-d.lastWrite < noticeableGap
 	if d.total[reads] > 0 && d.recovered[reads] == 0 || d.total[writes] > 0 && !writing {
 		return false
+	}
+	awaited := func(t *target) bool { return !t.back && slices.Contains(d.sharers, string(t.id)) }
+	if len(d.settings.removed) == 0 && slices.ContainsFunc(d.router.targets, awaited) {
+		return d.now > d.recoveryStart+d.settings.failsAfter()+rejoinWithin
 	}
 	return d.total[writes] > 0 && d.router.allBack() || d.now >= d.recoveryStart+rejoinWithin
 }

@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -19,6 +18,8 @@ type ledger struct {
 	inspect func(read *history.Op) []finding
 	// bound says why a count of lost writes is only a lower bound. It is "" if the count is exact.
 	bound string
+	// summed is set if the state does not identify its writes.
+	summed *summed
 }
 
 // A finding compares one object in a read with the acknowledged writes.
@@ -29,20 +30,7 @@ type finding struct {
 	detail  string   // if they cannot, the evidence: "the final read returned 7"
 	current bool     // the read shows a write that was sent after the last heal
 	frozen  bool     // the read shows that the node applied no write since the last heal
-	doubt   string   // why a read that lacks no write proves nothing; "" if the read is conclusive
 	state   string   // the whole reply, if lacks may rise and fall while a replica catches up; otherwise ""
-}
-
-// doubtAbout returns finding.doubt for a state whose values do not identify their writes. The writes of unknown outcome
-// leave nothing to check if they exceed 25% of the acknowledged writes, or if the state differs from the acknowledged
-// writes in a way that only many of them explain. The caller decides the latter, and passes it as unexplained.
-func doubtAbout(noun string, unknown, acknowledged int, unexplained bool) string {
-	if !unexplained && unknown <= max(minimumSamples, acknowledged/4) {
-		return ""
-	}
-	return fmt.Sprintf("%d %ss have an unknown outcome and %d were acknowledged, so the final reads cannot reveal "+
-		"a lost or repeated %s; make the client report a request that had no effect, such as a refused connection, "+
-		"as a definite failure, or use the workload set", unknown, noun, acknowledged, noun)
 }
 
 // A change is one value that an operation wrote.

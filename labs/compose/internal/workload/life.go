@@ -159,15 +159,19 @@ func (s settings) withExits(h *history.History, requests history.Result) history
 // service down, so the system may have recovered only because lab started it again.
 func (s settings) withUnattendedExits(h *history.History, exits []exit, r history.Result) history.Result {
 	for _, e := range exits {
-		badDisk := slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-			return w.Kind == "disk" && w.Took && w.FsyncDelay == 0 && w.Start <= e.at && slices.Contains(w.Nodes, e.node)
-		})
-		excused := e.Expected || badDisk || s.excusesExit(h, e)
+		excused := e.Expected || hadBadDisk(h, e.node, e.at) || s.excusesExit(h, e)
 		if r.Verdict == history.Pass && e.Policy == "" && !e.Restarts && !excused {
 			return history.Doubted("%s; if it may exit, give it a restart policy or list the cause in x-lab.exits", e.reason())
 		}
 	}
 	return r
+}
+
+// hadBadDisk reports whether a fault has made the disk of a node fail up to a time. Stopping is a correct response to that.
+func hadBadDisk(h *history.History, node string, until time.Duration) bool {
+	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
+		return w.Kind == "disk" && w.Took && w.FsyncDelay == 0 && w.Start <= until && slices.Contains(w.Nodes, node)
+	})
 }
 
 // lastExits returns the last exit of each service up to a time.

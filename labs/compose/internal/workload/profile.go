@@ -116,11 +116,12 @@ func (p *profile) share(usual float64) func() float64 {
 	return func() float64 { return p.readShare(usual) }
 }
 
-// cautiousShare is like share, for a workload whose W1 is unknown after too many writes with an unknown outcome. It
-// returns to the usual share after the first few.
+// cautiousShare is like share, for a workload that needs reads to settle its writes with an unknown outcome. It returns
+// to the usual share after the first few.
 func (p *profile) cautiousShare(usual float64) func() float64 {
+	const few = 5
 	return func() float64 {
-		if p.unknown > smallSurplus {
+		if p.unknown > few {
 			return usual
 		}
 		return p.readShare(usual)

@@ -4,13 +4,16 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
+	"sync"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/plural"
 	"faultlab/internal/soften"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
 
@@ -163,6 +166,8 @@ func queueGuarantees(s settings) []labs.Guarantee {
 // A drain is the final phase of the queue workload. It dequeues until no acknowledged value is missing, or until the
 // queue is empty and the wait is over. After a duplicate, it also continues until the queue is empty or [redelivery.endless].
 type drain struct {
+	ops       []history.Op
+	explained func() bool // unknown dequeues explain the values that were missing when the queue was first empty
 	tally     *tally
 	nodes     []nodes.ID
 	failures  map[nodes.ID]int // consecutive
@@ -178,16 +183,20 @@ func newDrain(ops []history.Op, ids []nodes.ID, s settings) *drain {
 	d := &drain{
 		tally: newTally(ops), nodes: ids, settings: s, failures: map[nodes.ID]int{}, empty: map[nodes.ID]bool{},
 	}
-	d.tally.enqueued = d.tally.missing()
+	enqueued := d.tally.enqueued
+	d.ops, d.tally.enqueued = slices.Clone(ops), d.tally.missing()
+	d.explained = sync.OnceValue(func() bool {
+		return len(unexplained(&history.History{Ops: d.ops, End: math.MaxInt64}, enqueued, d.tally.missing())) == 0
+	})
 	return d
 }
 
 func (d *drain) next(client int) (labs.Request, bool) {
 	missing, wait := len(d.tally.missing()), d.settings.wait()
-	if missing <= d.tally.unknown {
+	empty := !slices.ContainsFunc(d.nodes, func(id nodes.ID) bool { return !d.empty[id] })
+	if empty && missing <= d.tally.unknown && d.explained() {
 		wait = min(wait, catchUpWithin)
 	}
-	empty := !slices.ContainsFunc(d.nodes, func(id nodes.ID) bool { return !d.empty[id] })
 	awaitsEmpty := d.duplicate && !d.repeats.emptied && !d.repeats.endless() && d.clock.elapsed < d.settings.wait()
 	drained := missing == 0 && !awaitsEmpty || empty && d.clock.elapsed >= wait
 	awaitsDuplicates := client == 0 && d.clock.elapsed < d.settings.readFor
@@ -208,6 +217,7 @@ func (d *drain) done(_ int, op *history.Op) {
 		d.duplicate = true
 	}
 	d.tally.add(op)
+	d.ops = append(d.ops, *op)
 	d.repeats.observe(op)
 	node := nodes.ID(op.Node)
 	if out, ok := op.Out.(found); ok {
@@ -252,6 +262,12 @@ func auditQueue(s settings, h *history.History) audit {
 	case emptied == nil || delivered != nil && delivered.Call > emptied.Call:
 		return a.undecided("%s, but the queue was not drained%s", lack, commonErrors(h, isFinal))
 	case len(missing) <= t.unknown:
+		if rest := unexplained(h, t.enqueued, missing); len(rest) > 0 {
+			a = a.undecided("%s, and for %d of them no dequeue had an unknown outcome near their turn, so they were probably "+
+				"lost; the first is %q, acknowledged at %s", lack, len(rest), rest[0].text, judging.Seconds(rest[0].op.Return))
+			a.result.Ops = []int{rest[0].op.Index}
+			return a
+		}
 		return a.intact(fmt.Sprintf("%s, which %s can explain", lack, excuse), "the queue was drained")
 	case soften.Running(h, finalStart(h), emptied.Call) < s.lostAfter():
 		return a.undecided("%s, but the drain ended too early to rule out a late delivery", lack)

@@ -15,8 +15,8 @@ import (
 	"faultlab/labs/internal/judging"
 )
 
-// recovers returns the guarantee that the system serves requests when no fault is active. One node that serves them
-// suffices, because replicas may reject writes, and a deposed primary may stay down.
+// recovers returns the guarantee that the system serves requests when no fault is active. One node that serves a class
+// of request suffices, because replicas may reject writes. See also [settings.sharers].
 func (d definition) recovers(s settings) labs.Guarantee {
 	statement := fmt.Sprintf("The system serves reads and writes again within %s whenever no fault is active, "+
 		"and no service keeps exiting or stays down under its restart policy.",
@@ -47,7 +47,11 @@ func (d definition) recovers(s settings) labs.Guarantee {
 			}
 		}
 		result.Reason += counted
-		return s.withExits(h, result)
+		result = s.withExits(h, result)
+		if silent := s.silentSharer(h); silent.Verdict > result.Verdict {
+			return silent
+		}
+		return result
 	}))
 	g.Recovery = true
 	return g

@@ -150,7 +150,7 @@ func (r *router) end(t *target, of class, probe bool, op *history.Op) (interrupt
 	}
 	h := &t.health[of]
 	h.probing = h.probing && !probe
-	if _, no := op.Out.(refused); no || op.Outcome == history.OK {
+	if answered(op) {
 		h.failures, r.lastServed[of] = 0, r.turn
 		t.answered, t.back = true, op.Phase == history.Recovery
 		t.wrote = t.wrote || of == writes && served(op)

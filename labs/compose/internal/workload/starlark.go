@@ -217,7 +217,7 @@ func excuseRejections(all []labs.Guarantee) []labs.Guarantee {
 		}
 		all[i].Checker = checker.Func(func(h *history.History) history.Result {
 			r := g.Checker.Check(h)
-			if r.Verdict == history.Fail &&
+			if r.Verdict == history.Fail && r.Anomaly != nodeDown &&
 				slices.ContainsFunc(r.Ops, func(i int) bool { return h.Ops[i].Outcome == history.Failed }) {
 				return history.Doubted("%s; if the rejection is a correct answer, return it as a result", r.Reason)
 			}
