@@ -30,7 +30,7 @@ func crashOf(exit Exited, panicLines []string) *nodes.Broken {
 	if exit.Status != postmortem.PanicStatus || len(crash.Frames) == 0 || crash.OutOfMemory() {
 		return nil
 	}
-	return &nodes.Broken{What: crash.Message + crash.Place(), Stack: crash.Stack(), Cause: crash.Cause()}
+	return crash.Broken()
 }
 
 // reportCrash makes Run return the failure of a service whose process has crashed. The caller holds c.mu.
@@ -39,4 +39,14 @@ func (c *Compose) reportCrash(s *service, crash *nodes.Broken) {
 		crash.Node, crash.At = s.id, c.Now()
 		c.crashes = append(c.crashes, crash)
 	})
+}
+
+// watchHandlers reports a panic that net/http has recovered, like one that ends the process. The caller holds c.mu.
+func (c *Compose) watchHandlers(s *service, line string) {
+	if !c.options.ReportCrashes || !c.begun || s.damaged.Load() {
+		return
+	}
+	if crash := s.recovered.Line(line); crash != nil && !s.life.Crashed(crash, 0) {
+		c.reportCrash(s, crash)
+	}
 }

@@ -49,9 +49,12 @@ func (l *Life) expects(text string) bool {
 }
 
 // Crashed records that the current process has crashed, and reports whether that is expected. It sets crash.Advice.
-// Earlier output explains only SIGABRT, which a program raises on purpose and which has no message.
+// Earlier output explains only SIGABRT, which a program raises on purpose and which has no message. The status is 0 if
+// the process has recovered from the crash.
 func (l *Life) Crashed(crash *nodes.Broken, status int) (expected bool) {
-	l.crash = crash
+	if status != 0 {
+		l.crash = crash
+	}
 	crash.Advice = "if this exit is expected, add to x-lab: " + l.entries(crash)
 	aborted := postmortem.FaultName(status) == "SIGABRT"
 	return l.expects(crash.What) || l.expects(crash.Cause) || aborted && l.explained > 0

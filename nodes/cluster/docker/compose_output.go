@@ -106,6 +106,7 @@ func (c *Compose) printed(s *service, line string) {
 	s.life.Printed(line)
 	c.logLocked(s, line)
 	c.matchLine(s, line)
+	c.watchHandlers(s, line)
 }
 
 // log adds a message from lab itself to the log of a service.

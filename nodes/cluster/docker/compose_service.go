@@ -15,6 +15,7 @@ import (
 	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/host"
+	"faultlab/nodes/internal/postmortem"
 )
 
 // This file starts, monitors and restarts the process of a service.
@@ -76,6 +77,8 @@ type service struct {
 	diskHit bool // a power loss or disk fault has hit the service; only the event loop uses this
 
 	damaged atomic.Bool // a fault has wiped or damaged its disk, or may have failed a write
+
+	recovered postmortem.Recovered // guarded by Compose.mu
 }
 
 func newService(id nodes.ID) *service {

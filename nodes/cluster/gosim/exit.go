@@ -75,6 +75,22 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 	}
 }
 
+// watchHandlers reports a panic that net/http has recovered in a service, like one that ends the program.
+func (m *machine) watchHandlers(line string) {
+	c := m.cluster
+	if c.options.StartUp && !c.begun || m.diskFaulted {
+		return
+	}
+	crash := m.recovered.Line(line)
+	if crash == nil || c.services[m.member.ID] != m {
+		return
+	}
+	crash.Node, crash.At = m.member.ID, c.Now()
+	if c.options.Expected == nil || !c.options.Expected(crash, 0) {
+		c.errors = append(c.errors, crash)
+	}
+}
+
 func describeExit(p Program, e kernel.Exit) Exit {
 	if p.Path == "" && (e.Cause != kernel.Panicked || e.Status != goPanicStatus) {
 		return describeOrdinaryExit(e)
