@@ -192,7 +192,7 @@ func (l *loading) includedVariables(parent document, include *node, dir, project
 		text, _ := interpolate(name.text, parent.variables)
 		paths = append(paths, absolute(dir, text))
 	}
-	if path := filepath.Join(project, ".env"); paths == nil && isFile(path) {
+	if path := dotEnv(project); paths == nil && path != "" {
 		paths = []string{path}
 	}
 	variables := types.Mapping{}

@@ -26,20 +26,16 @@ func (l *loading) readEnv(path string, into, outer types.Mapping) error {
 	}
 	text += "\n"
 	missed := map[string]bool{}
-	variables := types.Mapping{}
 	peek := func(name string) (string, bool) {
-		for _, m := range []types.Mapping{outer, into, variables} {
-			if value, ok := m[name]; ok {
-				return value, true
-			}
+		if value, ok := outer[name]; ok {
+			return value, true
 		}
-		return "", false
+		return into.Resolve(name)
 	}
 	lookup := func(name string) (string, bool) {
-		_, inOuter := outer[name]
-		_, inEarlier := into[name]
-		missed[name] = !inOuter && !inEarlier
-		return peek(name)
+		value, ok := outer[name]
+		missed[name] = !ok
+		return value, ok // the parser then looks in the mapping "into"
 	}
 	// Each entry is parsed by itself, so that its size is known before it is expanded. A quoted value may span lines.
 	lines := slices.Collect(strings.Lines(text))
@@ -57,14 +53,12 @@ func (l *loading) readEnv(path string, into, outer types.Mapping) error {
 		if err := l.checkEntry(at, entry, peek); err != nil {
 			return err
 		}
-		if parsed, err := dotenv.UnmarshalWithLookup(entry, lookup); err == nil {
-			maps.Copy(variables, parsed)
+		if err := dotenv.ParseWithFormat(strings.NewReader(entry), path, into, lookup, ""); err == nil {
 			start = end + 1
 		} else if last {
-			return at.errorf("%s", dotenvLine.ReplaceAllString(firstLine(err.Error()), ""))
+			return at.errorf("%s", dotenvLine.ReplaceAllString(firstLine(errors.Unwrap(err).Error()), ""))
 		}
 	}
-	maps.Copy(into, variables)
 	l.inEnv = slices.AppendSeq(l.inEnv, maps.Keys(missed))
 	for i, line := range lines {
 		if !strings.HasPrefix(strings.TrimSpace(line), "#") {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"os"
@@ -156,53 +155,11 @@ func silenceLogrus() (restore func()) {
 	}
 }
 
-// The standard file names, in the order in which docker compose looks for them.
-var (
-	standardNames = []string{"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"}
-	overrideNames = []string{
-		"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml",
-	}
-)
-
-func (l *loading) findFiles(given []string) (paths []string, err error) {
-	if len(given) == 0 {
-		given = []string{"."}
-	}
-	for _, name := range given {
-		path, err := filepath.Abs(name)
-		if err != nil {
-			return nil, fmt.Errorf("find %s: %w", name, err)
-		}
-		if info, err := os.Stat(path); err == nil && info.IsDir() {
-			if path = firstFile(path, standardNames); path == "" {
-				return nil, fmt.Errorf("%s: the folder has no compose.yaml or docker-compose.yml", name)
-			}
-		}
-		paths = append(paths, path)
-	}
-	if len(paths) == 1 && slices.Contains(standardNames, filepath.Base(paths[0])) {
-		if override := firstFile(filepath.Dir(paths[0]), overrideNames); override != "" {
-			l.warn(position{path: override}, "this file overrides %s", filepath.Base(paths[0]))
-			paths = append(paths, override)
-		}
-	}
-	return paths, nil
-}
-
-func firstFile(dir string, names []string) string {
-	for _, name := range names {
-		if path := filepath.Join(dir, name); isFile(path) {
-			return path
-		}
-	}
-	return ""
-}
-
 // environment returns the variables of .env, overridden by those of the process, overridden by --set.
 func (l *loading) environment() (types.Mapping, error) {
 	variables, outer := types.Mapping{}, types.NewMapping(os.Environ())
 	maps.Copy(outer, l.options.Set)
-	if path := filepath.Join(l.dir, ".env"); isFile(path) {
+	if path := dotEnv(l.dir); path != "" {
 		if err := l.readEnv(path, variables, outer); err != nil {
 			return nil, err
 		}
