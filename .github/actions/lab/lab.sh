@@ -97,7 +97,8 @@ install() {
 	elif [ -n "$program" ]; then
 		folder=$(cd -- "$(dirname -- "$program")" && pwd) name=${program##*/}
 	elif [ ! -x "$folder/lab" ]; then
-		make -C "$source" install PREFIX="$LAB_CACHE" DESTDIR= || fail "lab could not be built."
+		# The job's flags are for its own module. An empty value would select those of "go env -w".
+		GOFLAGS=-mod=readonly make -C "$source" install PREFIX="$LAB_CACHE" DESTDIR= || fail "lab could not be built."
 	fi
 	[[ $folder$name != *$'\n'* ]] || fail "The path of the input program contains a line break."
 	[ -f "$program" ] || echo "$folder" >>"$GITHUB_PATH"
