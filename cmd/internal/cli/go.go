@@ -65,7 +65,8 @@ CPUs, and the latency of sockets and of the disk. lab reports the failure rate o
 repeats a failure exactly.
 
 -race fails a test at its first data race; -race=effects lets races happen, so that the test's own checks see their
-effects. A goroutine that a test leaves blocked for good is a note, or with --leaks a failure.
+effects. Without -race, a test that passes also runs with -race=effects, with the first seed and with seeds 11, 21
+and so on; -race=false turns that off. A goroutine that a test leaves blocked for good is a note, or with --leaks a failure.
 
 Each top-level test runs alone on a new simulated machine, which has a copy of the module's files. The tests that
 pass then run in one process, as with go test: parallel tests with each seed, and all tests with the first seed
@@ -90,6 +91,7 @@ test (default 10m); a test that exceeds it prints all goroutines. See docs/guide
 			if err := cmp.Or(err, a.providePool(c)); err != nil { // only now is --jobs parsed
 				return err
 			}
+			o.SampleRaces, o.HostEnv = !o.ChoosesRace(os.Getenv("GOFLAGS")), os.Environ()
 			return a.doGoTest(c.Context(), o, f)
 		},
 	}
@@ -218,7 +220,7 @@ func (a *app) buildGoTests(ctx context.Context, f *gotest.Flags, quiet bool) (*g
 	if err := gosim.Available(); err != nil {
 		return nil, withStatus(err)
 	}
-	progress := &startProgress{bar: a.bar(quiet)}
+	progress := &startProgress{bar: a.runBar(quiet, true)}
 	done := progress.begin("building the tests; the first build also compiles the standard library")
 	suite, err := gotest.Build(ctx, f)
 	done()
@@ -228,7 +230,7 @@ func (a *app) buildGoTests(ctx context.Context, f *gotest.Flags, quiet bool) (*g
 // runGoTests runs the tests, with a progress line.
 func (a *app) runGoTests(ctx context.Context, suite *gotest.Suite, o gotest.Options, quiet bool) (*gotest.Results, error) {
 	const slow = time.Minute
-	progress := &startProgress{bar: a.bar(quiet || o.Observer != nil)}
+	progress := &startProgress{bar: a.runBar(quiet || o.Observer != nil && a.progress, true)}
 	defer progress.begin("")()
 	var last *gotest.Test
 	failed, noted := map[*gotest.Test]bool{}, sync.Map{}

@@ -52,6 +52,19 @@ func TestBuildGoTestsWithRacesAndLeaks(t *testing.T) {
 	goLab(t, "go test -C ../../testdata/concurrency ./leaks -run DoubleLock", Held, "note: seed 1: it leaves 1 goroutine blocked")
 }
 
+func TestBuildGoTestsIsNotWeakerThanGoTest(t *testing.T) {
+	inGoModule(t)
+	t.Setenv("INTEGRATION", "1")
+	t.Setenv("DATABASE", "secret")
+	const weaker = "go test ./_more/weaker -run "
+	goLab(t, weaker+"LostUpdate --seeds 20", Failed, "after a data race", "an update was lost", "-race=effects")
+	goLab(t, weaker+"LostUpdate -race=false", Held)
+	goLab(t, weaker+"WithoutGo", Unknown, "TestSkipWithoutGo skipped itself", "lacks the program go")
+	goLab(t, weaker+"WithoutVariables", Unknown, `add --env INTEGRATION="$INTEGRATION" --env DATABASE="$DATABASE"`)
+	goLab(t, weaker+"WithoutVariables --env INTEGRATION=1 --env DATABASE=x", Failed, "a bug")
+	goLab(t, weaker+"Everywhere|Nothing", Held, "1 passed, 1 skipped")
+}
+
 func TestBuildGoTestsWhoseMachineDependsOnTheSeed(t *testing.T) {
 	inGoModule(t)
 	const machine = "go test ./_more/machine "

@@ -34,6 +34,11 @@ func (p *startProgress) begin(step string) (done func()) {
 		return func() {}
 	}
 	p.locked(func() { p.current, p.since = step, time.Now() })
+	return p.repeat(func() string { return fmt.Sprintf("%s  %s", time.Since(p.since).Truncate(time.Second), p.current) })
+}
+
+// repeat keeps the progress line up to date, until the returned function is called.
+func (p *startProgress) repeat(line func() string) (done func()) {
 	stop := make(chan struct{})
 	var clock sync.WaitGroup
 	clock.Go(func() {
@@ -42,7 +47,7 @@ func (p *startProgress) begin(step string) (done func()) {
 			case <-stop:
 				return
 			case <-tick:
-				p.show(func() string { return fmt.Sprintf("%s  %s", time.Since(p.since).Truncate(time.Second), p.current) })
+				p.show(line)
 			}
 		}
 	})
@@ -149,9 +154,9 @@ func (a *app) bar(quiet bool) *terminal.Bar {
 // isLong reports whether a run lasts longer than the default.
 func isLong(o labs.Options) bool { return o.Time > time.Minute }
 
-// runBar is like bar, but the progress of long runs is also shown if standard error is not a terminal.
-func (a *app) runBar(quiet bool, o labs.Options) *terminal.Bar {
-	if !quiet && !a.progress && isLong(o) {
+// runBar is like bar, but if long is true, progress is also shown if standard error is not a terminal.
+func (a *app) runBar(quiet, long bool) *terminal.Bar {
+	if !quiet && !a.progress && long {
 		return terminal.NewLog(a.err)
 	}
 	return a.bar(quiet)

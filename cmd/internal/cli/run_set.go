@@ -27,7 +27,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	o.Known = a.unfixedFailures(ctx, o.Known, f, st)
 	ended, stop := memory.Pace(pool.Jobs(ctx), heapGrowth(lab, o))
 	defer stop()
-	bar := &startProgress{bar: a.runBar(f.output.Quiet, o)}
+	bar := &startProgress{bar: a.runBar(f.output.Quiet, true)}
 	var first store.KeepFirst
 	var details output.SetDetails
 	st.OmitDisks = lab.Traits(o).Kernel // they may be large, and lab replay recreates them
@@ -83,6 +83,10 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		}
 		show()
 	}
+	stopLog := func() {}
+	if !a.progress { // a log gets its line even if no run ends
+		stopLog = bar.repeat(progress)
+	}
 	var set *labs.Set
 	var err error
 	if f.during > 0 {
@@ -90,6 +94,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	} else {
 		set, err = labs.DoSet(ctx, lab, o, f.Seeds, keep, done)
 	}
+	stopLog()
 	hide()
 	var aborted error // of a run after the first failure
 	if err != nil {

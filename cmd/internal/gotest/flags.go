@@ -34,6 +34,7 @@ type Flags struct {
 	JSON         bool
 	FailFast     bool
 	CoverProfile string
+	SampleRaces  bool // some seeds also run with -race=effects
 
 	run, skip                pattern
 	short, fullPath          bool

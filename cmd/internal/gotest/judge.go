@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/cause"
 	"faultlab/internal/plural"
 	"faultlab/nodes/cluster/gosim"
 )
@@ -28,7 +29,9 @@ type outcome struct {
 	hung     bool
 	parallel bool // the test called Parallel
 	together bool // the test shared its process
+	raced    bool // see [outcome.asRace]
 	exit     gosim.TestExit
+	missing  []string // the programs that the test did not find
 
 	unsupported []string // see gapsOf
 	failedCalls []gosim.FailedCall
@@ -47,7 +50,7 @@ func judgeTranscript(test string, t *transcript, exit gosim.TestExit) outcome {
 	t.errors = certainFirst(t.errors, failed)
 	o := describe(test, t, exit)
 	o.lines, o.exit, o.parallel = t.lines, exit, t.has(test, "pause")
-	o.unsupported, o.failedCalls = unsupported, failed
+	o.unsupported, o.failedCalls, o.missing = unsupported, failed, t.missing
 	if o.verdict == history.Fail {
 		o.addErrors(test, t.errors)
 		if exit.Stopped { // an open regression for the errors must not excuse the limit
@@ -57,7 +60,7 @@ func judgeTranscript(test string, t *transcript, exit gosim.TestExit) outcome {
 	}
 	skip := slices.IndexFunc(t.lines, func(l Line) bool { return l.Action == "skip" })
 	if o.verdict <= history.Pass && skip >= 0 && len(exit.Unsupported) > 0 {
-		o.verdict, o.cause = history.Undetermined, exit.Unsupported[0]
+		o.verdict, o.cause = history.Undecided(cause.Untested), exit.Unsupported[0]
 		o.reason = fmt.Sprintf("%s skipped itself, and the test used %s, which the simulator does not support",
 			t.lines[skip].Test, exit.Unsupported[0])
 	}
@@ -77,7 +80,7 @@ func describe(test string, t *transcript, exit gosim.TestExit) outcome {
 	case exit.Stopped && len(t.errors) > 0:
 		o.describeErrors(test, t.errors)
 	case exit.Stopped && !t.has(test, "fail"):
-		o.verdict, o.reason, o.cause, o.excerpt = history.Undetermined, exit.Why, "limit", exit.Stack
+		o.verdict, o.reason, o.cause, o.excerpt = history.Undecided(cause.Incomplete), exit.Why, "limit", exit.Stack
 	case exit.Goroutines != "":
 		o.describeHang(test, exit.Goroutines, exit.Elapsed)
 	case exit.Crashed && strings.Contains(exit.Stack, "testing.(*M).startAlarm"):

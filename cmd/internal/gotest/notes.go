@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/plural"
 	"faultlab/nodes/cluster/gosim"
 )
@@ -39,9 +40,9 @@ func (o *outcome) addObservations(test string, leaksFail bool) {
 }
 
 // ruleOutPass makes a run that has passed unknown.
-func (o *outcome) ruleOutPass(cause, reason string) {
+func (o *outcome) ruleOutPass(group, reason string) {
 	if o.verdict == history.Pass {
-		o.verdict, o.cause, o.reason = history.Undetermined, cause, reason
+		o.verdict, o.cause, o.reason = history.Undecided(cause.Ambiguous), group, reason
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/internal/cause"
 	"faultlab/internal/coverage"
 	"faultlab/internal/plural"
 	"faultlab/labs"
@@ -160,7 +161,7 @@ func (t *Test) newGroup(seed uint64, o outcome) *Group {
 	}
 	g.Signatures = signatures(o.symptoms, t.dir)
 	if call := o.doubt(func(call string) bool { return t.survived[call] }); call != "" {
-		g.Verdict, g.Doubted = history.Undetermined, true
+		g.Verdict, g.Doubted = history.Undecided(cause.Interference), true
 		g.Reason += "; this failure is doubted, because the test used " + call + ", which the simulator does not support"
 	}
 	g.Known = source(t.expected, g.Signatures)
@@ -322,8 +323,8 @@ func (r *Results) conclude(interrupted bool) {
 	}
 	switch {
 	case interrupted:
-		r.Verdict, r.Reason = max(r.Verdict, history.Undetermined), "interrupted"
+		r.Verdict, r.Reason = max(r.Verdict, history.Undecided(cause.Incomplete)), "interrupted"
 	case r.Verdict == history.NotJudged:
-		r.Verdict, r.Reason = history.Undetermined, "nothing was tested"
+		r.Verdict, r.Reason = history.Undecided(cause.Untested), "nothing was tested"
 	}
 }

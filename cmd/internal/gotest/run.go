@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -21,12 +22,13 @@ func (o Options) run(ctx context.Context, j *job) {
 	if o.Starve {
 		r.Stall = gosim.TestStall(j.seed)
 	}
-	alone := func() (result outcome) {
-		output, exit, err := o.execute(ctx, j, r, j.Name)
-		result, j.err = judge(j.Name, j.dir, output, exit), err
+	attempt := func(o Options, binary *gosim.TestPackage, r gosim.TestRun) (result outcome) {
+		output, exit, err := o.execute(ctx, j, binary, r, j.Name)
+		result, j.err = judge(j.Name, j.dir, output, exit), cmp.Or(j.err, err)
 		result.addObservations(j.Name, o.Leaks)
 		return result
 	}
+	alone := func() outcome { return attempt(o, j.built, r) }
 	j.outcome = alone()
 	costly := j.outcome.exit.Stopped || j.outcome.costlyHang()
 	if j.err == nil && j.outcome.verdict == history.Fail && j.outcome.exit.Latency > 0 && !costly {
@@ -42,13 +44,26 @@ func (o Options) run(ctx context.Context, j *job) {
 			j.outcome.addStall(r.Stall)
 		}
 	}
+	r.StallAt = 0
+	if j.err == nil && j.outcome.verdict == history.Pass && j.samplesRaces() {
+		if raced := attempt(o, j.raced, r); raced.asRace() {
+			j.outcome = raced
+		}
+	}
+	if j.err == nil && j.round.first {
+		j.outcome.explainSkips(o.HostEnv, func(env []string) outcome {
+			o := o
+			o.Env = slices.Concat(env, o.Env)
+			return attempt(o, j.built, r)
+		})
+	}
 	if j.outcome.verdict <= history.Pass && (j.seed != o.Seed || !o.wantsOutput()) {
 		j.outcome.lines = nil
 	}
 }
 
-// execute runs tests in one process, with the package and the seed of a job. It completes r.
-func (o Options) execute(ctx context.Context, j *job, r gosim.TestRun,
+// execute runs tests in one process, with the seed of a job. It completes r.
+func (o Options) execute(ctx context.Context, j *job, binary *gosim.TestPackage, r gosim.TestRun,
 	tests ...string) (output outputBuffer, exit gosim.TestExit, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, exit, err
@@ -73,7 +88,7 @@ func (o Options) execute(ctx context.Context, j *job, r gosim.TestRun,
 	exit, err = pool.Guard(ctx, func(ctx context.Context) (gosim.TestExit, error) {
 		output = nil // of an evicted run
 		r.Output = output.write
-		return j.built.Run(ctx, r)
+		return binary.Run(ctx, r)
 	})
 	return output, exit, err
 }

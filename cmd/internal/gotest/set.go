@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/pool"
 	"faultlab/internal/scratch"
 	"faultlab/labs"
@@ -25,7 +26,9 @@ type Options struct {
 	Seeds int
 	For   time.Duration // if it is not 0, seeds are started for this real time, and Seeds is ignored
 	Env   []string      // NAME=VALUE
-	Date  time.Time     // of the simulated machines; zero lets the seed choose one at which the certificates are valid
+	// HostEnv has the variables of the real machine. Unless it is nil, a test that skips itself is compared with that machine.
+	HostEnv []string
+	Date    time.Time // of the simulated machines; zero lets the seed choose one at which the certificates are valid
 
 	Fixed    bool     // each machine has one CPU and the earliest date, as before seeds chose them
 	Schedule string   // as in gosim.TestRun
@@ -77,6 +80,7 @@ const (
 // A Suite is the built tests of some packages.
 type Suite struct {
 	packages []*gosim.TestPackage
+	raced    map[string]*gosim.TestPackage // by import path; see Flags.SampleRaces
 	folder   *scratch.Folder
 }
 
@@ -86,15 +90,21 @@ func Build(ctx context.Context, f *Flags) (s *Suite, err error) {
 	if s.folder, err = scratch.Renew(os.Getenv("GOTMPDIR"), "lab-go-test-"); err != nil {
 		return nil, err
 	}
-	s.packages, err = gosim.BuildTests(ctx, gosim.TestBuildOptions{
-		BuildOptions: gosim.BuildOptions{Dir: f.Dir, Args: f.Build, Packages: f.Packages},
-		Folder:       s.folder.Path, Selects: f.Selects,
-	})
+	if s.packages, err = build(ctx, f, s.folder.Path); err == nil {
+		err = s.buildRaced(ctx, f)
+	}
 	if err != nil {
 		s.Close()
 		return nil, err
 	}
 	return s, nil
+}
+
+func build(ctx context.Context, f *Flags, folder string) ([]*gosim.TestPackage, error) {
+	return gosim.BuildTests(ctx, gosim.TestBuildOptions{
+		BuildOptions: gosim.BuildOptions{Dir: f.Dir, Args: f.Build, Packages: f.Packages},
+		Folder:       folder, Selects: f.Selects,
+	})
 }
 
 // Close removes the binaries.
@@ -112,6 +122,7 @@ func (s *Suite) Names() (names []string) {
 type subject struct {
 	*Test
 	built    *gosim.TestPackage
+	raced    *gosim.TestPackage // may be nil
 	of       *Package
 	hangCost uint64      // the events of its runs that hung
 	shown    int         // the number of its outputs that the observer has got; 2 once one of them did not pass
@@ -174,7 +185,7 @@ func (s *Suite) emptyResults(o Options) (r *Results, subjects []*subject) {
 		r.Packages = append(r.Packages, p)
 		switch err := built.Err; {
 		case err != nil && err.Cgo:
-			p.Verdict, p.Reason, p.BuildError = history.Undetermined, "it needs cgo", err.Text
+			p.Verdict, p.Reason, p.BuildError = history.Undecided(cause.Untested), "it needs cgo", err.Text
 		case err != nil:
 			p.Verdict, p.Reason, p.BuildError = history.Fail, "build failed", err.Text
 		case !built.HasTests:
@@ -192,7 +203,7 @@ func (s *Suite) emptyResults(o Options) (r *Results, subjects []*subject) {
 					t.expected = o.Known(built.Dir, name)
 				}
 				p.Tests = append(p.Tests, t)
-				subjects = append(subjects, &subject{Test: t, built: built, of: p})
+				subjects = append(subjects, &subject{Test: t, built: built, raced: s.raced[built.ImportPath], of: p})
 			}
 		}
 	}
@@ -261,6 +272,9 @@ func (o Options) show(j *job, result outcome) {
 
 // count adds a finished run to the results of its test. The flags select the tests of the run.
 func (o Options) count(j *job, result outcome, flags *Flags) {
+	if result.raced {
+		flags = flags.withRaces()
+	}
 	repeat := func() (string, []string) {
 		own := o.ownWords()
 		words := flags.words(append(slices.Clip(own), "--seed", fmt.Sprint(j.seed))...)

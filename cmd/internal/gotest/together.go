@@ -81,9 +81,20 @@ func (r *round) runProcess(ctx context.Context, o Options, members []*job) error
 	if o.Flags = &flags; flags.timeout > 0 { // -timeout is for one test
 		flags.timeout += 2 * alone.Truncate(time.Second)
 	}
-	output, exit, err := o.execute(ctx, members[0], gosim.TestRun{}, names...)
-	if err == nil {
-		maps.Copy(r.failures, judgeTogether(members, output, exit))
+	first := members[0]
+	output, exit, err := o.execute(ctx, first, first.built, gosim.TestRun{}, names...)
+	if err != nil {
+		return err
+	}
+	maps.Copy(r.failures, judgeTogether(members, output, exit))
+	if len(r.failures) > 0 || !first.samplesRaces() {
+		return nil
+	}
+	output, exit, err = o.execute(ctx, first, first.raced, gosim.TestRun{}, names...)
+	for j, failure := range judgeTogether(members, output, exit) {
+		if err == nil && failure.asRace() {
+			r.failures[j] = failure
+		}
 	}
 	return err
 }

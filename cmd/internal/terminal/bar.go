@@ -21,7 +21,7 @@ type Bar struct {
 // NewBar returns a progress line that is written to w.
 func NewBar(w io.Writer, s Screen) *Bar { return &Bar{w: w, width: s.Width - 1} }
 
-// NewLog returns a Bar for output that is not a terminal. It prints a line after 10 s, and then every 30 s.
+// NewLog returns a Bar for output that is not a terminal. It prints a line after 10 s, and then every 25 s.
 func NewLog(w io.Writer) *Bar { return &Bar{w: w, log: true, next: time.Now().Add(10 * time.Second)} }
 
 // Show replaces the line, at most 10 times per second.
@@ -30,7 +30,7 @@ func (b *Bar) Show(line func() string) {
 		return
 	}
 	if b.log {
-		b.next = time.Now().Add(30 * time.Second)
+		b.next = time.Now().Add(25 * time.Second)
 		fmt.Fprintf(b.w, "lab: %s\n", strings.TrimSpace(escape.Line(line())))
 		return
 	}
