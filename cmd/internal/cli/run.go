@@ -165,6 +165,7 @@ func splitAtDash(flags *pflag.FlagSet, args []string) (before, after []string) {
 
 func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	var o labs.Options
+	f.defaultsOfProgram(lab)
 	if err := interruptible(c.Context(), func() (err error) { o, err = f.options(lab); return err }); err != nil {
 		return err
 	}
@@ -306,7 +307,7 @@ func (a *app) replayLine(lab labs.Lab, folder string) string {
 // caller will save the run, and its history is written to the store while it proceeds.
 func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, out *output.Writer, saves bool,
 	st store.Store) (*labs.Run, error) {
-	progress := &startProgress{bar: a.runBar(out.Quiet, o)}
+	progress := &startProgress{bar: a.runBar(out.Quiet, isLong(o))}
 	switch {
 	case showsFaults(lab, o):
 		ctx = progress.follow(ctx, a.eventPrinter(out))

@@ -28,7 +28,7 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 		f.Time, f.Long = 0, false
 	}
 	switch {
-	case f.Files != nil && f.Given("on"):
+	case f.Given("on") && (f.Files != nil || f.On == onProcess):
 	case f.Bin != "" && f.On == onSim && runtimeOfProgram(f.Bin) != onSim:
 	case f.Files != nil, f.Bin != "", lab.System.Server != nil, f.On == onSim: // the subject implies the runtime
 		f.On = ""

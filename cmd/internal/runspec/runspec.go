@@ -73,9 +73,10 @@ func (s *Spec) fields(o *labs.Options) []field {
 		{"beyond", &s.Beyond, &o.Beyond, 0,
 			"permit more damage than a consensus group tolerates; guarantees that depend on that limit are then not judged"},
 		{"on", &s.On, &o.On, Local, "the `runtime` for the nodes: sim, process or docker (default: process for a " +
-			"native --bin; docker for an --image, a database, or a compose file that has images; otherwise sim)"},
+			"native --bin, unless its faults need sim; docker for an --image, a database, or a compose file that has images; " +
+			"otherwise sim)"},
 		{"bin", &s.Bin, nil, Local | Free, "run the program at this `path` as each node, with the arguments after --; " +
-			"WebAssembly and output of lab build run in the simulator, and other programs run as processes unless --on is sim"},
+			"WebAssembly and output of lab build run in the simulator, and --on decides for other programs"},
 		{"seed", &s.Seed, &o.Seed, Range, "the `seed` of all random choices: a number, a commit hash, " +
 			"or next (continue after the seeds recorded in the store)"},
 		{"vary", &s.Vary, &o.Vary, 0, "repeat one run of --seeds with the faults that lab chose for it; " +
@@ -104,7 +105,8 @@ func (s *Spec) fields(o *labs.Options) []field {
 			"auto (random in a third of the seeds under all and swarm; for a compose file, in three quarters under " +
 			"any preset), default, or random (in every seed)"},
 		{"disk-model", &s.DiskModel, &o.DiskModel, 0, "the `model` of what survives a power loss, for simulated " +
-			"programs, images, servers and compose files: ext4 (default), or strict (anything that POSIX allows)"},
+			"programs, images, servers and compose files: ext4 (default), or strict (anything that POSIX allows; " +
+			"default for a stage)"},
 		{"consistency", &s.Consistency, &o.Consistency, 0,
 			"the consistency `model` to check, such as read-committed or strict-serializable" + byLab},
 		{"availability", &s.Availability, nil, 0,
