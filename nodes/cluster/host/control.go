@@ -4,6 +4,7 @@ import (
 	cryptorand "crypto/rand"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"faultlab/nodes"
@@ -79,6 +80,10 @@ func (h *Host) init(a arrival, b Init) {
 		h.answer(a, InitOK{})
 		return
 	}
+	if err := checkKnobs(h.cfg.System, topologyOf(b)); err != nil {
+		h.answer(a, wire.Error{Code: wire.Malformed, Text: err.Error()})
+		return
+	}
 	if err := h.prepare(&b); err != nil {
 		h.answer(a, wire.Error{Code: wire.Crash, Text: err.Error()})
 		h.err = err
@@ -128,13 +133,27 @@ func (h *Host) prepare(b *Init) (err error) {
 	_, watched := h.cfg.System.New(b.Bug).(nodes.Watcher)
 	self, _ := h.topology.Member(b.NodeID)
 	h.group = Group{
-		Self: b.NodeID, System: h.cfg.System.Name, Members: h.topology.IDs(), Addresses: b.Addresses, Watched: watched, Seed: b.Seed,
+		Self: b.NodeID, System: h.cfg.System.Name, Version: versionOf(h.cfg.System.Bodies),
+		Members: h.topology.IDs(), Addresses: b.Addresses, Watched: watched, Seed: b.Seed,
 		Latency: func(to nodes.ID) int64 {
 			m, _ := h.topology.Member(to)
 			return int64(h.topology.RoundTrip(self, m)) / 2
 		},
 	}
 	return h.t.Join(h.group)
+}
+
+// checkKnobs refuses the knobs that --set would refuse.
+func checkKnobs(s nodes.System, t nodes.Topology) error {
+	texts := map[string]string{}
+	for name, value := range t.Knobs {
+		texts[name] = ""
+		if i := slices.IndexFunc(s.Knobs, func(k nodes.Knob) bool { return k.Name == name }); i >= 0 {
+			texts[name] = s.Knobs[i].Format(value)
+		}
+	}
+	_, err := s.Tuned(t, texts)
+	return err
 }
 
 // topologyOf returns the topology of an Init. If the sender gave none, it is built from the node ids.

@@ -13,6 +13,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"faultlab/nodes"
@@ -25,7 +26,6 @@ import (
 const (
 	actsMax     = 1 << 18 // Env calls during one call of the node
 	underWayMax = 1 << 20 // pending messages, timers and events
-	askedMax    = 1 << 16 // unanswered requests; the oldest are dropped
 	untoldMax   = 1 << 16 // lines queued while the lab is not connected; the oldest are dropped
 	inboxSize   = 1 << 10
 	batchMax    = 64                    // arrivals handled before the disk is written and messages are sent
@@ -72,6 +72,8 @@ type Host struct {
 	ended chan error // of the transport
 	quit  chan struct{}
 
+	decoding sync.Mutex // see largeBody
+
 	group    Group
 	topology nodes.Topology
 	members  map[nodes.ID]bool
@@ -90,10 +92,9 @@ type Host struct {
 	sent     wire.Sent // messages in this call, counted once half of actsMax is reached
 	err      error     // why the host stops
 
-	asked  map[nodes.ID]Line // requests that wait for a reply
-	order  []nodes.ID        // requests in arrival order; some may have been answered
-	lab    Line
-	untold [][]byte // lines not yet sent to the lab
+	requests requests
+	lab      Line
+	untold   [][]byte // lines not yet sent to the lab
 }
 
 // An arrival is one input to the host's event loop, such as a message or a change of a member's state.
@@ -137,7 +138,7 @@ func New(cfg Config) (*Host, error) {
 	}
 	h := &Host{
 		cfg: cfg, codec: codec, lock: held, began: time.Now(), in: make(chan arrival, inboxSize), ended: make(chan error, 1), quit: make(chan struct{}),
-		timers: newTimers(), asked: map[nodes.ID]Line{},
+		timers: newTimers(), requests: newRequests(),
 	}
 	if cfg.HTTP != nil {
 		h.http, err = newHTTPAdapter(h)
@@ -275,13 +276,11 @@ func (h *Host) release(x held) {
 	case x.local != nil:
 		h.mine = append(h.mine, arrival{from: h.group.Self, body: x.local})
 	case request:
-		back := h.asked[x.to]
-		delete(h.asked, x.to)
 		if !h.fits(x.to, x.body) {
 			x.body, _ = h.codec.Encode(wire.Error{Code: wire.Crash, Text: "the reply is too large to send"})
 		}
-		if back != nil {
-			h.write(back, wire.To(h.group.Self, x.to, x.body))
+		if r, waits := h.requests.take(x.to); waits {
+			h.write(r.back, wire.Message{Src: h.group.Self, Dest: r.src, InReplyTo: r.id, Body: x.body})
 		}
 	case x.unencoded != nil:
 		body, err := h.encode(x.unencoded)
@@ -420,8 +419,8 @@ func (h *Host) handle(a arrival) {
 			code = wire.NotSupported
 		}
 		h.refuse(a, wire.Error{Code: code, Text: a.err.Error()})
-	case a.back != nil && !h.members[a.from]:
-		h.ask(a.from, a.back)
+	case a.back != nil && a.m.ID != 0:
+		a.from = h.requests.add(request{a.back, a.m.Src, a.m.ID}, a.back == h.lab)
 		h.receive(a)
 	default:
 		h.receive(a)
@@ -434,24 +433,11 @@ func (h *Host) receive(a arrival) {
 
 // refuse replies with an error to a request that is not passed to the node.
 func (h *Host) refuse(a arrival, why wire.Error) {
-	if _, _, request := a.from.Request(); request && a.back != nil {
+	if a.back != nil && a.m.ID != 0 {
 		h.answer(a, why)
 	} else if h.node != nil {
 		h.logf("from %s: %s", a.from, why.Text)
 	}
-}
-
-// ask records where to send the reply to a request.
-func (h *Host) ask(request nodes.ID, back Line) {
-	if _, _, ok := request.Request(); !ok {
-		return
-	}
-	for len(h.order) >= askedMax {
-		delete(h.asked, h.order[0])
-		h.order = h.order[1:]
-	}
-	h.order = append(h.order, request)
-	h.asked[request] = back
 }
 
 // watch notifies the node of a member's state, if the node is a nodes.Watcher.

@@ -14,7 +14,6 @@ import (
 	"reflect"
 	"regexp"
 	"strings"
-	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
@@ -43,7 +42,6 @@ type httpAdapter struct {
 	requests *wire.Codec
 	server   *http.Server
 	sessions sessionPool
-	lastID   atomic.Uint64
 }
 
 // An httpReply is a status and a JSON body.
@@ -203,7 +201,7 @@ func (l replyLine) Write(line []byte) bool {
 
 // call passes a request to the node, and waits for the reply.
 func (a *httpAdapter) call(request any, timeout time.Duration) *httpReply {
-	m := wire.Message{Src: "http", ID: a.lastID.Add(1)}
+	m := wire.Message{Src: "http", ID: 1}
 	back := make(replyLine, 1)
 	line, queued := roundTrip(a.h, timeout, arrival{from: m.From(), body: request, m: m, back: back}, back)
 	if !queued {

@@ -26,7 +26,6 @@ func newHTTPAdapter(h *Host) (*httpAdapter, error) {
 		return nil, fmt.Errorf("host: HTTP requests of %s: %w", h.cfg.System.Name, err)
 	}
 	a := &httpAdapter{h: h, requests: requests}
-	a.lastID.Store(uint64(unixNow())) // a late reply to a request of an earlier boot must match no new request
 	a.server = &http.Server{
 		Handler: a, ConnState: a.connState, MaxHeaderBytes: httpHeaderMax,
 		ReadTimeout: httpReadTime, WriteTimeout: 2 * httpReplyTimeMax, IdleTimeout: httpIdleTime,
@@ -36,11 +35,12 @@ func newHTTPAdapter(h *Host) (*httpAdapter, error) {
 
 // open starts serving. It must be called before the transport is opened.
 func (a *httpAdapter) open(t Transport) {
+	clients := newClients()
 	if shared, ok := t.(*tcp); ok {
-		shared.serveHTTP = a.serveConn
+		shared.serveHTTP, clients = a.serveConn, shared.clients
 	}
 	if l := a.h.cfg.HTTP.Listener; l != nil {
-		go a.server.Serve(httpListener{l})
+		go a.server.Serve(httpListener{l, clients})
 	}
 }
 
@@ -90,15 +90,19 @@ func (c *httpConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// An httpListener wraps each connection in an httpConn.
-type httpListener struct{ net.Listener }
+// An httpListener wraps each connection in an httpConn, and counts it among the clients.
+type httpListener struct {
+	net.Listener
+	clients *clients
+}
 
 func (l httpListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	return &httpConn{Conn: conn, r: conn, closed: make(chan struct{})}, nil
+	c := l.clients.add(conn)
+	return &httpConn{Conn: c, r: c, closed: make(chan struct{})}, nil
 }
 
 // A singleListener hands one open connection to an http.Server.

@@ -19,15 +19,29 @@ func (in inbox) put(a arrival) {
 }
 
 // Message implements Inbox.
-func (in inbox) Message(m wire.Message, back Line) {
+func (in inbox) Message(m wire.Message, back Line, trusted bool) {
 	a := arrival{from: m.From(), m: m, back: back}
 	if m.Src != Lab {
-		a.body, a.err = in.h.codec.Decode(m.Body)
+		a.body, a.err = in.decode(m.Body, trusted)
 		if m.Type != "init" {
 			a.m.Body = nil
 		}
 	}
 	in.put(a)
+}
+
+// largeBody is the size from which bodies of clients are decoded one at a time. A decoded body can be 100 times as large.
+const largeBody = 16 << 10
+
+func (in inbox) decode(body []byte, trusted bool) (any, error) {
+	if trusted || in.h.http == nil {
+		return in.h.codec.Decode(body)
+	}
+	if len(body) > largeBody {
+		in.h.decoding.Lock()
+		defer in.h.decoding.Unlock()
+	}
+	return in.h.http.requests.Decode(body)
 }
 
 // Body implements Inbox.

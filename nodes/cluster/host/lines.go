@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"sync"
 
@@ -13,8 +14,9 @@ import (
 )
 
 const (
-	lineMax   = 64 << 20 // bytes of one line
-	unreadMax = 64 << 20 // bytes that a reader may fall behind before it is disconnected
+	lineMax       = 64 << 20            // bytes of one line
+	clientLineMax = httpBodyMax + 1<<10 // bytes of a client's line, with its envelope
+	unreadMax     = 64 << 20            // bytes that a reader may fall behind before it is disconnected
 )
 
 // A writer is a Line that writes to a stream. It writes in a goroutine, so that a peer that does not read blocks no caller.
@@ -100,11 +102,30 @@ func (w *writer) close(ctx context.Context) {
 	w.to.Close()
 }
 
-// readLines passes each valid message to the inbox, and replies to each invalid line with an error. It returns at the
-// end of the input, and reports whether any message came from the lab.
-func readLines(from io.Reader, in Inbox, back Line) (lab bool, err error) {
+// readLines passes each valid message to the inbox, and replies to each invalid line with an error. It returns at the end of
+// the input. trusts is called with each message, and reports whether the sender is the lab or routes the messages of nodes.
+// Any other sender is a client, whose lines are shorter.
+func readLines(from io.Reader, in Inbox, back Line, trusts func(wire.Message) bool) error {
+	refuse := func(why string) {
+		text, _ := json.Marshal(why)
+		back.Write([]byte(`{"src":"","dest":"","body":{"type":"error","code":12,"text":` + string(text) + "}}\n"))
+	}
+	trusted, skipping := trusts(wire.Message{}), false
 	s := bufio.NewScanner(from)
 	s.Buffer(make([]byte, 1<<16), lineMax)
+	s.Split(func(data []byte, atEOF bool) (int, []byte, error) {
+		n, line, err := bufio.ScanLines(data, atEOF)
+		if !skipping && (trusted || len(line) <= clientLineMax && (n > 0 || len(data) <= clientLineMax)) {
+			return n, line, err
+		}
+		if !skipping {
+			refuse(fmt.Sprintf("the line exceeds %d bytes", clientLineMax))
+		}
+		if skipping = n == 0; skipping {
+			return len(data), nil, nil
+		}
+		return n, []byte{}, nil
+	})
 	for s.Scan() {
 		line := bytes.TrimSpace(s.Bytes())
 		if len(line) == 0 {
@@ -112,12 +133,11 @@ func readLines(from io.Reader, in Inbox, back Line) (lab bool, err error) {
 		}
 		m, err := wire.ReadMessage(line)
 		if err != nil {
-			text, _ := json.Marshal(err.Error())
-			back.Write([]byte(`{"src":"","dest":"","body":{"type":"error","code":12,"text":` + string(text) + "}}\n"))
+			refuse(err.Error())
 			continue
 		}
-		lab = lab || m.Src == Lab
-		in.Message(m, back)
+		trusted = trusts(m)
+		in.Message(m, back, trusted)
 	}
-	return lab, s.Err()
+	return s.Err()
 }

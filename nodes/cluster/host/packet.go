@@ -29,8 +29,10 @@ const (
 type hello struct {
 	Src    nodes.ID `json:"src"`
 	Dest   nodes.ID `json:"dest"`
-	System string   `json:"system"`
+	System string   `json:"system"` // with the version of its messages, so that every release can name the mismatch
 }
+
+const versionSeparator = " with protocol "
 
 func (h hello) append(dst []byte) []byte {
 	text, err := json.Marshal(h)

@@ -27,7 +27,7 @@ func NewStdio(in io.Reader, out io.WriteCloser) Transport { return &stdio{in: in
 
 func (t *stdio) Open(in Inbox, fail func(error)) {
 	go func() {
-		_, err := readLines(rawio.Reader(t.in), in, t.out)
+		err := readLines(rawio.Reader(t.in), in, t.out, func(wire.Message) bool { return true })
 		if err == nil {
 			err = ErrNoInput
 		} else {

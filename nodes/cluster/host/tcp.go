@@ -10,11 +10,12 @@ import (
 	"math/bits"
 	"math/rand/v2"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/internal/rawio"
+	"faultlab/nodes/wire"
 )
 
 // lingerTime is how long replies are still written to a client that has closed its sending side.
@@ -24,6 +25,7 @@ const lingerTime = 2 * time.Second
 // from clients and the lab, and HTTP.
 type tcp struct {
 	listener net.Listener
+	clients  *clients
 	in       Inbox
 	stop     context.Context
 	cancel   context.CancelFunc
@@ -53,7 +55,7 @@ func ListenTCP(address string) (Transport, error) {
 	}
 	stop, cancel := context.WithCancel(context.Background())
 	return &tcp{
-		listener: listener, stop: stop, cancel: cancel, joined: make(chan struct{}),
+		listener: listener, clients: newClients(), stop: stop, cancel: cancel, joined: make(chan struct{}),
 		conns: map[net.Conn]*writer{}, from: map[nodes.ID]net.Conn{}, bad: map[nodes.ID]uint64{},
 		peers: map[nodes.ID]*peer{}, harms: map[nodes.ID][]Quality{},
 	}, nil
@@ -76,18 +78,20 @@ func (t *tcp) Open(in Inbox, fail func(error)) {
 				}
 				continue
 			}
-			t.all.Go(func() { t.serve(conn) })
+			c := t.clients.add(conn)
+			t.all.Go(func() { t.serve(c) })
 		}
 	})
 }
 
 // serve reads one connection. The first byte shows whether it carries packets, HTTP or lines.
-func (t *tcp) serve(conn net.Conn) {
-	defer conn.Close()
+func (t *tcp) serve(accepted *client) {
+	defer accepted.Close()
+	conn := accepted.Conn
 	if c, ok := conn.(*net.TCPConn); ok {
 		_ = c.SetKeepAliveConfig(keepAlive)
 	}
-	r := bufio.NewReaderSize(rawio.Reader(conn), writeSize)
+	r := bufio.NewReaderSize(accepted, writeSize)
 	if !t.admit(conn) {
 		return
 	}
@@ -97,7 +101,7 @@ func (t *tcp) serve(conn net.Conn) {
 		return
 	}
 	if first[0] == greeting[0] {
-		t.readPeer(conn, r)
+		t.readPeer(accepted, r)
 		return
 	}
 	if t.serveHTTP != nil && 'A' <= first[0] && first[0] <= 'Z' { // a method, with which no JSON value starts
@@ -108,7 +112,14 @@ func (t *tcp) serve(conn net.Conn) {
 	t.mu.Lock()
 	t.conns[conn] = w
 	t.mu.Unlock()
-	lab, err := readLines(r, t.in, w)
+	lab := false
+	err = readLines(r, t.in, w, func(m wire.Message) bool {
+		if m.Src == Lab && !lab {
+			lab = true
+			accepted.exempt()
+		}
+		return lab
+	})
 	if errors.Is(err, bufio.ErrTooLong) {
 		t.in.Logf("received a line of more than %d bytes from %s", lineMax, conn.RemoteAddr())
 	}
@@ -140,7 +151,7 @@ func (t *tcp) forget(conn net.Conn) {
 }
 
 // readPeer reads the packets of another member. Its newest connection replaces earlier ones.
-func (t *tcp) readPeer(conn net.Conn, r io.Reader) {
+func (t *tcp) readPeer(conn *client, r io.Reader) {
 	start := make([]byte, len(greeting))
 	if _, err := io.ReadFull(r, start); err != nil || string(start) != greeting {
 		return
@@ -162,6 +173,7 @@ func (t *tcp) readPeer(conn net.Conn, r io.Reader) {
 		t.in.Logf("rejected a connection from %s (node %q): %s", conn.RemoteAddr(), h.Src, why)
 		return
 	}
+	conn.exempt()
 	for {
 		body, err := readPacket(r)
 		switch {
@@ -182,9 +194,12 @@ func (t *tcp) readPeer(conn net.Conn, r io.Reader) {
 func (t *tcp) acceptPeer(h hello, conn net.Conn) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	system, version, _ := strings.Cut(h.System, versionSeparator)
 	switch _, known := t.group.Addresses[h.Src]; {
-	case h.Dest != t.group.Self || h.System != t.group.System:
-		return fmt.Sprintf("the peer expected node %s of system %s", h.Dest, h.System)
+	case h.Dest != t.group.Self || system != t.group.System:
+		return fmt.Sprintf("the peer expected node %s of system %s", h.Dest, system)
+	case version != t.group.Version:
+		return "the peer runs a release with other messages; stop all nodes, and upgrade them together"
 	case !known || h.Src == t.group.Self:
 		return "the peer is not another member of this cluster"
 	}
@@ -233,7 +248,7 @@ func (t *tcp) Join(g Group) error {
 			if t.gossip != nil {
 				reached = func(ok bool) { t.gossip.reached(id, ok) }
 			}
-			t.peers[id] = newPeer(t.stop, hello{g.Self, id, g.System}, g.Addresses[id], reached)
+			t.peers[id] = newPeer(t.stop, hello{g.Self, id, g.System + versionSeparator + g.Version}, g.Addresses[id], reached)
 			t.peers[id].reportLoss = func(n uint64) { // in a goroutine, because the event loop cannot wait for its own inbox
 				go t.in.Logf("dropped %d messages to %s so far, because it was slow or unreachable", n, id)
 			}

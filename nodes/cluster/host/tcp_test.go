@@ -134,13 +134,19 @@ func TestHostRejectsUnknownPeer(t *testing.T) {
 	address := r.to.(net.Conn).RemoteAddr().String()
 	r.lab(`{"type":"init","node_id":"a1","node_ids":["a1","a2"],"addresses":{"a2":"127.0.0.1:1"}}`)
 	r.want("*new 1 [] <nil>")
-	for _, h := range []hello{{"a3", "a1", "teller"}, {"a2", "a7", "teller"}, {"a2", "a1", "other"}, {"a1", "a1", "teller"}} {
+	teller := "teller" + versionSeparator + versionOf(system(plain).Bodies)
+	for h, why := range map[hello]string{
+		{"a3", "a1", teller}: "not another member", {"a1", "a1", teller}: "not another member",
+		{"a2", "a7", teller}: "expected node a7", {"a2", "a1", "other"}: "of system other",
+		{"a2", "a1", "teller"}: "upgrade them together",
+		{"a2", "a1", "teller" + versionSeparator + versionOf([]any{Say{}})}: "upgrade them together",
+	} {
 		conn, err := net.Dial("tcp", address)
 		if err != nil {
 			t.Fatal(err)
 		}
 		conn.Write(appendPacket(h.append(nil), []byte(`{"type":"say","Text":"x"}`)))
-		if _, said := r.next(); !strings.HasPrefix(said, "log rejected a connection from 127.0.0.1") {
+		if _, said := r.next(); !strings.HasPrefix(said, "log rejected a connection from 127.0.0.1") || !strings.Contains(said, why) {
 			t.Errorf("%+v: it says %q", h, said)
 		}
 		if n, err := conn.Read(make([]byte, 1)); err == nil {

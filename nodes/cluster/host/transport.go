@@ -27,6 +27,7 @@ type Transport interface {
 type Group struct {
 	Self      nodes.ID
 	System    string
+	Version   string // of the messages between nodes
 	Members   []nodes.ID
 	Addresses map[nodes.ID]string
 	Watched   bool // the node wants membership notifications
@@ -36,8 +37,9 @@ type Group struct {
 
 // An Inbox receives a transport's input, from any goroutine. Its methods block while the node cannot keep up.
 type Inbox interface {
-	// Message receives one line of the message protocol. Replies to the sender are written to the given Line.
-	Message(m wire.Message, back Line)
+	// Message receives one line of the message protocol. Replies to the sender are written to the given Line. Unless the
+	// sender is trusted, it may send only the requests of clients.
+	Message(m wire.Message, back Line, trusted bool)
 	// Body receives a body from another member.
 	Body(from nodes.ID, body []byte)
 	// Member receives a change of a member's state.
