@@ -279,7 +279,7 @@ func bankLedger(s settings, ops []history.Op) ledger {
 	most := slices.Clone(least)
 	l.summed = &summed{
 		noun: "transfer", initial: slices.Clone(least), few: fewUnknownTransfers * int(accounts),
-		replicated: len(s.Nodes) > 1 || s.Backends > 1,
+		replicas: s.replicas(),
 		effect: func(in any) []term {
 			if in, ok := in.(transfer); ok && in.Amount != 0 && in.Source != in.Target {
 				return []term{{in.Source, -in.Amount}, {in.Target, in.Amount}}

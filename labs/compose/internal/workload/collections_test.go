@@ -66,7 +66,7 @@ func TestUnknownOutcomesThatCanHideABugDoNotPass(t *testing.T) {
 			repeated bool // 5% of the other writes are applied twice
 			want     history.Verdict
 		}{
-			{3, exception, false, history.Undetermined},
+			{3, exception, false, history.Pass}, // the reads show that no unknown write took effect
 			{8, exception, true, history.Undetermined},
 			{8, exception, false, history.Pass}, // the final state equals the sum of the acknowledged writes
 			{3, readOnly, false, history.Pass},

@@ -104,7 +104,7 @@ func counterLedger(s settings, ops []history.Op) ledger {
 	}
 	l.summed = &summed{
 		noun: "increment", initial: []int64{0}, few: min(max(l.acknowledged/20, 20), 100),
-		replicated: len(s.Nodes) > 1 || s.Backends > 1,
+		replicas: s.replicas(),
 		effect: func(in any) []term {
 			if in, ok := in.(add); ok && in.Value != 0 {
 				return []term{{0, in.Value}}

@@ -2,10 +2,12 @@ package workload
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/cause"
 	"faultlab/internal/plural"
 	"faultlab/labs/internal/judging"
 )
@@ -22,8 +24,16 @@ type summed struct {
 	state   func(out any) []int64 // nil unless the reply has all sums
 	// few is the number of unsettled writes that leave the final read meaningful.
 	few int
-	// replicated is true if a node may lack writes for a while after a fault.
-	replicated bool
+	// replicas is the number of nodes whose reads together show that no replica lags; see [settings.replicas].
+	replicas int
+}
+
+// replicas returns the number of nodes, or more if they may be proxies for replicas that lab cannot read.
+func (s settings) replicas() int {
+	if s.Backends > 1 {
+		return math.MaxInt
+	}
+	return len(s.Nodes)
 }
 
 // A term is the change of one sum.
@@ -33,7 +43,8 @@ type term struct{ index, delta int64 }
 type level struct {
 	offset       []int64
 	read         *history.Op
-	acknowledged int // writes so far
+	acknowledged int  // writes so far
+	unanimous    bool // every replica has shown it
 }
 
 // steadyWrites is the number of acknowledged writes during which a level must stay the same. A stale replica's level changes
@@ -50,7 +61,8 @@ func (m summed) levels(h *history.History, final *history.Op) (all []level) {
 		}
 	}
 	sums, applied, busyUntil := slices.Clone(m.initial), 0, time.Duration(-1)
-	var first level // of the current series of equal levels
+	var first level            // of the current series of equal levels
+	shown := map[string]bool{} // the nodes of that series
 	lags := false
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -67,15 +79,18 @@ func (m summed) levels(h *history.History, final *history.Op) (all []level) {
 		for j := range offset {
 			offset[j] -= sums[j]
 		}
-		switch now := (level{offset, op, applied}); {
+		switch now := (level{offset: offset, read: op, acknowledged: applied}); {
 		case op == final:
 			return append(all, now)
 		case busyUntil >= op.Call || applied < len(writes) && writes[applied].Call <= op.Return:
 		case !slices.Equal(offset, first.offset):
 			lags = lags || op.Phase == history.WarmUp && first.read != nil
-			first = now
-		case !lags && applied >= first.acknowledged+steadyWrites:
-			all, first = append(all, now), now
+			first, shown = now, map[string]bool{op.Node: true}
+		default:
+			shown[op.Node] = true
+			if now.unanimous = len(shown) >= m.replicas; !lags && applied >= first.acknowledged+steadyWrites {
+				all, first = append(all, now), now
+			}
 		}
 	}
 	return all
@@ -95,9 +110,10 @@ func (m summed) settle(h *history.History, final *history.Op) history.Result {
 	explained := previous // the level before the suspect
 	start := previous     // the level that precedes the effects of the open writes
 	mayLag := false       // a fault can explain each level since the suspect
-	unsettled := 0
+	unsettled := 0        // the most unknown writes between two different levels
 	for _, l := range m.levels(h, final) {
-		for unsettled = 0; len(unknown) > 0 && unknown[0].Call <= l.read.Return; unsettled++ {
+		added := 0
+		for ; len(unknown) > 0 && unknown[0].Call <= l.read.Return; added++ {
 			open, unknown = append(open, unknown[0]), unknown[1:]
 		}
 		stepped := m.reaches(previous, l.offset, open) && m.reaches(start, l.offset, open) // a write has only one effect
@@ -107,18 +123,17 @@ func (m summed) settle(h *history.History, final *history.Op) history.Result {
 		case suspect != nil && (mayLag || !stepped) && m.reaches(explained, l.offset, open):
 			suspect = nil // the replicas have caught up
 		}
-		if slices.Equal(previous, l.offset) {
-			unsettled = 0
+		if !slices.Equal(previous, l.offset) {
+			unsettled = max(unsettled, added)
 		}
 		if previous = l.offset; !stepped {
 			start = l.offset
 		}
-		recent := func(w history.Window) bool {
-			return m.replicated && w.Start <= l.read.Call && l.read.Call < w.End+rejoinWithin
-		}
-		if !anyContains(faults, l.read.Call) {
-			start, mayLag = l.offset, mayLag && slices.ContainsFunc(faults, recent)
-			open = slices.DeleteFunc(open, func(op *history.Op) bool { return lastEffect(faults, op) < l.read.Call })
+		recent := func(w history.Window) bool { return w.Start <= l.read.Call && l.read.Call < w.End+rejoinWithin }
+		mayLag = mayLag && !l.unanimous && slices.ContainsFunc(faults, recent)
+		expired := func(op *history.Op) bool { return lastEffect(faults, op) < l.read.Call }
+		if !anyContains(faults, l.read.Call) && slices.ContainsFunc(open, expired) {
+			start, open = l.offset, slices.DeleteFunc(open, expired)
 		}
 	}
 	switch {
@@ -129,8 +144,9 @@ func (m summed) settle(h *history.History, final *history.Op) history.Result {
 		r.Ops = []int{suspect.Index}
 		return r
 	case unsettled > m.few:
-		return history.Scarce("no read settled the last %s with an unknown outcome, which may hide a lost or repeated one; "+
-			"run more seeds, or use the workload set", plural.Count(unsettled, m.noun))
+		return history.Doubted("%s have an unknown outcome, and no read between them settled it, so they may hide a lost or "+
+			"repeated one; run more seeds, make the client report a refused connection as a definite failure, or use the "+
+			"workload set", plural.Count(unsettled, m.noun)).Because(cause.Unmet)
 	}
 	return history.Result{}
 }

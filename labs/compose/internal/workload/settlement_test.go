@@ -9,10 +9,10 @@ import (
 	"faultlab/nemesis"
 )
 
-// outages is a system that is down for the first 700 ms of every third second. Its requests then have an unknown outcome, and
-// every second write of those takes effect. defect gets the store at the end of the outage that starts at 6 s.
+// outages is a system that is down for the first 400 ms of every third second. Its requests then have an unknown outcome, and
+// every second write of those takes effect. defect gets the store between two outages.
 func outages(defect func(*memoryStore)) (behavior, nemesis.Schedule) {
-	const period, length = 3 * time.Second, 700 * time.Millisecond
+	const period, length = 3 * time.Second, 400 * time.Millisecond
 	var plan nemesis.Schedule
 	for at := period; at < healed; at += period {
 		fault := marker()[0]
@@ -27,7 +27,7 @@ func outages(defect func(*memoryStore)) (behavior, nemesis.Schedule) {
 			}
 			return exception
 		}
-		if c.now > 7*time.Second+length && defect != nil {
+		if c.now > 8*time.Second+length && defect != nil {
 			defect(m)
 			defect = nil
 		}

@@ -62,6 +62,9 @@ func TestACorrectSystemPassesUnderFaults(t *testing.T) {
 				t.Errorf("seed %d: lost writes: %s", seed, l)
 			}
 			horizon := map[string]time.Duration{exactlyOnce: 15 * time.Second, fifo: 45 * time.Second}[tr.options.Consistency]
+			if name == "queue" { // the drain waits for a missing value, unless an unknown dequeue clearly explains it
+				horizon = 45 * time.Second
+			}
 			if h := run.History; h.End-h.Healed > horizon+10*time.Second {
 				t.Errorf("seed %d: the run went on for %s after the last heal", seed, h.End-h.Healed)
 			}
