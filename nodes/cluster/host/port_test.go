@@ -123,8 +123,15 @@ func TestEachReplyOfCarelessClientsMatchesItsRequest(t *testing.T) {
 func TestSilentConnectionsMakeRoomForNewOnes(t *testing.T) {
 	const most = 4
 	tr := port(t, most)
-	lab, busy, leaked := call(t, tr), call(t, tr), call(t, tr)
+	lab := call(t, tr)
 	lab.ask("lab", alone)
+	busy, leaked := call(t, tr), call(t, tr)
+	for range 3 * most {
+		call(t, tr)
+	}
+	if got := call(t, tr).ask("c1", `"type":"say","Text":"<hi"`) + busy.ask("c1", `"type":"say","Text":"<hi"`); got != "c1 1 say hic1 1 say hi" {
+		t.Fatalf("after a flood of connections, the replies are %q", got)
+	}
 	for range 3 * most {
 		for _, c := range []caller{call(t, tr), busy} {
 			if got := c.ask("c1", `"type":"say","Text":"<hi"`); got != "c1 1 say hi" {

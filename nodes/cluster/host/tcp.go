@@ -21,6 +21,9 @@ import (
 // lingerTime is how long replies are still written to a client that has closed its sending side.
 const lingerTime = 2 * time.Second
 
+// silenceMax is how long a new connection may send nothing.
+const silenceMax = time.Minute
+
 // tcp is a transport for nodes that connect to each other directly. One port serves packets from other nodes, lines
 // from clients and the lab, and HTTP.
 type tcp struct {
@@ -96,8 +99,9 @@ func (t *tcp) serve(accepted *client) {
 		return
 	}
 	defer t.forget(conn)
+	_ = conn.SetReadDeadline(time.Now().Add(silenceMax)) // it fails only on a closed connection
 	first, err := r.Peek(1)
-	if err != nil {
+	if err != nil || conn.SetReadDeadline(time.Time{}) != nil {
 		return
 	}
 	if first[0] == greeting[0] {
