@@ -166,7 +166,9 @@ func TestSpecsWithoutOptionsGiveTheScheduleOfDrawIfThatHasThemAll(t *testing.T) 
 	for seed := range uint64(20) {
 		s, _, err := drawExact(seed, nine(), strings.Join(names(), ","), 10*time.Minute)
 		want := drawn(seed, names(), 10*time.Minute)
-		lacks := func(kind string) bool { return !slices.ContainsFunc(want, func(f Fault) bool { return f.Kind == kind }) }
+		lacks := func(kind string) bool {
+			return !slices.ContainsFunc(want, func(f Fault) bool { return f.Kind == kind })
+		}
 		if slices.ContainsFunc(names(), lacks) { // DrawExact makes room for it
 			continue
 		}
