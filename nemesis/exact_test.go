@@ -163,18 +163,22 @@ func TestScheduleThatDoesNotFitSuggestsSufficientTime(t *testing.T) {
 }
 
 func TestSpecsWithoutOptionsGiveTheScheduleOfDrawIfThatHasThemAll(t *testing.T) {
+	compared := 0
 	for seed := range uint64(20) {
 		s, _, err := drawExact(seed, nine(), strings.Join(names(), ","), 10*time.Minute)
 		want := drawn(seed, names(), 10*time.Minute)
 		lacks := func(kind string) bool {
 			return !slices.ContainsFunc(want, func(f Fault) bool { return f.Kind == kind })
 		}
-		if slices.ContainsFunc(names(), lacks) { // DrawExact makes room for it
+		if err == nil && slices.ContainsFunc(names(), lacks) { // DrawExact makes room for it
 			continue
 		}
-		if err != nil || !reflect.DeepEqual(s, want) {
+		if compared++; err != nil || !reflect.DeepEqual(s, want) {
 			t.Fatalf("seed %d: %v, not %v (%v)", seed, s, want, err)
 		}
+	}
+	if compared < 10 {
+		t.Errorf("only %d schedules were compared", compared)
 	}
 }
 

@@ -1,8 +1,11 @@
 package host
 
 import (
+	"cmp"
 	"io"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -15,7 +18,7 @@ import (
 const clientsMax = 4096
 
 // clients holds the accepted connections, except those of peers and of the lab. If there are too many, it closes the least
-// useful one; see [client.rank]. A new peer or client can therefore always connect.
+// useful one, so that a new peer or client can connect.
 type clients struct {
 	most   int
 	events atomic.Int64 // counts connections and reads, and so serves as a clock
@@ -32,25 +35,20 @@ func newClients() *clients {
 // A client is a connection that records its use.
 type client struct {
 	net.Conn
-	r  io.Reader
-	of *clients
-	// rank is when it last received data. Before that, it is minus the time of its start, so that a flood of leaked
-	// connections replaces its own newest member.
-	rank atomic.Int64
+	r     io.Reader
+	of    *clients
+	used  atomic.Int64 // when it last received data, or else when it started
+	spoke atomic.Bool
 }
 
 // add makes room for a new connection.
 func (cs *clients) add(conn net.Conn) *client {
 	c := &client{Conn: conn, r: rawio.Reader(conn), of: cs}
-	c.rank.Store(-cs.events.Add(1))
+	c.used.Store(cs.events.Add(1))
 	var least *client
 	cs.mu.Lock()
 	if len(cs.all) >= cs.most {
-		for other := range cs.all {
-			if least == nil || other.rank.Load() < least.rank.Load() {
-				least = other
-			}
-		}
+		least = cs.leastUseful()
 	}
 	cs.all[c] = true
 	cs.mu.Unlock()
@@ -60,9 +58,22 @@ func (cs *clients) add(conn net.Conn) *client {
 	return c
 }
 
+// leastUseful returns the connection that has been silent for the longest time. If many connections have never sent anything,
+// it returns the newest of those, so that a flood of them replaces only its own members. The caller holds cs.mu.
+func (cs *clients) leastUseful() *client {
+	byUse := func(a, b *client) int { return cmp.Compare(a.used.Load(), b.used.Load()) }
+	all := slices.Collect(maps.Keys(cs.all))
+	oldest := slices.MinFunc(all, byUse)
+	if mute := slices.DeleteFunc(all, func(c *client) bool { return c.spoke.Load() }); len(mute) > cs.most/4 {
+		return slices.MaxFunc(mute, byUse)
+	}
+	return oldest
+}
+
 func (c *client) Read(p []byte) (int, error) {
 	n, err := c.r.Read(p)
-	c.rank.Store(c.of.events.Add(1))
+	c.used.Store(c.of.events.Add(1))
+	c.spoke.Store(true)
 	return n, err
 }
 

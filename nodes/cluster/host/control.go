@@ -3,6 +3,7 @@ package host
 import (
 	cryptorand "crypto/rand"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -80,8 +81,11 @@ func (h *Host) init(a arrival, b Init) {
 		h.answer(a, InitOK{})
 		return
 	}
-	if err := checkKnobs(h.cfg.System, topologyOf(b)); err != nil {
+	if err := checkKnobs(h.cfg.System, topologyOf(b), a.m.Src == Lab); err != nil {
 		h.answer(a, wire.Error{Code: wire.Malformed, Text: err.Error()})
+		if h.cfg.Init != nil { // no other init will come
+			h.err = err
+		}
 		return
 	}
 	if err := h.prepare(&b); err != nil {
@@ -143,12 +147,15 @@ func (h *Host) prepare(b *Init) (err error) {
 	return h.t.Join(h.group)
 }
 
-// checkKnobs refuses the knobs that --set would refuse.
-func checkKnobs(s nodes.System, t nodes.Topology) error {
+// checkKnobs refuses the knobs that --set would refuse. The lab may also turn a threshold off with the count math.MaxInt32,
+// as it does for its measurements.
+func checkKnobs(s nodes.System, t nodes.Topology, fromLab bool) error {
 	texts := map[string]string{}
 	for name, value := range t.Knobs {
-		texts[name] = ""
-		if i := slices.IndexFunc(s.Knobs, func(k nodes.Knob) bool { return k.Name == name }); i >= 0 {
+		switch i := slices.IndexFunc(s.Knobs, func(k nodes.Knob) bool { return k.Name == name }); {
+		case i < 0:
+			texts[name] = ""
+		case !fromLab || value != math.MaxInt32 || s.Knobs[i].IsDuration:
 			texts[name] = s.Knobs[i].Format(value)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -51,6 +52,7 @@ func call(t *testing.T, tr *tcp) caller {
 	conn, err := net.Dial("tcp", tr.listener.Addr().String())
 	if err != nil {
 		t.Error(err)
+		runtime.Goexit()
 	}
 	t.Cleanup(func() { conn.Close() })
 	conn.SetDeadline(time.Now().Add(time.Minute))
@@ -149,6 +151,19 @@ func TestSilentConnectionsMakeRoomForNewOnes(t *testing.T) {
 	defer tr.clients.mu.Unlock()
 	if n := len(tr.clients.all); n > most {
 		t.Errorf("%d connections are open", n)
+	}
+}
+
+func TestNewConnectionsReplaceUsedOnesAndNotEachOther(t *testing.T) {
+	const most = 16
+	tr := port(t, most)
+	for range most {
+		call(t, tr).ask("operator", alone)
+	}
+	for _, c := range []caller{call(t, tr), call(t, tr), call(t, tr), call(t, tr)} {
+		if got := c.ask("c1", `"type":"say","Text":"<hi"`); got != "c1 1 say hi" {
+			t.Error(got)
+		}
 	}
 }
 

@@ -36,12 +36,12 @@ type tcp struct {
 
 	serveHTTP func(net.Conn, io.Reader) // nil if the host serves no HTTP
 
-	joined chan struct{} // closed by the first Join
-	mu     sync.Mutex
-	group  Group
-	conns  map[net.Conn]*writer // accepted; nil for those of peers
-	from   map[nodes.ID]net.Conn
-	bad    map[nodes.ID]uint64 // corrupt packets
+	joined   chan struct{} // closed by the first Join
+	mu       sync.Mutex
+	group    Group
+	conns    map[net.Conn]*writer // accepted; nil for those of peers
+	from     map[nodes.ID]net.Conn
+	problems map[string]uint64 // see [tcp.count]
 
 	// Only the host's loop uses these fields.
 	gossip *gossip // nil unless the node watches members
@@ -59,7 +59,7 @@ func ListenTCP(address string) (Transport, error) {
 	stop, cancel := context.WithCancel(context.Background())
 	return &tcp{
 		listener: listener, clients: newClients(), stop: stop, cancel: cancel, joined: make(chan struct{}),
-		conns: map[net.Conn]*writer{}, from: map[nodes.ID]net.Conn{}, bad: map[nodes.ID]uint64{},
+		conns: map[net.Conn]*writer{}, from: map[nodes.ID]net.Conn{}, problems: map[string]uint64{},
 		peers: map[nodes.ID]*peer{}, harms: map[nodes.ID][]Quality{},
 	}, nil
 }
@@ -174,7 +174,9 @@ func (t *tcp) readPeer(conn *client, r io.Reader) {
 		return
 	}
 	if why := t.acceptPeer(h, conn); why != "" {
-		t.in.Logf("rejected a connection from %s (node %q): %s", conn.RemoteAddr(), h.Src, why)
+		if _, due := t.count("rejected " + why); due { // the peer connects again for each message
+			t.in.Logf("rejected a connection from %s (node %q): %s", conn.RemoteAddr(), h.Src, why)
+		}
 		return
 	}
 	conn.exempt()
@@ -215,13 +217,17 @@ func (t *tcp) acceptPeer(h hello, conn net.Conn) string {
 }
 
 func (t *tcp) corrupt(from nodes.ID) {
-	t.mu.Lock()
-	t.bad[from]++
-	n := t.bad[from]
-	t.mu.Unlock()
-	if bits.OnesCount64(n) == 1 {
+	if n, due := t.count("corrupt " + string(from)); due {
 		t.in.Logf("dropped %d corrupt frames from %s so far", n, from)
 	}
+}
+
+// count counts a problem, and reports whether to log it. That is so whenever its count doubles.
+func (t *tcp) count(problem string) (n uint64, due bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.problems[problem]++
+	return t.problems[problem], bits.OnesCount64(t.problems[problem]) == 1
 }
 
 func (t *tcp) Join(g Group) error {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"strings"
 )
 
 // versionOf returns the version of a system's messages. It changes with each type and field, so no release has to count it.
@@ -24,7 +25,7 @@ func describeType(w io.Writer, t reflect.Type, seen map[reflect.Type]bool) {
 	switch t.Kind() {
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if f.IsExported() || f.Anonymous {
+			if f.IsExported() || strings.HasPrefix(f.PkgPath, "faultlab/") { // our types may pack unexported fields
 				fmt.Fprintln(w, f.Name, f.Tag)
 				describeType(w, f.Type, seen)
 			}

@@ -132,7 +132,7 @@ func (m summed) settle(h *history.History, final *history.Op) history.Result {
 		recent := func(w history.Window) bool { return w.Start <= l.read.Call && l.read.Call < w.End+rejoinWithin }
 		mayLag = mayLag && !l.unanimous && slices.ContainsFunc(faults, recent)
 		expired := func(op *history.Op) bool { return lastEffect(faults, op) < l.read.Call }
-		if !anyContains(faults, l.read.Call) && slices.ContainsFunc(open, expired) {
+		if !anyContains(faults, l.read.Call) && (suspect == nil || !mayLag) && slices.ContainsFunc(open, expired) {
 			start, open = l.offset, slices.DeleteFunc(open, expired)
 		}
 	}

@@ -62,7 +62,7 @@ func TestACorrectSystemPassesUnderFaults(t *testing.T) {
 				t.Errorf("seed %d: lost writes: %s", seed, l)
 			}
 			horizon := map[string]time.Duration{exactlyOnce: 15 * time.Second, fifo: 45 * time.Second}[tr.options.Consistency]
-			if name == "queue" { // the drain waits for a missing value, unless an unknown dequeue clearly explains it
+			if name == "queue" && len(newTally(run.History.Ops).missing()) > 0 { // the drain waits for a missing value, unless an unknown dequeue clearly explains it
 				horizon = 45 * time.Second
 			}
 			if h := run.History; h.End-h.Healed > horizon+10*time.Second {
