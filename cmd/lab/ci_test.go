@@ -39,6 +39,17 @@ func newForge(t *testing.T) *forge {
 	return f
 }
 
+func TestActionBuildsLabWithoutTheFlagsOfTheJob(t *testing.T) {
+	f := newForge(t)
+	f.commit(f.source, "Makefile", "install:\n\tgo env GOFLAGS >$(RUNNER_TEMP)/flags\n"+
+		"\tmkdir -p $(PREFIX)/bin && ln -s "+program(t)+" $(PREFIX)/bin/lab\n")
+	flags := f.shell(f.source, `export RUNNER_TEMP=$1 LAB_CACHE=$1/cache GITHUB_OUTPUT=/dev/null GITHUB_PATH=/dev/null
+		GOFLAGS=-mod=vendor bash "$2/lab.sh" install >/dev/null && cat "$1/flags"`, f.runner, actionFolder)
+	if strings.TrimSpace(flags) != "-mod=readonly" {
+		t.Errorf("lab was built with the flags %q", flags)
+	}
+}
+
 func checkout() step { return step{Uses: "actions/checkout@v7"} }
 
 // documented returns the block of docs/guides/ci.md that has the given kind.

@@ -109,9 +109,12 @@ def fields(node, ops):
 			"returned cites [4]", "wrong (client.py:13)", "fields pass",
 		},
 		"@lab.always\ndef f(node): raise lab.Violated('seat', 12)": {"lab.Violated cites 12, which is not one of"},
-		"@lab.always\ndef listed(node): return [1]":                {`check "listed" returned [1], but`},
-		"@lab.always\ndef setup(node): pass":                       {"another function has that name"},
-		"@lab.eventually(within=-1)\ndef f(node): pass":            {"from 1 s to 1 hour"},
+		"import os\n@lab.final\ndef a_dies(node): os._exit(9)\n@lab.final\ndef b_lives(node): pass": {
+			"a-dies unknown/: the check did not finish: the client exited", "b-lives pass",
+		},
+		"@lab.always\ndef listed(node): return [1]":     {`check "listed" returned [1], but`},
+		"@lab.always\ndef setup(node): pass":            {"another function has that name"},
+		"@lab.eventually(within=-1)\ndef f(node): pass": {"from 1 s to 1 hour"},
 		"": {"needs an operation and a check"},
 	} {
 		dir := withBinaries(t, map[string]string{

@@ -241,4 +241,4 @@ func TestComposeAClientWithADriverMovesIntoANamedImage(t *testing.T) {
 }
 
 // slowStartUp matches a line that lab prints only if the machine is slow.
-var slowStartUp = regexp.MustCompile(`(?m)^lab: start-up has taken .*\n`)
+var slowStartUp = regexp.MustCompile(`(?m)^lab: (start-up has taken |\d+ of \d+ seeds|\d[\dms]*  ).*\n`)

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"faultlab/cmd/internal/terminal"
 )
@@ -38,4 +40,24 @@ func TestRealTimeRunShowsItsPhasesAndFaults(t *testing.T) {
 			t.Errorf("with %s:\n%s", args, got)
 		}
 	}
+}
+
+func TestPipedProgressHasALineEveryHalfMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log bytes.Buffer
+		progress := &startProgress{bar: (&app{err: &log}).runBar(false, true)}
+		last := time.Now()
+		done := progress.repeat(func() string {
+			if silence := time.Since(last); silence > 30*time.Second {
+				t.Errorf("no line for %s", silence)
+			}
+			last = time.Now()
+			return "0 of 9 seeds"
+		})
+		time.Sleep(2 * time.Minute)
+		done()
+		if want := strings.Repeat("lab: 0 of 9 seeds\n", 5); log.String() != want {
+			t.Errorf("the log is %q", &log)
+		}
+	})
 }

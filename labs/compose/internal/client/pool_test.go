@@ -211,6 +211,16 @@ echo "{\"id\":$id,\"ok\":$v}"`))
 	expect(t, pool, read("late", long), "ok 1")
 }
 
+func TestCallThatMayExitGetsANewProcess(t *testing.T) {
+	pool := mustStart(t, "client.sh", shell(`case $line in *exit*) exit 9;; *wrong*) v='"bug":"no"';; *) v='"ok":1';; esac
+echo "{\"id\":$id,$v}"`))
+	exit, wrong := read("exit", long), read("wrong", long)
+	exit.MayExit, wrong.Trial = true, true
+	expect(t, pool, exit, "exited the client exited (exit status 9)")
+	expect(t, pool, wrong, "unknown no")
+	expect(t, pool, read("next", long), "ok 1")
+}
+
 func TestABlockedSessionDoesNotDelayAnother(t *testing.T) {
 	pool := mustStart(t, "client.sh", shell(`case $line in *block*) echo blocked >&2; sleep 600;; esac
 echo "{\"id\":$id,\"ok\":2}"`))
