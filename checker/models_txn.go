@@ -30,6 +30,7 @@ type txns struct {
 	notes       eventNotes
 
 	sawValue, sawNull bool // whether some read returned a value, and whether some register read returned null
+	sawInitial        bool // some read returned the value of Question.Initial
 }
 
 // words assigns numbers to non-numeric values, because checker/txn handles only numbers.
@@ -155,6 +156,7 @@ func echoes(c call, i int) bool {
 func (t *txns) nullRead(op *txn.Op, c call, m history.Value) {
 	switch parts := m.List(); {
 	case len(parts) == 3 && parts[2].Kind != history.Nil: // it has read the initial value
+		t.sawInitial = true
 	case t.q.skipsNulls():
 		op.Unread = true
 		t.notes.note(c.at, assumeUnobserved)
@@ -409,7 +411,7 @@ func (t *txns) answer() Judgement {
 	if r.OutOfSteps {
 		a.Reason += "; raise --budget"
 	}
-	if a.Verdict == history.Pass && onlyUnknownWrites(t.txns) {
+	if a.Verdict == history.Pass && showsNoWrite(t.txns, t.sawInitial) {
 		a.Result, a.Holds = nothingObserved(), nil
 	}
 	if t.registers && t.q.Initial == nil && r.Counts["garbage-read"] > 0 {

@@ -86,7 +86,7 @@ func TestTransactionModelsSkipNothingSilently(t *testing.T) {
 		{"unobserved reads", "list-append", checker.Question{NullRead: "unobserved"},
 			[]string{appendX, listX, "1 done txn [[:r :x nil]]"}, history.Pass, "observed nothing"},
 		{"only null reads", "rw-register", model("serializable"),
-			[]string{writeX, "2 done txn [[:r :x nil]]"}, history.Pass, "every read returned null"},
+			[]string{writeX, "2 done txn [[:r :x nil]]"}, history.Undetermined, "no reply shows"},
 		{"a read without a result", "rw-register", plain, []string{writeX, readX, "2 done txn [[:r :y]]"}, history.Pass, "without a result"},
 		{"a completion without a value", "rw-register", plain,
 			[]string{"0 invoke txn [[:w :x 1]]", "0 ok txn nil", readX}, history.Pass, "without a value"},

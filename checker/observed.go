@@ -83,15 +83,16 @@ func readsOthers(t txn.Txn) bool {
 	})
 }
 
-// onlyUnknownWrites reports whether transactions may have written, and nothing shows that any did.
-func onlyUnknownWrites(all []txn.Txn) bool {
-	unknown := false
+// showsNoWrite reports whether transactions may have written, and no transaction has read the write of another. If storesData
+// is true, reads have shown data from before the history, so an acknowledged write suffices.
+func showsNoWrite(all []txn.Txn, storesData bool) bool {
+	wrote := false
 	for _, t := range all {
 		writes := slices.ContainsFunc(t.Ops, func(op txn.Op) bool { return op.Kind != txn.Read })
-		if writes && t.Outcome == history.OK || readsOthers(t) {
+		if readsOthers(t) || storesData && writes && t.Outcome == history.OK {
 			return false
 		}
-		unknown = unknown || writes && t.Outcome == history.Unknown
+		wrote = wrote || writes && t.Outcome != history.Failed
 	}
-	return unknown
+	return wrote
 }

@@ -46,6 +46,7 @@ def step(state, op, result):
 		{"unordered-queue", []string{"1 enqueue 1 info 1", "0 dequeue null ok null"}, history.Undetermined},
 		{"rw-register", []string{`1 txn [["w",1,5]] info null`, `0 txn [["r",1,null]] ok [["r",1,null]]`}, history.Undetermined},
 		{"set-full", []string{"0 add 1 ok 1", "1 read null ok [1]", "0 add 2 ok 2", "1 read null info null"}, history.Undetermined},
+		{"list-append", []string{`0 txn [["r",1,null]] ok [["r",1,[]]]`, `1 txn [["append",1,5]] ok [["append",1,5]]`}, history.Undetermined},
 		{"set-full", []string{"0 add 1 ok 1", "1 read null ok [1]"}, history.Pass},
 		{"", []string{"0 put 2 ok 2", "0 get null ok 7"}, history.Undetermined},
 		{"", []string{"0 write 2 ok 2", "0 get null ok 7"}, history.Undetermined},
